@@ -57,19 +57,23 @@ const DEFAULT_INTERVAL_MS = 2_000;
 export class GroupAdmin {
   readonly #setup: AdminSetup;
 
-  /** @throws ConnectorError CONFIG_INVALID */
+  /**
+   * Checks the settings and options. It does not connect.
+   *
+   * @throws ConnectorError CONFIG_INVALID
+   */
   constructor(settings: AdminSettings, options: AdminOptions = {}) {
     this.#setup = setUpAdmin(settings, options);
   }
 
-  /** All groups, or those of the filter, the worst first. */
+  /** Lists all groups, or those that match the filter. The groups in the worst condition come first. */
   async listGroups(options: GroupFilter = {}): Promise<GroupList> {
     assertOptions('listGroups', options, ['group', 'topic']);
     return listOf(await withCluster(this.#setup, (access) => readList(access, options)));
   }
 
   /**
-   * The offset, lag and owner of each partition.
+   * Returns the members of a group, and the committed offset, lag and owner of each partition.
    *
    * @throws ConnectorError GROUP_NOT_FOUND
    */
@@ -77,7 +81,11 @@ export class GroupAdmin {
     return this.#call(group, async (access) => (await readOne(access, group)).description);
   }
 
-  /** Repeats `listGroups`, and adds trend and verdict. After the first round, failures are logged and the watch continues. */
+  /**
+   * Yields the result of `listGroups` repeatedly, with a pause of `intervalMs` (default: 2,000) in between, and fills
+   * in each group's `trend` and `verdict`. If the first poll fails, the iterator throws. Later failures are logged, and
+   * polling continues.
+   */
   async *watchGroups(
     options: GroupFilter & { readonly intervalMs?: number | undefined } = {},
   ): AsyncIterableIterator<GroupList> {
@@ -89,7 +97,10 @@ export class GroupAdmin {
     );
   }
 
-  /** The same for `describeGroup`. It also marks the partitions that have missed two commits. */
+  /**
+   * Yields the result of `describeGroup` repeatedly, in the same way as `watchGroups`. Partitions that have unread
+   * messages and have missed two expected commits get the flag `standing-still` in `marks`.
+   */
   async *watchGroup(
     group: string,
     options: { readonly intervalMs?: number | undefined } = {},
@@ -104,8 +115,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Describes and verifies all groups in each round, for `zkconsumer monitor`. A round that fails, even the first one,
-   * yields its error.
+   * Polls the cluster for `zkconsumer monitor`, describing and verifying all groups each time. If a poll fails, even
+   * the first one, its error is yielded instead of thrown.
    *
    * @internal
    */
@@ -119,7 +130,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Checks that each partition has exactly one live owner, the one that the assignor chose, and finds stale nodes.
+   * Checks that each partition has exactly one live owner, and that this owner is the one that the assignor chose. It
+   * also reports stale znodes.
    *
    * @throws ConnectorError GROUP_NOT_FOUND
    */
@@ -128,8 +140,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Plans new offsets for a stopped group. With `execute`, writes them to every store that holds offsets of the group, and
-   * reads them back.
+   * Computes new offsets for a stopped group, and returns them. If `execute` is true, it also writes them to every
+   * store (ZooKeeper, Kafka) that holds offsets of the group, and reads them back to check them.
    *
    * @throws ConnectorError GROUP_ACTIVE, COMMIT_FAILED
    */
@@ -140,8 +152,9 @@ export class GroupAdmin {
   }
 
   /**
-   * An offset for each partition of a topic: its start, its end, or the first message that is at least as new as a time (the
-   * end if there is none). Pass them to `seek`, or as `until` to a loop.
+   * Returns an offset for each partition of a topic: the start of the log, its end, or the offset of the first message
+   * at or after the given time (the end if there is no such message). You can pass the result to `seek`, or use it as
+   * the `until` option when you read a stream.
    *
    * @throws ConnectorError BROKER_ERROR (no such topic, or no timestamps), BROKER_UNREACHABLE
    */
@@ -152,15 +165,19 @@ export class GroupAdmin {
   }
 
   /**
-   * The committed offsets of a group.
+   * Returns the committed offsets of a group.
    *
-   * @throws ConnectorError GROUP_NOT_FOUND; CONFIG_INVALID if the stores differ and `offsets.storage` is not set
+   * @throws ConnectorError GROUP_NOT_FOUND; CONFIG_INVALID if ZooKeeper and Kafka hold different offsets and
+   * `offsets.storage` is not set
    */
   exportOffsets(group: string): Promise<NextOffset[]> {
     return this.#call(group, exportOffsets);
   }
 
-  /** Like `resetOffsets`, with an offset for each partition. It writes them unless `execute` is false. */
+  /**
+   * Sets the offsets of a stopped group to the given values. Unlike `resetOffsets`, it writes by default: pass
+   * `execute: false` for a dry run.
+   */
   async importOffsets(
     group: string,
     offsets: Iterable<NextOffset>,
@@ -173,8 +190,9 @@ export class GroupAdmin {
   }
 
   /**
-   * Plans to delete the offsets of topics, or single partitions, that no member subscribes to. With `execute`, deletes
-   * them: from both stores, or only from that of `offsets.storage`.
+   * Returns the offsets that would be deleted for the given topics or partitions. No member may be subscribed to these
+   * topics. If `execute` is true, it also deletes the offsets: from both ZooKeeper and Kafka, or only from the store
+   * that `offsets.storage` names.
    *
    * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE, MIGRATION_BLOCKED; CONFIG_INVALID for a topic without offsets
    */
@@ -189,7 +207,7 @@ export class GroupAdmin {
   }
 
   /**
-   * The members of a group with their partitions.
+   * Returns the members of a group with their assigned partitions.
    *
    * @throws ConnectorError GROUP_NOT_FOUND
    */
@@ -198,8 +216,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Finds the static member with this `group.instance.id`. With `execute`, removes it, so that the others get its
-   * partitions before its session has expired.
+   * Finds the static member with this `group.instance.id`. If `execute` is true, it also removes the member from the
+   * group, so that the other members get its partitions without waiting for its session to expire.
    *
    * @throws ConnectorError GROUP_NOT_FOUND; CONFIG_INVALID if the group has no such member
    */
@@ -214,19 +232,21 @@ export class GroupAdmin {
   }
 
   /**
-   * Deletes a stopped group with its offsets: from both stores, or only from that of `offsets.storage`.
+   * Deletes a stopped group and its offsets: from both ZooKeeper and Kafka, or only from the store that
+   * `offsets.storage` names.
    *
    * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE
    */
   async deleteGroup(group: string, ...surplus: never[]): Promise<DeletedGroup> {
-    // `{ execute: false }`, as the other methods have it, must not be ignored.
+    // Reject extra arguments. A caller who passes `{ execute: false }`, as to the other methods, expects a dry run and
+    // must not lose the group.
     if (surplus.length > 0) throw wrongArguments(['deleteGroup takes no options: it always deletes']);
     return this.#call(group, deleteGroup);
   }
 
   /**
-   * How far a group has moved to the coordinator, and what is in the way. With `waitMs`, it resolves as soon as the status
-   * is `ok`, or with the last one when the time is over.
+   * Reports the progress of a group's migration from ZooKeeper to the coordinator, and anything that blocks it. If
+   * `waitMs` is given, it resolves as soon as the status is `ok`, or with the latest status when that time has passed.
    *
    * @throws ConnectorError GROUP_NOT_FOUND
    */
@@ -237,9 +257,11 @@ export class GroupAdmin {
   }
 
   /**
-   * Tells the migrating members of a running group to move to the coordinator. With `waitMs`, it waits until they have.
+   * Tells the members of a running group (`group.membership=migrating`) to move from ZooKeeper to the coordinator. If
+   * `waitMs` is given, it waits up to that long for the switch to complete.
    *
-   * @throws ConnectorError GROUP_NOT_FOUND; MIGRATION_BLOCKED if it is refused, or is called off or late while it waits
+   * @throws ConnectorError GROUP_NOT_FOUND; MIGRATION_BLOCKED if the switch is refused, or if it is cancelled or times
+   * out while this call waits
    */
   async switchToCoordinator(group: string, options: WaitOptions = {}): Promise<MigrationStatus> {
     assertGroup(group);
@@ -247,7 +269,10 @@ export class GroupAdmin {
     return switchTo(this.#setup, group, 'coordinator', options.waitMs);
   }
 
-  /** Undoes `switchToCoordinator`, and fails like it. If no member runs, it moves the offsets back itself. */
+  /**
+   * Undoes `switchToCoordinator`, and throws the same errors. If no member is running, this call moves the offsets back
+   * itself.
+   */
   async switchToZookeeper(group: string, options: WaitOptions = {}): Promise<MigrationStatus> {
     assertGroup(group);
     assertOptions('switchToZookeeper', options, ['waitMs']);
@@ -255,7 +280,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Deletes a group that has switched from ZooKeeper. After that, it cannot go back.
+   * Completes a migration by deleting the znodes of a group that has switched to the coordinator. After that, the group
+   * cannot switch back.
    *
    * @throws ConnectorError GROUP_NOT_FOUND, MIGRATION_BLOCKED
    */
@@ -269,7 +295,12 @@ export class GroupAdmin {
     return withCluster(this.#setup, (access) => work(access, group));
   }
 
-  /** @param roundOf - what a failed round yields; without it, the first one throws and the others yield nothing */
+  /**
+   * Runs `work` repeatedly, each time with new connections, and yields its results.
+   *
+   * @param roundOf - converts the error of a failed poll into a value to yield. If it is omitted, a failure of the
+   * first poll is thrown, and later failures are only logged.
+   */
   async *#watch<T>(
     work: (access: ClusterAccess) => Promise<T>,
     intervalMs = DEFAULT_INTERVAL_MS,

@@ -4,12 +4,18 @@ import { worstFirst, type Reading, type Readings } from './describe';
 import { judge, type Judgement, type Look } from './judge';
 import type { GroupDescription, PartitionDescription } from './types';
 
-/** Two automatic commits of a ZooKeeper group, between which its lag always grows. */
+/**
+ * The period over which the lag trend is measured. It spans two default commit intervals of a ZooKeeper group, because
+ * the lag always grows between commits.
+ */
 const WINDOW_MS = 120_000;
-/** How long a group that is out of sight is remembered. */
+/** How long the history of a missing group is kept while an outage makes the list of groups incomplete. */
 const OUTAGE_MS = 3_600_000;
 
-/** The lag within the window, oldest first. An object for each round would take much more memory. */
+/**
+ * Lag samples of the last `WINDOW_MS`, oldest first. Two parallel arrays take much less memory than an object per
+ * sample.
+ */
 interface Samples {
   readonly times: readonly number[];
   readonly lags: readonly number[];
@@ -18,12 +24,15 @@ interface Samples {
 interface Past {
   readonly atMs: number;
   readonly judgement: Judgement | undefined;
-  /** As of the last round in which the group was stable, unless it has been empty since. */
+  /**
+   * The group's topics that had no subscriber when the group was last seen stable. Cleared when the group becomes
+   * empty.
+   */
   readonly unsubscribed: readonly string[];
   readonly series: ReadonlyMap<string, Samples>;
 }
 
-/** Adds to each round of a watch what the earlier rounds show. */
+/** Remembers earlier polls of a watch, and uses them to add the lag trend and the verdict to each new result. */
 export class LagHistory {
   readonly #groups = new Map<string, Past>();
   readonly #givenIntervalMs: number | undefined;
@@ -49,7 +58,8 @@ export class LagHistory {
     const past = this.#groups.get(group);
     const hasMembers = members > 0;
     const unsubscribed = reading.unsubscribed ?? (state === 'Empty' ? [] : (past?.unsubscribed ?? []));
-    // Members do not commit to the store of a second row, nor to that of a stale offset.
+    // Find the row with the offset that the members actually use. A partition has a second row if ZooKeeper and Kafka
+    // disagree, but members commit neither to that row's store nor to an offset that is flagged as stale.
     const inUse = groupBy(
       description.partitions.filter(({ marks }) => !marks.includes('stale-offset')),
       keyOf,
@@ -79,7 +89,7 @@ export class LagHistory {
         marks: track?.verdict === 'stalled' ? [...row.marks, 'standing-still'] : row.marks,
       };
     });
-    // A total of more or fewer partitions cannot be compared with the earlier ones, so it starts a new series.
+    // Totals over different numbers of partitions are not comparable, so each partition count has its own series.
     const trend = trendAt(`total of ${countedPartitions}`, lag);
     this.#groups.set(group, { atMs, judgement: judgement ?? past?.judgement, unsubscribed, series });
     const verdict = judgement?.verdict ?? 'unknown';
@@ -90,7 +100,8 @@ export class LagHistory {
 function positionOf(row: PartitionDescription, { isPartial }: Reading): Look['position'] {
   const { currentOffset: offset, logEndOffset: end, lag, lagSeconds, marks, error } = row;
   const isKnown = offset === null ? error === null && !isPartial : lag !== null;
-  // Nothing waits either if the whole backlog was deleted, but the group has not read it.
+  // `lagSeconds` is also 0 if retention has deleted the whole backlog. That does not count as caught up, because the
+  // group never read those messages.
   const isDone = lag === 0 || (lagSeconds === 0 && !marks.includes('out-of-range'));
   return end !== null && isKnown ? { offset, end, isDone } : null;
 }
@@ -98,7 +109,7 @@ function positionOf(row: PartitionDescription, { isPartial }: Reading): Look['po
 function withSample({ times, lags }: Samples, lag: number, atMs: number): Samples {
   let first = 0;
   while ((times[first + 1] ?? atMs) <= atMs - WINDOW_MS) first += 1;
-  // After an outage, the figure from before it must not stand for the last two minutes.
+  // Drop a baseline sample from before a long gap in polling, so that the trend describes recent time only.
   if (times.length > first + 1 && (times[first] ?? atMs) < atMs - 2 * WINDOW_MS) first += 1;
   return { times: times.slice(first).concat(atMs), lags: lags.slice(first).concat(lag) };
 }

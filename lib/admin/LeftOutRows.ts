@@ -1,9 +1,9 @@
-/** Counts the rows of an offsets file that are not imported, by their reason. */
+/** Counts the skipped rows of an offsets file, grouped by the reason for skipping them. */
 export class LeftOutRows {
   readonly #reasons = new Map<string, { readonly first: string; readonly count: number }>();
   #total = 0;
 
-  /** Null if there are none. */
+  /** A sentence that says how many rows were skipped and why. Null if no row was skipped. */
   get summary(): string | null {
     if (this.#total === 0) return null;
     const parts = Array.from(

@@ -6,7 +6,7 @@ import { shownValue } from '../common/shownValue';
 import type { TopicPartition } from '../common/types';
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 
-/* JavaScript callers can pass anything. */
+/* Runtime checks of the arguments of `GroupAdmin`, because JavaScript callers can pass anything. */
 
 const MAX_GROUP_BYTES = 0x7fff;
 
@@ -76,7 +76,7 @@ const OPTIONS = {
     ),
 };
 
-/** Checks the options of a method that takes those of these names. */
+/** Throws if `options` has a property that is not listed in `names`, or if a listed option has an invalid value. */
 export function assertOptions(
   method: string,
   options: object,

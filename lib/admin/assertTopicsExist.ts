@@ -7,8 +7,9 @@ import { setUpAdmin } from './setUpAdmin';
 import type { AdminSettings } from './types';
 
 /**
- * Rejects if a topic is known to be missing or forbidden, or to lack one of the partitions. It joins no group and creates nothing. Illegal names and
- * outages are left to the connector, which reports them better, or waits.
+ * Rejects if a topic is known to be missing or unauthorized, or to lack one of the given partitions. The check joins no
+ * group and creates no topic. It ignores illegal topic names and outages, because the connector reports the former
+ * better and waits out the latter.
  */
 export async function assertTopicsExist(
   settings: AdminSettings,

@@ -11,7 +11,10 @@ import { assertExists, readStoppedGroup } from './groups/readGroups';
 import { removeGroupNodes, removeTracesOfOffsets } from './groups/removeGroupNodes';
 import type { DeletedGroup } from './types';
 
-/** Kafka comes first, because it may refuse. With `offsets.storage`, only the offsets in that store are deleted. */
+/**
+ * Deletes a stopped group. It is deleted from Kafka before ZooKeeper, because the coordinator may refuse. If
+ * `offsets.storage` is set, only the data in that store is deleted.
+ */
 export async function deleteGroup(access: ClusterAccess, group: string): Promise<DeletedGroup> {
   const record = await readStoppedGroup(access, group);
   assertExists(access, record);

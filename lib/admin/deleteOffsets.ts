@@ -140,8 +140,9 @@ function offsetsOf(record: GroupRecord): DeletedOffset[] {
 }
 
 /**
- * Kafka comes first, because it may refuse, and a migration copies its offsets to ZooKeeper. There nothing keeps a member
- * from subscribing meanwhile, so the group is read again.
+ * Deletes the planned offsets. Kafka goes first, because the coordinator may refuse, and because a migration would copy
+ * Kafka's offsets to ZooKeeper again. ZooKeeper cannot stop a member from subscribing during the deletion, so the group
+ * is checked again afterwards.
  */
 async function carryOut(
   access: ClusterAccess,

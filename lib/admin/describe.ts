@@ -36,42 +36,57 @@ import type {
   PartitionMark,
 } from './types';
 
-/** A timestamp that lies further in the future tells nothing about the age. */
+/**
+ * The tolerated clock skew. If a message's timestamp is further in the future than this, its age is reported as
+ * unknown.
+ */
 const CLOCK_SKEW_MS = 10_000;
 
-/** A description, and what else a watch needs for its verdict. */
+/** The description of a group, plus the extra data that a watch needs to compute the group's verdict. */
 export interface Reading {
   readonly description: GroupDescription;
-  /** Its topics that no member subscribes to, sorted. Null if that is unknown: only a stable group shows all subscriptions. */
+  /**
+   * The group's topics that no member subscribes to, sorted. Null unless the group is stable, because only a stable
+   * group reveals all subscriptions.
+   */
   readonly unsubscribed: readonly string[] | null;
-  /** ZooKeeper or the coordinator could not be read, so an offset that is missing may exist. */
+  /** True if ZooKeeper or the coordinator could not be read, so a partition that shows no offset may still have one. */
   readonly isPartial: boolean;
 }
 
 export interface Readings {
   readonly reports: readonly Reading[];
-  /** The sides whose groups may be missing. */
+  /**
+   * The stores (ZooKeeper, Kafka) that could not be read completely, so some of their groups may be missing from
+   * `reports`.
+   */
   readonly unlisted: readonly OffsetsStorage[];
-  /** Why something is missing, in any group or in the list. */
+  /** The messages of all errors that occurred while listing or reading the groups. */
   readonly errors: readonly string[];
 }
 
-/** The groups that pass a filter. */
+/** The groups that match a filter, and a function that describes each of them. */
 interface Selection extends Omit<Readings, 'reports'> {
   readonly records: readonly GroupRecord[];
   readonly describe: (record: GroupRecord) => Reading;
 }
 
-/** A partition of a group, with none, one or two positions. The first one counts. */
+/**
+ * A partition with the group's committed offsets: none, one, or two if ZooKeeper and Kafka disagree. The first offset
+ * is the one in effect.
+ */
 interface Entry extends TopicPartition {
   readonly positions: readonly Position[];
-  /** The brokers do not know it. */
+  /** True if the partition is not in the brokers' metadata. */
   readonly isGone: boolean;
-  /** Its only offset is in ZooKeeper, where the group's members do not look. */
+  /**
+   * True if the partition has an offset only in ZooKeeper, while the group's members read their offsets only from
+   * Kafka.
+   */
   readonly isLeftover: boolean;
 }
 
-/** What the leaders say about the logs. */
+/** The start and end offsets of the partitions, and the timestamps of their first unread messages. */
 interface Logs extends LogBounds {
   readonly timeAt: (at: NextOffset) => MessageTime;
   readonly nowMs: number;
@@ -79,7 +94,9 @@ interface Logs extends LogBounds {
 
 type Lag = Pick<PartitionDescription, 'currentOffset' | 'logEndOffset' | 'lag' | 'lagSeconds'>;
 
-/** Without the owners in ZooKeeper, which a list does not show. */
+/**
+ * Reads the groups for `listGroups`. It skips the contents of the owner znodes, because the list does not show owners.
+ */
 export async function readList(access: ClusterAccess, { group, topic }: GroupFilter): Promise<Readings> {
   const all = await readAllGroups(access, { group, topic, readsOwners: false });
   const { records, describe, ...gaps } = await describeAll(access, all, { group, topic });
@@ -90,7 +107,7 @@ export function listOf({ reports, errors }: Readings): GroupList {
   return { groups: reports.map(({ description }) => summaryOf(description)).sort(worstFirst), errors };
 }
 
-/** What `listGroups` says about the group. */
+/** Reduces a full description to the fields that `listGroups` returns. */
 export function summaryOf(description: GroupDescription): GroupSummary {
   const { group, kind, protocol, migrationPhase, state, members, lag, lagSeconds, trend } = description;
   const { countedPartitions, isLagComplete, isLagSecondsComplete, outOfRange, storesDiffer, verdict } =
@@ -124,7 +141,7 @@ export async function readOne(access: ClusterAccess, group: string): Promise<Rea
   return readingOf(record, entries, await readLogs(access, entries));
 }
 
-/** Reads the logs of all these groups at once. */
+/** Applies the filter to the groups, then looks up the log offsets and message timestamps for all of them together. */
 export async function describeAll(
   access: ClusterAccess,
   { records, unlisted, errors }: Awaited<ReturnType<typeof readAllGroups>>,
@@ -143,7 +160,7 @@ export async function describeAll(
   return {
     records: [...shown.keys()],
     describe: (record) => readingOf(record, shown.get(record) ?? [], logs),
-    // A group that could not be read may be one that reads the topic.
+    // The topic filter may have dropped a group only because the group could not be read. The list is then incomplete.
     unlisted: [...new Set([...unlisted, ...records.flatMap((one) => (shown.has(one) ? [] : one.unread))])],
     errors: messagesOf([...errors, ...records.flatMap((one) => errorsOf(one, shown.get(one) ?? [], logs))]),
   };
@@ -165,13 +182,16 @@ function readingOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): 
   };
 }
 
-/** All partitions of the topics that the group reads or has offsets in, and offsets of partitions that are gone. */
+/**
+ * Returns an entry for every partition of the topics that the group reads or has offsets in. Deleted partitions that
+ * still have an offset are included.
+ */
 function entriesOf({ metadata, storage }: ClusterAccess, record: GroupRecord): Entry[] {
   const { zookeeper, kafka } = record;
   const positions = positionsOf(record, storage);
   const readsOnlyKafka =
     storeOf(record, storage) === null && kindOf(record) === 'coordinator' && (kafka?.members.length ?? 0) > 0;
-  // A migration also locks partitions that do not exist yet.
+  // Ignore owner znodes while a migration uses them as locks, because it also locks partitions that do not exist yet.
   const owned = readsThrough(phaseOf(record) ?? 'zookeeper') === 'zookeeper' ? zookeeper?.owned : [];
   const mentioned = [...Array.from(positions.values(), ([at]) => at), ...(owned ?? [])];
   const topics = new Set([...mentioned.map(({ topic }) => topic), ...subscribedTopics(record)]);
@@ -186,7 +206,10 @@ function entriesOf({ metadata, storage }: ClusterAccess, record: GroupRecord): E
   }));
 }
 
-/** Runs after the offsets were read, so that a busy group is never ahead of the end. */
+/**
+ * Looks up log offsets and message timestamps. Call it after reading the committed offsets, or an active group could
+ * appear to be beyond the end of the log.
+ */
 async function readLogs(access: ClusterAccess, entries: readonly Entry[]): Promise<Logs> {
   progressOf(access, 'reading the ends of the logs', 0);
   const bounds = await logBounds(access, entries);
@@ -198,7 +221,10 @@ async function readLogs(access: ClusterAccess, entries: readonly Entry[]): Promi
   return { ...bounds, timeAt, nowMs };
 }
 
-/** Only worth a warning, because the lag in messages needs no permission to read them. */
+/**
+ * True if the timestamp could not be read because the client lacks permission for the topic. That causes only a
+ * warning, because the lag in messages does not need Read permission.
+ */
 function isForbidden(time: MessageTime): boolean {
   return ConnectorError.is(time) && time.context.brokerCode === TOPIC_AUTHORIZATION_FAILED;
 }
@@ -215,7 +241,10 @@ function isOutOfRange(position: Position | undefined, { starts, ends }: LogBound
   return offset < (orNull(starts.get(key)) ?? 0) || offset > (orNull(ends.get(key)) ?? Infinity);
 }
 
-/** Null if no message is waiting, or that is unknown. Retention may have deleted the message at the committed offset. */
+/**
+ * Returns the offset of the first unread message: the committed offset, or the log start if retention has deleted that
+ * message. Returns null if there is no unread message, or if that is unknown.
+ */
 function firstUnread(at: Position, { starts, ends }: LogBounds): NextOffset | null {
   const { topic, partition, offset } = at;
   if (ConnectorError.is(offset)) return null;
@@ -227,7 +256,8 @@ function firstUnread(at: Position, { starts, ends }: LogBounds): NextOffset | nu
 function lagOf(at: TopicPartition, position: Position | undefined, logs: Logs): Lag {
   const currentOffset = orNull(position?.offset);
   const logEndOffset = orNull(logs.ends.get(keyOf(at)));
-  // An offset beyond the end belongs to an earlier topic of this name, or to a log that was truncated.
+  // The lag is also unknown if the offset is beyond the end of the log. Such an offset belongs to an earlier topic of
+  // the same name, or to a log that was truncated.
   if (
     position === undefined ||
     currentOffset === null ||
@@ -247,7 +277,7 @@ function lagOf(at: TopicPartition, position: Position | undefined, logs: Logs): 
 function ageOf(time: MessageTime, nowMs: number): number | null {
   if (time === 'no message') return 0;
   if (typeof time !== 'number' || time > nowMs + CLOCK_SKEW_MS) return null;
-  // 0 says that nothing is waiting.
+  // Report at least 1, because 0 means that there is no unread message.
   return Math.max(1, Math.round((nowMs - time) / 1000));
 }
 
@@ -265,7 +295,7 @@ function totalsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): G
     state: stateOf(record, entries),
     members: membersOf(record).length,
     lag: known.length === 0 ? null : known.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
-    // If the waiting messages have no timestamps, the age is unknown, even if other partitions are up to date.
+    // If the unread messages have no timestamps, report null rather than the 0 of the partitions that are up to date.
     lagSeconds: oldest > 0 || hasAllAges ? oldest : null,
     trend: null,
     verdict: null,
@@ -300,7 +330,8 @@ function stateOf(record: GroupRecord, entries: readonly Entry[]): GroupSummary['
 
 function rowsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): PartitionDescription[] {
   const { group, zookeeper } = record;
-  // Migrating members have partitions at the coordinator before they read through it.
+  // Ignore the coordinator's assignment while the group still consumes through ZooKeeper. Migrating members get an
+  // assignment there before they use it.
   const kafka = kindOf(record) === 'zookeeper' ? null : record.kafka;
   const nodes = new Map(zookeeper?.owners.map((node) => [keyOf(node), node]));
   const members = new Map(
@@ -354,7 +385,10 @@ function errorsOf(
   return [...errors, zookeeper?.subscribed, ...ofPartitions].filter((one) => ConnectorError.is(one));
 }
 
-/** Lost messages first, then by the verdict, then by the lag. A lag that is unknown may be the worst, unless the group is empty. */
+/**
+ * Sorts the groups in the worst condition first: those with out-of-range offsets (lost messages), then by verdict, then
+ * by lag. An unknown lag sorts as the largest, unless the group is empty.
+ */
 export function worstFirst(a: GroupSummary, b: GroupSummary): number {
   const placeOf = ({ verdict }: GroupSummary): number => VERDICTS.indexOf(verdict ?? 'unknown');
   const rankOf = ({ lag, state }: GroupSummary): number => lag ?? (state === 'Empty' ? -1 : Number.MAX_VALUE);

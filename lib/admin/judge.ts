@@ -1,6 +1,6 @@
 import type { Verdict } from './types';
 
-/** The worst first. A group gets the worst verdict of its partitions. */
+/** All verdicts, from worst to best. A group gets the worst verdict of its partitions. */
 export const VERDICTS: readonly Verdict[] = [
   'stalled',
   'falling-behind',
@@ -12,37 +12,47 @@ export const VERDICTS: readonly Verdict[] = [
 ];
 
 /**
- * The longest of the usual defaults: of ZooKeeper groups and Kafka Connect. ZooKeeper and brokers do not know it, and a
- * late verdict is better than a false one.
+ * The commit interval that is assumed at first, since neither ZooKeeper nor the brokers know the real one. It is the
+ * longest common default (ZooKeeper groups, Kafka Connect), because a late verdict is better than a false one.
  */
 const DEFAULT_INTERVAL_MS = 60_000;
-/** A rebalance or a large batch delays a commit, however short the interval is. */
+/**
+ * The minimum wait before a commit counts as overdue. A rebalance or a large batch can delay a commit, however short
+ * the commit interval is.
+ */
 const MIN_PATIENCE_MS = 30_000;
-/** How far a reader that keeps up may be behind when it commits. */
+/** A consumer still counts as keeping up if its commit reaches the end offset that the log had this long ago. */
 const SLACK_MS = 10_000;
-/** How much one commit can change the estimated interval. It may be an extra one at a rebalance, or end a long hang. */
+/**
+ * Factors that limit how far one commit can shrink or grow the estimated commit interval. A single commit may be an
+ * outlier, such as an extra commit at a rebalance, or the first commit after a long hang.
+ */
 const SHRINK = 0.8;
 const GROW = 5;
-/** A change of the lag by less than this share of what was read is chance. */
+/** A change in lag counts as noise if it is less than this fraction of the messages consumed in the same period. */
 const NOISE = 0.05;
 
-/** What a round shows of a partition. It has no timestamps, since producers can set them to anything. */
+/**
+ * The state of a partition in one poll. Message timestamps are not used, because producers can set them to anything.
+ */
 export interface Look {
   readonly topic: string;
   readonly isSubscribed: boolean;
-  /** Null if it cannot be read. */
+  /** The committed offset and end offset, or null if they could not be read. */
   readonly position: Position | null;
 }
 
 interface Position {
-  /** Null before the first commit. */
+  /** The committed offset, or null before the first commit. */
   readonly offset: number | null;
   readonly end: number;
-  /** At most aborted messages and markers follow the offset. */
+  /** True if nothing is left to consume, apart from aborted messages and transaction markers. */
   readonly isDone: boolean;
 }
 
-/** A commit lies between two rounds, so the lag that it has left is known only within bounds. */
+/**
+ * An observed commit. It happened at some time between two polls, so only bounds are known for the lag right after it.
+ */
 interface Commit {
   readonly atMs: number;
   readonly offset: number;
@@ -51,22 +61,27 @@ interface Commit {
 }
 
 interface Track {
-  /** Null if it does not count: it has no offset, and no messages or no reader. */
+  /**
+   * The partition's verdict. Null excludes the partition from the group's verdict, because it has no committed offset
+   * and is either empty or has no subscriber.
+   */
   readonly verdict: Verdict | null;
   readonly offset: number | null;
   readonly wasSubscribed: boolean;
-  /** The ends of the log, from the last one that is older than the slack. */
+  /**
+   * Recent samples of the end offset, oldest first. They start with the newest sample that is at least `SLACK_MS` old.
+   */
   readonly ends: readonly { readonly atMs: number; readonly end: number }[];
-  /** Since when messages have been waiting at this offset. */
+  /** When unread messages were first seen at the current committed offset. Null if none are waiting. */
   readonly waitingSinceMs: number | null;
-  /** -Infinity if no commit was seen. */
+  /** When the last commit was observed, or -Infinity if none was. */
   readonly committedAtMs: number;
   readonly intervalMs: number;
-  /** The latest commits in a row that have not reached the end. */
+  /** The most recent consecutive commits that did not catch up with the end of the log. */
   readonly commits: readonly Commit[];
 }
 
-/** The verdict on a group, and all that the next one needs to know of the past. */
+/** The verdict on a group, and the per-partition history that is needed to compute the next verdict. */
 export interface Judgement {
   readonly verdict: Verdict;
   readonly tracks: ReadonlyMap<string, Track>;
@@ -76,13 +91,14 @@ interface Round {
   readonly atMs: number;
   readonly hasMembers: boolean;
   readonly looks: ReadonlyMap<string, Look>;
-  /** `auto.commit.interval.ms`, if the settings have it. */
+  /** The `auto.commit.interval.ms` setting, or undefined if the user did not set it. */
   readonly givenIntervalMs: number | undefined;
 }
 
 /**
- * Judges a group by how its commits and the ends of its logs move. The lag grows between two commits however fast the
- * reader is, so only the lag that a commit leaves counts, and how long the next commit takes to come.
+ * Computes a group's verdict from the movement of its committed offsets and end offsets. The lag grows between commits
+ * however fast the consumer is, so the verdict depends only on the lag right after each commit, and on the wait for the
+ * next commit.
  */
 export function judge(before: Judgement | undefined, round: Round): Judgement {
   const tracks = new Map<string, Track>();
@@ -118,7 +134,8 @@ function advance(
   round: Round,
 ): Track {
   const { atMs, givenIntervalMs } = round;
-  // A stopped group that is started gets time for its first commit. Only once, or a crash loop would never be stalled.
+  // Reset the history when a stopped group starts, to give it time for its first commit. This happens only once,
+  // because otherwise a group in a crash loop would never be reported as stalled.
   const isStarted = isSubscribed && earlier?.wasSubscribed === false;
   const before = (isStarted ? undefined : earlier) ?? {
     wasSubscribed: isSubscribed,
@@ -137,10 +154,12 @@ function advance(
   };
   if (isDone) return { ...track, verdict: 'keeping-up', waitingSinceMs: null, commits: [] };
   const hasArrivals = before.waitingSinceMs !== null || end > (before.ends.at(-1)?.end ?? end);
-  // A job without members may read only some partitions of a topic.
+  // Ignore a partition without an offset if it is empty or has no subscriber. A job that commits without joining the
+  // group may read only some partitions of a topic.
   if (offset === null && (end === 0 || !before.wasSubscribed))
     return { ...track, verdict: null, waitingSinceMs: null };
-  // A reader that has started at the end looks like one that hangs on its first message.
+  // Without an offset or new messages, a consumer that started at the end cannot be told from one that hangs on its
+  // first message.
   if (offset === null && !hasArrivals) return { ...track, verdict: 'unknown' };
   return { ...track, waitingSinceMs: track.waitingSinceMs ?? atMs };
 }
@@ -160,13 +179,16 @@ function afterCommit(before: Track, offset: number, end: number, round: Round): 
   const isRewound = offset < (before.offset ?? 0);
   const commit = { atMs, offset, minLag: (before.ends.at(-1)?.end ?? end) - offset, maxLag: end - offset };
   const commits = since(atMs - 2 * patienceMs, [...(isRewound ? [] : before.commits), commit]);
-  // It gets some time to work off a burst.
+  // A consumer that was keeping up keeps that verdict for a grace period, so that it can work off a burst.
   const isBrief =
     before.verdict === 'keeping-up' && !isRewound && atMs - (commits[0] ?? commit).atMs < patienceMs;
   return { ...track, commits, verdict: isBrief ? 'keeping-up' : directionOf(commits, before.verdict) };
 }
 
-/** The interval is at least as long as messages have waited for a commit, and at most the time between two commits. */
+/**
+ * Updates the estimate of the commit interval after a commit. The real interval is at least as long as messages waited
+ * for this commit, and at most the time since the previous commit.
+ */
 function intervalOf(
   { intervalMs, waitingSinceMs, committedAtMs }: Track,
   { atMs, givenIntervalMs }: Round,
@@ -178,7 +200,10 @@ function intervalOf(
   );
 }
 
-/** Compares the lowest lags of the earlier and the later commits, which a single burst does not raise. */
+/**
+ * Decides whether the lag is growing, shrinking or steady. It compares the lowest lag in the earlier and the later half
+ * of the commits, because a single burst does not raise a minimum.
+ */
 function directionOf(commits: readonly Commit[], before: Verdict | null): Verdict {
   if (commits.length < 2) return 'behind';
   const lowestOf = (some: readonly Commit[]): Commit => some.reduce((a, b) => (b.maxLag < a.maxLag ? b : a));
@@ -187,14 +212,14 @@ function directionOf(commits: readonly Commit[], before: Verdict | null): Verdic
   const noise = NOISE * (late.offset - early.offset);
   if (late.minLag > early.maxLag + noise) return 'falling-behind';
   if (late.maxLag < early.minLag - noise) return 'catching-up';
-  // Within the bounds, a direction can last, but not begin.
+  // The two lag ranges overlap. That is enough to keep the previous direction, but not to report a new one.
   const leaning = late.maxLag > early.maxLag ? 'falling-behind' : 'catching-up';
   return leaning === before && Math.abs(late.maxLag - early.maxLag) > noise ? before : 'behind';
 }
 
 function isOverdue({ waitingSinceMs, intervalMs }: Track, lastCommitMs: number, round: Round): boolean {
   const { atMs, givenIntervalMs = DEFAULT_INTERVAL_MS } = round;
-  // While the group commits elsewhere, the partition may only be waiting for its turn.
+  // If the group has recently committed other partitions, it may just not have reached this one yet, so wait longer.
   const isBusy = atMs - lastCommitMs <= patienceOf(intervalMs);
   return atMs - (waitingSinceMs ?? atMs) > patienceOf(Math.max(intervalMs, isBusy ? givenIntervalMs : 0));
 }
@@ -203,7 +228,7 @@ function patienceOf(intervalMs: number): number {
   return Math.max(MIN_PATIENCE_MS, 2 * intervalMs);
 }
 
-/** From the last entry that is at least this old. */
+/** Drops old entries. The result starts with the last entry at or before `startMs`, if there is one. */
 function since<T extends { readonly atMs: number }>(startMs: number, entries: readonly T[]): T[] {
   return entries.slice(
     Math.max(

@@ -6,7 +6,10 @@ import type { ClusterAccess } from './cluster/ClusterAccess';
 import { unknownTopic } from './cluster/logOffsets';
 import { logRanges, offsetsAt, type LogRange } from './resetTargets';
 
-/** Rejects unless the offsets of all partitions are known, because a loop reads a partition that is not listed to its end. */
+/**
+ * Returns an offset for every partition of the topic. It rejects if any offset is unknown, because a stream that gets
+ * the result as `until` would read a missing partition to its end.
+ */
 export async function listOffsets(
   access: ClusterAccess,
   topic: string,

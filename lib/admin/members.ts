@@ -41,7 +41,7 @@ export async function removeMember(
   assertComplete(record);
   const { pool } = access.cluster;
   const coordinator = record.kafka?.coordinator;
-  // Kafka 2.3 has static members, but does not tell their names either.
+  // Check the version first. Kafka 2.3 has static members, but can neither remove them nor report their instance ids.
   if (
     coordinator !== undefined &&
     ((await pool.versionsOf(coordinator)).of(LEAVE_GROUP) ?? 0) < LEAVE_BY_INSTANCE_ID
@@ -60,7 +60,7 @@ export async function removeMember(
   }
   if (execute) {
     const { errorCode } = await pool.request(coordinator, removeMemberRequest(group, instanceId));
-    // Its session may have just expired.
+    // UNKNOWN_MEMBER_ID counts as success, because the member's session may have just expired.
     if (errorCode !== NONE && errorCode !== UNKNOWN_MEMBER_ID)
       throw groupError(errorCode, 'LeaveGroup', coordinator, group);
   }
@@ -71,9 +71,10 @@ function assignedMembers(record: GroupRecord): AssignedMember[] {
   const members = membersOf(record).sort((a, b) => (a.consumerId < b.consumerId ? -1 : 1));
   const ids = new Set(members.map(({ consumerId }) => consumerId));
   const nodes = record.zookeeper?.owners.filter(({ staleness }) => staleness === null) ?? [];
-  // kafka-node writes the id without a thread number.
+  // The owner may be a plain consumer id, because kafka-node writes it without a thread number.
   const owned = groupBy(nodes, ({ threadId }) => (ids.has(threadId) ? threadId : consumerOfThread(threadId)));
-  // Migrating members have partitions at the coordinator before they read through it.
+  // Ignore the coordinator's assignment while the group still consumes through ZooKeeper. Migrating members get an
+  // assignment there before they use it.
   const coordinated = kindOf(record) === 'zookeeper' ? [] : record.kafka?.members;
   const assigned = new Map(
     coordinated?.map(({ memberId, consumerId, partitions }) => [

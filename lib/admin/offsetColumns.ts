@@ -1,7 +1,10 @@
 import { excerpt } from '../common/excerpt';
 import { shortList } from '../common/partitionNames';
 
-/** What a title means, in lower case and with only its letters and digits. The first match counts. */
+/**
+ * Patterns that classify a column title, after it is lowercased and stripped to letters and digits. The first match
+ * wins.
+ */
 const MEANINGS = [
   ['group', /^(consumer)?group(id|name)?$/],
   ['topic', /^(kafka)?topic(name)?$/],
@@ -13,19 +16,22 @@ const MEANINGS = [
   ['other', /^((new|consumer|offset)?lag(s|seconds)?|messagesbehind|trend|store|marks)$/],
   ['other', /^(owner|host|(consumer|client|member|instance|groupinstance)(id)?)$/],
   ['unknown', /(time|timestamp|date|committed(at|by))$/],
-  // "Last offset" is the group's in one tool, and the log's in another.
+  // These titles are ambiguous: "Last offset" means the committed offset in one tool, and the end offset in another.
   ['doubtful', /offset|commit|position|^(new|next|target|resetto)$/],
 ] as const;
 
 type Meaning = (typeof MEANINGS)[number][0];
 
 export interface Columns {
-  /** The indexes of `[group,] topic, partition, offset`. */
+  /** The column indexes of the group (if there is one), topic, partition and offset, in that order. */
   readonly used: readonly number[];
   readonly unknownTitles: readonly string[];
 }
 
-/** Null if these cells are not a header. Throws rather than guess, because the end of the log would skip all messages. */
+/**
+ * Finds the relevant columns in a header row. Returns null if the row is not a header. Throws if the offset column is
+ * ambiguous, because importing end offsets by mistake would skip all messages.
+ */
 export function columnsOf(titles: readonly string[], where: string): Columns | null {
   const meanings = titles.map(meaningOf);
   if (!meanings.includes('topic') || !meanings.includes('partition')) return null;
@@ -51,7 +57,10 @@ export function columnsOf(titles: readonly string[], where: string): Columns | n
   };
 }
 
-/** Whether these titles end with a figure such as the lag or the end of the log, and have no offset. */
+/**
+ * True if these titles have no column of committed offsets, and the last one names another number, such as the lag or
+ * the end offset.
+ */
 export function namesOtherFigure(titles: readonly string[]): boolean {
   const meanings = titles.map(meaningOf);
   return meanings.includes('topic') && !meanings.includes('offset') && meanings.at(-1) === 'other';

@@ -2,25 +2,30 @@ import { excerpt } from '../common/excerpt';
 import { columnsOf, namesOtherFigure, type Columns } from './offsetColumns';
 import { isTotalLabel, looksLikeTotal } from './totalRows';
 
-/* Rows are read one by one, so that a wrong file is refused at its first wrong row, and never fills the memory. */
+/*
+ * Parses offsets files row by row, so that an invalid file is rejected at its first bad row and never fills the memory.
+ */
 
-/** Of a line, or an entry in JSON. The longest name of a group is half as long. */
+/** The maximum length of a line or JSON entry. It is twice the length of the longest possible group name. */
 const MAX_ROW_CHARS = 1 << 16;
 /** How many rows of a spreadsheet may precede its header. */
 const MAX_TITLE_ROWS = 5;
 /** A line of Kafka's ExportZkOffsets. */
 const NODE_LINE = /^\/consumers\/([^/]+)\/offsets\/([^/]+)\/([^/:]+):(.*)$/;
-/** Blank lines, comments, empty rows of spreadsheets, and Excel's line about its separator. */
+/** Matches lines to ignore: blank lines, comments, empty spreadsheet rows, and Excel's `sep=` line. */
 const NOTHING = /^([\s,;"]*|#.*|"?sep=.?"?)$/;
 const ENTRY = '{ topic, partition, nextOffset }';
 /** What kafka-consumer-groups.sh prints between the tables of several groups. */
 const GROUP_NOTE = /^(Warning: )?Consumer group '.*' (has no active members|is rebalancing)\.$/;
-/** How the tables of tools say that nothing is committed. */
+/** Matches the values that Kafka's tools print for a partition without a committed offset. */
 const NO_OFFSET = /^(-|-1|unknown)$/;
 
-/** As pandas and spreadsheets write whole numbers. Three zeros are left alone, because `12.000` may mean 12000. */
+/**
+ * Matches a whole number with a zero fraction, such as `12.0`, as pandas and spreadsheets write it. Three zeros do not
+ * match, because `12.000` may mean 12000.
+ */
 const ZERO_DECIMALS = /^(-?\d+)[.,]00?$/;
-/** A comment at the start of a file, in the styles that people use in JSON. */
+/** Matches a leading comment in any of the styles that people add to JSON files. */
 const COMMENT = /^\s*((\/\/|#).*|\/\*[^]*?\*\/)/;
 
 export const TOTAL_ROW = { fields: [], leftOut: 'with a total' } as const;
@@ -28,30 +33,32 @@ export const TOTAL_ROW = { fields: [], leftOut: 'with a total' } as const;
 export interface Row {
   readonly where: string;
   readonly text: string;
-  /** `[group,] topic, partition, offset`, if the file is right. */
+  /** The fields of the row. In a valid file they are `[group,] topic, partition, offset`. */
   readonly fields: readonly string[];
-  /** Why it has no offset, if that is not a mistake. Titles and totals have no fields then. */
+  /**
+   * The reason for skipping the row, if it legitimately has no offset. `fields` is empty for title rows and total rows.
+   */
   readonly leftOut?: string;
 }
 
 export interface Table extends Pick<Columns, 'unknownTitles'> {
-  /** Without the header. Each call starts at the first one. */
+  /** Returns the rows, excluding the header. Each call starts again at the first row. */
   readonly rows: () => Iterable<Row>;
 }
 
 interface Line extends Pick<Row, 'where' | 'text'> {
-  /** Not trimmed: a tab at its start follows an empty cell. */
+  /** The untrimmed line. A leading tab matters, because it means that the first cell is empty. */
   readonly raw: string;
 }
 
 interface Header extends Columns {
   readonly titles: readonly string[];
-  /** Undefined for spaces. */
+  /** The column separator, or undefined if the columns are separated by white space. */
   readonly separator: string | undefined;
   readonly rowsAbove: number;
 }
 
-/** An offsets file in any of its formats. */
+/** Detects the format of an offsets file, and returns its rows. */
 export function tableIn(text: string): Table {
   const start = startOfJson(text) ?? text.search(/\S/);
   if (text[start] === '{') throw new Error(`it contains a JSON object; expected a list of ${ENTRY}`);
@@ -61,7 +68,7 @@ export function tableIn(text: string): Table {
   return { unknownTitles: header?.unknownTitles ?? [], rows: () => textRows(text, header) };
 }
 
-/** Where JSON starts below comments; null if something else follows them. */
+/** Returns the index at which JSON starts after any leading comments, or null if the text is not JSON. */
 function startOfJson(text: string): number | null {
   const head = text.slice(0, MAX_ROW_CHARS);
   let rest = head;
@@ -69,7 +76,7 @@ function startOfJson(text: string): number | null {
   return /^\s*(\[\s*[{\]]|\{\s*")/.test(rest) ? head.length - rest.trimStart().length : null;
 }
 
-/** Whether it has a number where the partition belongs. A title has none. */
+/** True if the row has a number in the partition field, which distinguishes a data row from a title. */
 export function mayBeOffset({ fields }: Row): boolean {
   return fields.length <= 4 && /^-?\d+([.,]\d+)?$/.test(fields.at(-2) ?? '');
 }
@@ -87,7 +94,10 @@ function* linesOf(text: string): Generator<Line> {
   }
 }
 
-/** Only one separator counts, and not within quotes, so that `orders;0;1,200` is refused and not misread. */
+/**
+ * Returns the first comma, semicolon or tab outside quotes. A line is split on that separator only, so that
+ * `orders;0;1,200` is rejected rather than misread.
+ */
 function separatorOf({ text }: Line): string | undefined {
   return /[,;\t]/.exec(text.replace(/"[^"]*"/g, ''))?.[0];
 }
@@ -116,7 +126,10 @@ function headerOf(text: string): Header | null {
   return null;
 }
 
-/** A header behind `#` does not choose the columns, but it may show that the numbers are not the group's offsets. */
+/**
+ * Throws if a commented-out header shows that the file holds other numbers than committed offsets. Such a header is not
+ * used to select columns.
+ */
 function checkComments(text: string): void {
   for (const [comment] of text.matchAll(/^#.*/gm)) {
     if (namesOtherFigure(comment.split(/[,;\t]/)))
@@ -144,23 +157,28 @@ function plainRow(line: Line): Row {
   return { where, text, ...(looksLikeTotal(cells, cells) ? TOTAL_ROW : { fields: withWholeNumbers(cells) }) };
 }
 
-/** Only the last two fields are numbers. A topic may be called `1.0`. */
+/**
+ * Turns `12.0` into `12` in the last two fields (partition and offset). Other fields are kept, since a topic may be
+ * named `1.0`.
+ */
 function withWholeNumbers(fields: readonly string[]): string[] {
   return fields.map((field, n) => (n < fields.length - 2 ? field : field.replace(ZERO_DECIMALS, '$1')));
 }
 
-/** A header decides which columns count, and their order. */
+/** Parses a row of a table with a header. The header determines which columns are used, and in which order. */
 function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Line): Row {
   const cells = cellsOf(raw, separator);
   if (titles.every((title, n) => cells[n] === title))
     return { where, text, fields: [], leftOut: 'with the header again' };
   const fields = withWholeNumbers(used.map((n) => cells[n] ?? ''));
-  // pandas puts the label into its index, a first column without a title. Between spaces, a total has fewer cells.
+  // Detect rows of totals. pandas puts the label "Total" into its index, an untitled first column. In a space-separated
+  // table, a row of totals has fewer cells than the header.
   const isLabelled = isTotalLabel(cells[0] ?? '') && titles[0] === '';
   const isShort = separator === undefined && cells.length < titles.length && cells.some(isTotalLabel);
   if (isLabelled || (isShort && !isRowOfTool(titles, cells)) || looksLikeTotal(cells, fields))
     return { where, text, ...TOTAL_ROW };
-  // Between spaces, an empty cell or a title of two words would shift the columns.
+  // A space-separated row must have exactly as many cells as the header, because an empty cell or a two-word title
+  // would shift the columns.
   const fits = separator === undefined ? cells.length === titles.length : cells.length <= titles.length;
   if (!fits && !(separator === undefined && isRowOfTool(titles, cells))) {
     const advice = separator === undefined ? '. Separate the columns with commas' : '';
@@ -176,7 +194,11 @@ function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Lin
   };
 }
 
-/** The last columns of a tool's table may contain spaces, or run together. In a short row, the lag shows that no number is missing. */
+/**
+ * True if a row of `kafka-consumer-groups.sh` output is usable although its cell count differs from the header's. The
+ * last columns of that output may contain spaces or run together. In a short row, `end - offset = lag` proves that no
+ * number is missing.
+ */
 function isRowOfTool(titles: readonly string[], cells: readonly string[]): boolean {
   const [offset, end, lag] = ['CURRENT-OFFSET', 'LOG-END-OFFSET', 'LAG'].map(
     (title) => cells[titles.indexOf(title)],
@@ -205,7 +227,10 @@ function* jsonRows(text: string, first: number): Generator<Row> {
   }
 }
 
-/** The index of the comma or bracket after an entry of the list; without one, of where the search has ended. */
+/**
+ * Returns the index of the comma or bracket that follows an entry of the JSON list. If there is none, it returns the
+ * index at which the search stopped.
+ */
 function endOfEntry(text: string, start: number): number {
   const limit = Math.min(text.length, start + MAX_ROW_CHARS);
   let [depth, isString] = [0, false];

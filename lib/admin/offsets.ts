@@ -39,7 +39,7 @@ export async function exportOffsets(access: ClusterAccess, group: string): Promi
   if (storage === null || record[storage] === null || phaseOf(record) !== null) assertComplete(record);
   warnOfIgnoredStorage(access, record);
   const all = [...positionsOf(record, storage).values()];
-  // They could not be imported again.
+  // Omit the offsets of partitions that no longer exist, because importing them would fail.
   const positions = all.filter(([at]) => orNull(metadata)?.has(at) !== false);
   if (positions.length < all.length)
     logger.warn(
@@ -72,7 +72,11 @@ export async function importOffsets(
   );
 }
 
-/** The way back after `migrate finish`. Under a wrong chroot, the members would find neither offsets nor marks. */
+/**
+ * Returns the record without the migration phase from Kafka's offset metadata, so that a group can return to ZooKeeper
+ * after `migrate finish`. It throws if the chroot looks wrong, because the members would then find neither their
+ * offsets nor the migration phase.
+ */
 async function withoutMarks(access: ClusterAccess, record: GroupRecord): Promise<GroupRecord> {
   const { group, kafka } = record;
   const nodes = nodesOf(access, group);
@@ -116,7 +120,7 @@ async function change(
   const partitions = logs.map((log) => {
     const { topic, partition, start, end } = log;
     const requestedOffset = requestedFor(log);
-    // Outside the log, auto.offset.reset would decide, and may skip everything.
+    // Clamp the offset to the log. An out-of-range offset would trigger auto.offset.reset, which may skip all messages.
     const newOffset = Math.min(Math.max(requestedOffset, start), end);
     const currentOffset = orNull(positions.get(keyOf(log))?.[0].offset);
     return { group, topic, partition, currentOffset, newOffset, requestedOffset, newLag: end - newOffset };
@@ -134,7 +138,10 @@ async function change(
   return { group, executed: execute, stores, partitions };
 }
 
-/** A group that stopped days ago may lose its new offsets within minutes. */
+/**
+ * Warns if Kafka will expire the group's offsets regardless of new commits. A group that stopped days ago may lose its
+ * new offsets within minutes.
+ */
 function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord): void {
   if (!isExpiring(coordinatedGroupOf(record), orNull(metadata)?.versions)) return;
   logger.warn(
@@ -143,7 +150,10 @@ function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord):
   );
 }
 
-/** With `offsets.storage`, the plan shows the current offsets of that store only. */
+/**
+ * Warns if the reset also overwrites different offsets in the store that `offsets.storage` does not name. The plan does
+ * not show those offsets.
+ */
 function warnOfHiddenChanges(
   { storage, logger }: ClusterAccess,
   record: GroupRecord,
@@ -162,7 +172,10 @@ function warnOfHiddenChanges(
   );
 }
 
-/** Every store that holds offsets, because with dual commit the larger offset wins, and the one that members will read. */
+/**
+ * Returns the stores that a reset must write: the store that the members will read, and every store that already holds
+ * offsets. With dual commit the larger offset wins, so an old offset in another store could undo the reset.
+ */
 function storesToWrite(
   { storage, usesZookeeper, logger }: ClusterAccess,
   record: GroupRecord,

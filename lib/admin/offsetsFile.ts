@@ -15,13 +15,17 @@ import { mayBeOffset, tableIn, TOTAL_ROW, type Row, type Table } from './offsetR
 import { isTotalLabel, RunningTotals } from './totalRows';
 import type { AdminOptions } from './types';
 
-/** More than half a million partitions. */
+/** The maximum size of an offsets file. It is enough for more than half a million partitions. */
 const MAX_FILE_BYTES = 64 << 20;
-/** Short lines would otherwise need more than a gigabyte. */
+/**
+ * The maximum number of offsets in a file. Without it, a file of short lines could take more than a gigabyte of memory.
+ */
 const MAX_OFFSETS = 1_000_000;
 const MAX_NAMED_GROUPS = 10;
 
-/** Offsets as lines of `topic,partition,offset`, which `kafka-consumer-groups.sh --from-file` reads, too. */
+/**
+ * Formats offsets as lines of `topic,partition,offset`. `kafka-consumer-groups.sh --from-file` also reads this format.
+ */
 export function formatOffsets(offsets: Iterable<NextOffset>): string {
   return Array.from(
     offsets,
@@ -30,13 +34,13 @@ export function formatOffsets(offsets: Iterable<NextOffset>): string {
 }
 
 /**
- * Reads a file of `zkconsumer export-offsets` (also with `--json`), `kafka-consumer-groups.sh --export` or ExportZkOffsets,
- * or a table with a header.
+ * Reads offsets from a file. The file can be the output of `zkconsumer export-offsets` (also with `--json`), of
+ * `kafka-consumer-groups.sh --export` or of ExportZkOffsets, or any table with a header.
  *
- * @param group - whose offsets to take, if the file has those of several groups
- * @param options - `logger` is warned of unknown columns, of rows that are left out, and if the file names only another
+ * @param group - the group whose offsets to use, if the file contains several groups
+ * @param options - `logger` receives warnings about unknown columns, skipped rows, and a file that belongs to another
  * group. Default: the console.
- * @throws ConnectorError CONFIG_INVALID with the file and the line
+ * @throws ConnectorError CONFIG_INVALID, naming the file and the line
  */
 export async function loadOffsets(
   file: string,
@@ -48,7 +52,7 @@ export async function loadOffsets(
   return readOffsets({ name: `Offsets file ${excerpt(file)}`, open }, group, guarded(logger ?? silentLogger));
 }
 
-/** The same from any source, such as standard input. */
+/** Reads offsets as `loadOffsets` does, but from any source, such as standard input. */
 export async function readOffsets(
   { name, open }: { readonly name: string; readonly open: () => AsyncIterable<Buffer> },
   group: string | undefined,
@@ -83,12 +87,12 @@ async function textOf(open: () => AsyncIterable<Buffer>): Promise<string> {
   }
   if (size > MAX_FILE_BYTES) throw new Error(`it is larger than the limit of ${MAX_FILE_BYTES} bytes`);
   const bytes = Buffer.concat(chunks);
-  // PowerShell redirects output as UTF-16.
+  // Detect a byte order mark, because PowerShell writes redirected output as UTF-16.
   const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
   return new TextDecoder(encoding).decode(bytes);
 }
 
-/** Those with offsets must all have a group, or all have none. */
+/** Yields the rows, and checks their number of fields. Either all data rows have a group column, or none has. */
 function* checkedRows({ rows }: Table): Generator<Row> {
   let length: number | undefined;
   for (const row of rows()) {
@@ -115,7 +119,10 @@ function* checkedRows({ rows }: Table): Generator<Row> {
   }
 }
 
-/** Null if the file names no groups. The file of one group can be loaded for any other. */
+/**
+ * Chooses the group whose rows are imported, or returns null if the file has no group column. If the file contains only
+ * one group, that group is chosen even if it is not `wanted`.
+ */
 function groupToTake(rows: Iterable<Row>, wanted: string | undefined): string | null {
   const groups = new Set<string>();
   for (const { fields } of rows) {

@@ -12,13 +12,13 @@ import { assertStoresAgree, byPartition, positionsOf, STORES } from './groups/po
 import { assertExists, type GroupRecord } from './groups/readGroups';
 import type { ResetOptions, ResetTarget } from './types';
 
-/** The offsets of a partition's log. */
+/** The start and end offsets of a partition's log. */
 export interface LogRange extends TopicPartition {
   readonly start: number;
   readonly end: number;
 }
 
-/** The partitions that a reset names. */
+/** Expands the `topics` option of a reset into a list of partitions. */
 export function selectedPartitions(
   access: ClusterAccess,
   record: GroupRecord,
@@ -48,7 +48,10 @@ export function selectedPartitions(
   ]);
 }
 
-/** In order, each partition once. Rejects unless all are known, so that a reset never skips a partition. */
+/**
+ * Looks up the start and end offsets of the partitions, and returns them sorted and without duplicates. It rejects if
+ * any offset is unknown, so that a reset never skips a partition.
+ */
 export async function logRanges(
   access: ClusterAccess,
   partitions: readonly TopicPartition[],
@@ -61,7 +64,10 @@ export async function logRanges(
   }).sort(byPartition);
 }
 
-/** Returns the function that gives the requested offset of each of these partitions. It may be outside the log. */
+/**
+ * Resolves the target of a reset. Returns a function that gives the requested offset for a partition, which may be
+ * outside the log.
+ */
 export async function targetOffsets(
   access: ClusterAccess,
   record: GroupRecord,
@@ -88,7 +94,10 @@ export async function targetOffsets(
   };
 }
 
-/** The first message of each log that is at least as new as the time, or else its end. */
+/**
+ * Returns a function that gives a partition's first offset at or after `timeMs`, or its end offset if there is no such
+ * message.
+ */
 export async function offsetsAt(
   access: ClusterAccess,
   logs: readonly LogRange[],

@@ -13,10 +13,16 @@ import type { AdminSetup } from './cluster/ClusterAccess';
 import type { AdminOptions, AdminSettings, OffsetsStorage } from './types';
 
 const DEFAULT_TIMEOUT_MS = 15_000;
-/** A call has time to wait for this many silent servers. */
+/**
+ * The per-server timeout is the call's timeout divided by this number, so that a call can time out on this many
+ * servers.
+ */
 const SILENT_SERVERS = 3;
 
-/** The file of any consumer will do, even if a connector would refuse its assignor, for example. */
+/**
+ * Settings that only group members need. They are ignored, so that any consumer's properties file is accepted, even one
+ * with an assignor that a connector would reject.
+ */
 const ONLY_FOR_MEMBERS = Object.entries<Setting>({
   ...GROUP_SETTINGS,
   ...OFFSET_SETTINGS,
@@ -25,7 +31,7 @@ const ONLY_FOR_MEMBERS = Object.entries<Setting>({
   .flatMap(([name, { javaName }]) => (javaName === undefined ? [name] : [name, javaName]))
   .filter((name) => name !== 'client.id');
 
-/** Checks the arguments of a `GroupAdmin`. */
+/** Validates the constructor arguments of `GroupAdmin`, and applies the defaults. */
 export function setUpAdmin(settings: AdminSettings, options: AdminOptions): AdminSetup {
   const { timeoutMs = DEFAULT_TIMEOUT_MS, onProgress = () => undefined, ...clientOptions } = options;
   assertMilliseconds('timeoutMs', timeoutMs);
@@ -61,7 +67,10 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
   };
 }
 
-/** A wrong value is ignored, as are all settings that only members need. */
+/**
+ * Parses `auto.commit.interval.ms`. An invalid value gives undefined rather than an error, because admin calls do not
+ * need it.
+ */
 function commitIntervalIn(value: unknown): number | undefined {
   const ms = Number(value);
   return ms > 0 ? ms : undefined;

@@ -7,33 +7,39 @@ import { readAllGroups, subscribedTopics, type GroupRecord } from './groups/read
 import type { GroupFilter, OffsetsStorage, Verification } from './types';
 import { verificationOf } from './verify';
 
-/** Where figures come from: the group's nodes, its coordinator, and the leaders of its partitions. */
+/**
+ * A source of data about a group: its znodes (`zookeeper`), its coordinator (`kafka`), or its partitions' leaders
+ * (`logs`).
+ */
 export type Source = OffsetsStorage | 'logs';
 
-/** What `describe` and `verify` say about a group. */
+/** The combined results of describing and verifying a group. */
 export interface GroupReport extends Reading {
   readonly verification: Pick<Verification, 'assignor' | 'findings'>;
-  /** Those that it has partitions of or subscribes to, sorted. */
+  /** The topics that the group has offsets or partitions in, or subscribes to, sorted. */
   readonly topics: readonly string[];
-  /** The sources that have told something about the group, and those that may only have failed to. */
+  /** `sources` returned data about the group. `silent` sources returned none, possibly only because they failed. */
   readonly sources: readonly Source[];
   readonly silent: readonly Source[];
 }
 
-/** All groups in full. */
+/** The result of one poll of the monitor: a full report on every group. */
 export interface Survey extends Readings {
-  /** When the reading began, in milliseconds since 1970. */
+  /** When the poll began, in milliseconds since the Unix epoch. */
   readonly atMs: number;
   readonly reports: readonly GroupReport[];
-  /** Null and empty if the brokers are unreachable. */
+  /** The number of brokers. If the brokers are unreachable, this is null and `partitionCounts` is empty. */
   readonly brokers: number | null;
   readonly partitionCounts: ReadonlyMap<string, number>;
 }
 
-/** Sends the requests of `listGroups`, and reads the owner nodes. */
+/**
+ * Describes and verifies all groups that match the filter. It sends the same requests as `listGroups`, and also reads
+ * the owner znodes.
+ */
 export async function surveyGroups(access: ClusterAccess, filter: GroupFilter): Promise<Survey> {
   const atMs = Date.now();
-  // The owners can be verified only with all topics of a group.
+  // The topic filter is applied later, because verifying the owners needs all topics of a group.
   const all = await readAllGroups(access, { group: filter.group, readsOwners: true });
   const { records, describe, unlisted, errors } = await describeAll(access, all, filter);
   const reports: GroupReport[] = [];
@@ -67,7 +73,7 @@ async function reportOf(
   if (record.zookeeper !== null) sources.push('zookeeper');
   if (record.kafka !== null) sources.push('kafka');
   if (partitions.some(({ logEndOffset }) => logEndOffset !== null)) sources.push('logs');
-  // Of a deleted topic, the brokers have nothing to tell.
+  // If all of the group's partitions were deleted, missing end offsets do not indicate a failure.
   const hasLogs = partitions.some((at) => orNull(access.metadata)?.has(at) !== false);
   const verification = await orError(verificationOf(access, record));
   const topics = [...new Set([...partitions.map(({ topic }) => topic), ...subscribedTopics(record)])].sort();

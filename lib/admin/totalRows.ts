@@ -1,6 +1,8 @@
 import { isLegalTopicName } from '../zookeeper/paths';
 
-/** How spreadsheets and pandas label a row of sums. A topic or a group may have such a name, too. */
+/**
+ * Matches the labels that spreadsheets and pandas give a row of totals. A real topic or group may have such a name too.
+ */
 const LABEL = /(^| )((sub)?totals?|sum):?( |$)|^all$/i;
 
 export function isTotalLabel(cell: string): boolean {
@@ -8,10 +10,10 @@ export function isTotalLabel(cell: string): boolean {
 }
 
 /**
- * Whether a row is a total, judging by the row alone: it has such a label and cannot be an offset, or it has a number but
- * neither a topic nor a partition.
+ * True if the row by itself looks like a row of totals. Either it has a label such as "Total" and is not a valid offset
+ * row, or it has a number but neither a topic nor a partition.
  *
- * @param fields - the cells that belong to `[group,] topic, partition, offset`
+ * @param fields - the cells of the columns `[group,] topic, partition, offset`
  */
 export function looksLikeTotal(cells: readonly string[], fields: readonly string[]): boolean {
   const [topic = '', partition = '', offset = ''] = [fields.at(-3), fields.at(-2), fields.at(-1)];
@@ -19,15 +21,23 @@ export function looksLikeTotal(cells: readonly string[], fields: readonly string
   return topic === '' && partition === '' && /^\d/.test(offset) && fields.length >= 3;
 }
 
-/** Recognises the other totals, whose number is the sum of the offsets above them. */
+/**
+ * Detects rows of totals that `looksLikeTotal` cannot, by comparing each row's number with the sum of the offsets above
+ * it.
+ */
 export class RunningTotals {
   #total = 0;
   #subtotal = 0;
   #rows = 0;
-  /** Topics that are named like a total, and whose partition 0 has been read. */
+  /**
+   * Topics with a name such as "total" that are known to be real, because a row for their partition 0 has been seen.
+   */
   readonly #realTopics = new Set<string>();
 
-  /** Call it for each row in order. */
+  /**
+   * Returns true if the row is a total or subtotal, and otherwise adds its offset to the sums. Call it for every row,
+   * in order.
+   */
   isTotal(topic: string, partition: string, offset: string): boolean {
     const number = Number(offset);
     if (partition === '0' && isTotalLabel(topic)) this.#realTopics.add(topic);
@@ -43,10 +53,13 @@ export class RunningTotals {
     return false;
   }
 
-  /** A label in another language shows in an empty partition, or in characters that no topic has. */
+  /**
+   * True if the topic cell may be the label of a total. A label in another language is recognized by an empty partition
+   * cell, or by characters that are illegal in topic names.
+   */
   #mayBeLabel(topic: string, partition: string): boolean {
     if (isTotalLabel(topic)) return !this.#realTopics.has(topic);
-    // Below a single row, a mistyped row with the same offset is more likely.
+    // Require at least two rows above. After only one, a row with the same offset is more likely a typo than a total.
     return this.#rows > 1 && (partition === '' || (topic !== '' && !isLegalTopicName(topic)));
   }
 }

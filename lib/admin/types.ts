@@ -8,120 +8,176 @@ export type AdminSettings = Partial<ConnectorSettings>;
 
 /** Options of a `GroupAdmin`. Aborting `signal` makes running calls reject with its reason, and ends watches. */
 export interface AdminOptions extends ConnectorOptions {
-  /** The time limit of one call. A server that is silent for a third of it counts as down. Default: 15,000. */
+  /**
+   * The timeout of one call, in milliseconds. A server that does not respond within a third of it is considered down.
+   * Default: 15,000.
+   */
   readonly timeoutMs?: number;
+  /** Called when a call starts a step, and when it finishes items of that step. */
   readonly onProgress?: (progress: Progress) => void;
 }
 
-/** How far a call has come in its current step. */
+/** The progress of the current step of a `GroupAdmin` call. */
 export interface Progress {
+  /** A description of the step, such as "reading timestamps". */
   readonly step: string;
+  /** The number of items that are finished. */
   readonly done: number;
+  /** The number of items in the step, or 0 if the step has no countable items. */
   readonly total: number;
 }
 
 /** Where offsets are stored. */
 export type OffsetsStorage = 'zookeeper' | 'kafka';
 
-/** How a group is doing, by how its commits and the ends of its logs move. docs/reference/monitor-page.md explains each verdict. */
+/**
+ * An assessment of whether a group keeps up with its topics, based on the movement of its committed offsets and end
+ * offsets. docs/reference/monitor-page.md explains each verdict.
+ */
 export type Verdict =
   'stalled' | 'falling-behind' | 'behind' | 'catching-up' | 'unknown' | 'keeping-up' | 'stopped';
 
 /** Which groups to list. */
 export interface GroupFilter {
-  /** Only the group of this name. */
+  /** If set, only the group with this name is listed. */
   readonly group?: string | undefined;
-  /** Only the groups that read this topic, with their lag in it. */
+  /** If set, only groups that read this topic are listed, and their lag covers only this topic. */
   readonly topic?: string | undefined;
 }
 
 /** A group with its total lag. */
 export interface GroupSummary {
+  /** The name of the group. */
   readonly group: string;
-  /** `both`: it has members in ZooKeeper and at the coordinator, which read the same messages. */
+  /**
+   * Where the group's membership is managed. `both` means that it has members in ZooKeeper and at the coordinator,
+   * which consume the same messages twice.
+   */
   readonly kind: 'zookeeper' | 'coordinator' | 'both';
-  /** The `group.protocol` of the group at the coordinator; null for a ZooKeeper group, and if it has never had members. */
+  /**
+   * The `group.protocol` of a coordinator group. Null for a ZooKeeper group, and for a group that has never had
+   * members.
+   */
   readonly protocol: 'classic' | 'consumer' | null;
-  /** Null unless it has had members with `group.membership=migrating`. */
+  /** The phase of the group's migration. Null unless the group has had members with `group.membership=migrating`. */
   readonly migrationPhase: MigrationPhase | null;
+  /** The state of the group's membership. It is `Unknown` if an error prevented determining it. */
   readonly state: 'Stable' | 'Rebalancing' | 'Empty' | 'Unknown';
   /** The number of live members. */
   readonly members: number;
-  /** Unread messages in all partitions whose lag is known; null if none is. */
+  /**
+   * The number of unread messages, summed over the partitions whose lag is known. Null if no partition's lag is known.
+   */
   readonly lag: number | null;
-  /** The age of the oldest of the partitions' first unread messages; null without timestamps. */
+  /**
+   * The largest `lagSeconds` of the group's partitions: how long the oldest unread message has waited. Null if no
+   * timestamps are available.
+   */
   readonly lagSeconds: number | null;
-  /** In a watch: by how many messages per second the lag has grown. Otherwise null. */
+  /**
+   * How fast the lag is growing, in messages per second (negative if it is shrinking). Only `watchGroups` and
+   * `watchGroup` set it; otherwise it is null.
+   */
   readonly trend: number | null;
-  /** Null outside a watch. */
+  /** Whether the group is keeping up. Only `watchGroups` and `watchGroup` set it; otherwise it is null. */
   readonly verdict: Verdict | null;
-  /** How many partitions `lag` includes, and whether these are all. */
+  /** The number of partitions that `lag` includes. */
   readonly countedPartitions: number;
+  /** True if `lag` includes all of the group's partitions. */
   readonly isLagComplete: boolean;
-  /** False if the age is unknown in some partitions, so that the true one may be larger. */
+  /** True if `lagSeconds` covers all partitions. If it is false, the real value may be larger. */
   readonly isLagSecondsComplete: boolean;
-  /** In how many partitions the log does not contain the offset, usually because retention has deleted unread messages. */
+  /**
+   * The number of partitions whose committed offset is outside the log, usually because retention has deleted unread
+   * messages.
+   */
   readonly outOfRange: number;
-  /** Whether ZooKeeper and Kafka hold different offsets, and neither `offsets.storage` nor a migration says which ones count. */
+  /**
+   * True if ZooKeeper and Kafka hold different offsets, and neither `offsets.storage` nor a migration determines which
+   * store to use.
+   */
   readonly storesDiffer: boolean;
 }
 
-/** All groups, the worst first. */
+/** The result of `listGroups`. */
 export interface GroupList {
+  /** The groups. Those in the worst condition come first. */
   readonly groups: readonly GroupSummary[];
-  /** Why something is missing. */
+  /** The messages of errors that made the result incomplete. */
   readonly errors: readonly string[];
 }
 
 /** A live member of a group. */
 export interface MemberDescription {
+  /** The consumer id in ZooKeeper groups, or the member id in coordinator groups. */
   readonly consumerId: string;
-  /** This and the host are null in ZooKeeper groups. */
+  /** The member's `client.id`. Null in ZooKeeper groups. */
   readonly clientId: string | null;
+  /** The member's host, as the coordinator reports it. Null in ZooKeeper groups. */
   readonly host: string | null;
-  /** The `group.instance.id` of a static member. */
+  /** The `group.instance.id` of a static member. Null for other members. */
   readonly instanceId: string | null;
-  /** The `group.protocol` that it speaks; null in ZooKeeper groups, and if the coordinator does not tell. */
+  /** The member's `group.protocol`. Null in ZooKeeper groups, and if the coordinator does not report it. */
   readonly protocol: 'classic' | 'consumer' | null;
-  /** Whether it is a static member with `group.protocol=consumer` that has shut down. Its partitions wait for it. */
+  /**
+   * True for a static member with `group.protocol=consumer` that has shut down. Its partitions stay reserved for its
+   * return.
+   */
   readonly isAway: boolean;
 }
 
-/** What is unusual about a partition. docs/reference/zkconsumer.md explains each mark. */
+/** A flag for something unusual about a partition. docs/reference/zkconsumer.md explains each value. */
 export type PartitionMark =
   'unowned' | 'stale-owner' | 'stale-offset' | 'out-of-range' | 'stores-differ' | 'standing-still';
 
-/** The position of a group in one partition. What is unknown is null. */
+/** A group's committed offset, lag and owner for one partition. Unknown values are null. */
 export interface PartitionDescription extends TopicPartition {
+  /** The name of the group. */
   readonly group: string;
+  /** The committed offset, which is the offset of the next message to read. */
   readonly currentOffset: number | null;
+  /** The end offset of the partition's log. */
   readonly logEndOffset: number | null;
+  /** The number of unread messages: `logEndOffset` minus `currentOffset`. */
   readonly lag: number | null;
-  /** The age of the first unread message that was not aborted. It is 0 only if there is none. */
+  /**
+   * The age in seconds of the first unread message, ignoring aborted messages. It is 0 only if there is no unread
+   * message.
+   */
   readonly lagSeconds: number | null;
-  /** A consumer thread in ZooKeeper groups, a member id in coordinator groups. */
+  /**
+   * The partition's owner: a consumer thread id in ZooKeeper groups, or a member id in coordinator groups. Null if it
+   * has none.
+   */
   readonly owner: string | null;
-  /** Where `currentOffset` is stored. If the stores differ, the partition is listed once for each. */
+  /**
+   * Where `currentOffset` is stored. If ZooKeeper and Kafka hold different offsets, the partition is listed once for
+   * each store.
+   */
   readonly store: OffsetsStorage | 'both' | null;
-  /** In a watch: by how many messages per second the lag has grown. */
+  /** How fast the lag is growing, in messages per second (negative if it is shrinking). Only `watchGroup` sets it. */
   readonly trend: number | null;
-  /** In a watch: for how long messages have been waiting without a new commit. */
+  /** For how many seconds unread messages have been waiting without a new commit. Only `watchGroup` sets it. */
   readonly stillSeconds: number | null;
+  /** Flags for anything unusual about the partition. */
   readonly marks: readonly PartitionMark[];
-  /** Why a figure is missing. */
+  /** The message of the error that kept a value from being read, or null if there was no error. */
   readonly error: string | null;
 }
 
 /** A group with its members and partitions. */
 export interface GroupDescription extends GroupSummary {
+  /** The live members of the group. */
   readonly consumers: readonly MemberDescription[];
+  /** The group's partitions, sorted by topic and partition. */
   readonly partitions: readonly PartitionDescription[];
-  /** Why something is missing. */
+  /** The messages of errors that made the result incomplete. */
   readonly errors: readonly string[];
 }
 
 /** Something that is wrong with the members or owners of a group. */
 export interface Finding {
+  /** The kind of problem. */
   readonly code:
     | 'no-members'
     | 'no-topic'
@@ -134,147 +190,203 @@ export interface Finding {
     | 'migrating'
     | 'unlocked'
     | 'left-behind';
+  /** A description of the problem. */
   readonly message: string;
-  /** The shell command that removes a stale node. */
+  /** For a stale znode, the shell command that removes it. Otherwise null. */
   readonly command: string | null;
 }
 
-/** Whether each partition of a group has the right owner. */
+/** The result of `verifyGroup`, which checks that each partition of a group has the right owner. */
 export interface Verification {
+  /** The name of the group. */
   readonly group: string;
+  /** The phase of the group's migration, or null if it has none. */
   readonly migrationPhase: MigrationPhase | null;
   /** True if there are neither findings nor errors. */
   readonly ok: boolean;
+  /** The assignor's name (in ZooKeeper groups, the best match for the owners). Null if no owners were checked. */
   readonly assignor: string | null;
   /** How many partitions the members subscribe to. */
   readonly partitions: number;
+  /** The problems that were found. */
   readonly findings: readonly Finding[];
-  /** Why something could not be checked. */
+  /** The messages of errors that prevented some of the checks. */
   readonly errors: readonly string[];
 }
 
-/** A new position. A date means the first message at or after that time. */
+/** The target of an offset reset. A date means the first message at or after that time. */
 export type ResetTarget =
   'earliest' | 'latest' | Date | { readonly offset: number } | { readonly shiftBy: number };
 
 /** Which offsets to reset, and to what. */
 export interface ResetOptions {
-  /** Topics and single partitions, or `all` for the topics in which the group has offsets. */
+  /** The topics or individual partitions to reset. `all` means every topic in which the group has offsets. */
   readonly topics: 'all' | readonly (string | TopicPartition)[];
+  /** Where to move the offsets. */
   readonly to: ResetTarget;
-  /** Without it, the call only returns the plan. */
+  /** True to write the new offsets. By default, the call is a dry run that only returns them. */
   readonly execute?: boolean;
 }
 
 /** The change of one offset. */
 export interface OffsetChange extends TopicPartition {
+  /** The name of the group. */
   readonly group: string;
-  /** If the stores differ, the one that members would start at. */
+  /**
+   * The committed offset before the change, or null if there is none. If ZooKeeper and Kafka disagree, this is the
+   * offset that the members would start at.
+   */
   readonly currentOffset: number | null;
-  /** Always within the log. */
+  /** The new offset: `requestedOffset`, clamped to the start and end of the log. */
   readonly newOffset: number;
-  /** Differs from `newOffset` if it is outside the log. */
+  /** The offset that was requested. It differs from `newOffset` if it is outside the log. */
   readonly requestedOffset: number;
+  /** The number of unread messages after the change. */
   readonly newLag: number;
 }
 
-/** A plan to change offsets. */
+/** The planned or executed changes of `resetOffsets` or `importOffsets`. */
 export interface OffsetReset {
+  /** The name of the group. */
   readonly group: string;
-  /** Whether the offsets were written and read back. */
+  /** True if the offsets were written and read back, false for a dry run. */
   readonly executed: boolean;
+  /** The stores that the offsets are written to. */
   readonly stores: readonly OffsetsStorage[];
+  /** The change in each partition. */
   readonly partitions: readonly OffsetChange[];
 }
 
 /** An offset to delete. A partition is listed once for each store. */
 export interface DeletedOffset extends TopicPartition {
+  /** The name of the group. */
   readonly group: string;
-  /** Null if what is stored cannot be read as an offset. */
+  /** The committed offset, or null if the stored value is not a valid offset. */
   readonly currentOffset: number | null;
+  /** The store that holds this offset. */
   readonly store: OffsetsStorage;
 }
 
-/** A plan to delete offsets. */
+/** The planned or executed deletions of `deleteOffsets`. */
 export interface OffsetDeletion {
+  /** The name of the group. */
   readonly group: string;
-  /** Whether the offsets were deleted. */
+  /** True if the offsets were deleted, false for a dry run. */
   readonly executed: boolean;
+  /** The stores that offsets are deleted from. */
   readonly stores: readonly OffsetsStorage[];
+  /** The offsets that were deleted, or that would be deleted in a dry run. */
   readonly partitions: readonly DeletedOffset[];
 }
 
 /** A member with its partitions. */
 export interface AssignedMember extends MemberDescription {
-  /** Empty while a classic coordinator group rebalances. */
+  /**
+   * The partitions assigned to the member. Empty while a coordinator group with the classic protocol is rebalancing.
+   */
   readonly partitions: readonly TopicPartition[];
 }
 
 /** The members of a group, ordered by their ids. */
 export interface MemberList {
+  /** The name of the group. */
   readonly group: string;
+  /** The live members, with their partitions. */
   readonly members: readonly AssignedMember[];
-  /** Why something is missing. */
+  /** The messages of errors that made the result incomplete. */
   readonly errors: readonly string[];
 }
 
-/** A plan to remove a static member. */
+/** The result of `removeMember`. */
 export interface MemberRemoval {
+  /** The name of the group. */
   readonly group: string;
-  /** Whether it was removed. */
+  /** True if the member was removed, false for a dry run. */
   readonly executed: boolean;
+  /** The static member, with the partitions that it had before the removal. */
   readonly member: AssignedMember;
 }
 
-/** Where a group was deleted. */
+/** The result of `deleteGroup`. */
 export interface DeletedGroup {
+  /** The name of the group. */
   readonly group: string;
+  /** The stores that the group was deleted from. */
   readonly stores: readonly OffsetsStorage[];
 }
 
-/** Whether a call about a migration waits. */
+/** Options for the migration methods that can wait for the group's members. */
 export interface WaitOptions {
-  /** For how long at most, also through outages. Without it, the call does not wait for the members. */
+  /**
+   * The maximum time to wait, in milliseconds. The wait continues through outages. By default, the call does not wait
+   * for the members.
+   */
   readonly waitMs?: number | undefined;
 }
 
-/** A member of a migrating group. During a rebalance at the coordinator, only those in ZooKeeper are known. */
+/**
+ * A member of a migrating group. While the coordinator is rebalancing, only the members registered in ZooKeeper are
+ * known.
+ */
 export interface MigrationMember {
-  /** The coordinator's member id, if it is only there and is not migrating. */
+  /**
+   * The member's consumer id. For a member that is only at the coordinator and is not migrating, this is its member id.
+   */
   readonly consumerId: string;
+  /** True if the member is registered in ZooKeeper. */
   readonly isInZookeeper: boolean;
+  /** True if the member has joined the group at the coordinator. */
   readonly isAtCoordinator: boolean;
-  /** Whether it has `group.membership=migrating`. Beside a KIP-848 member the coordinator hides that, and all classic ones count. */
+  /**
+   * True if the member has `group.membership=migrating`. Once a KIP-848 member has joined, the coordinator no longer
+   * reveals this, and all members with the classic protocol are assumed to be migrating.
+   */
   readonly isMigrating: boolean;
-  /** Where its settings store offsets. Only a migrating member in ZooKeeper tells. */
+  /**
+   * The offset store that the member's settings select. Null unless the member is migrating and registered in
+   * ZooKeeper.
+   */
   readonly store: OffsetsStorage | 'both' | null;
-  /** Why it is not ready; null if it is. */
+  /** The reason why the member is not ready to switch, or null if it is ready. */
   readonly problem: string | null;
 }
 
-/** What each store holds for a partition. */
+/** The committed offsets of a partition in ZooKeeper and in Kafka. */
 export interface MigrationOffset extends TopicPartition {
+  /** The offset in ZooKeeper, or null if there is no valid one. */
   readonly zookeeper: number | null;
+  /** The offset in Kafka, or null if there is no valid one. */
   readonly kafka: number | null;
 }
 
-/** How far a group has moved between ZooKeeper and the coordinator. */
+/** The state of a group's migration between ZooKeeper and the coordinator. */
 export interface MigrationStatus {
+  /** The name of the group. */
   readonly group: string;
-  /** Whether it rests at its goal, with all members ready and neither obstacles nor errors. */
+  /** True if the migration has reached its goal, all members are ready, and there are no obstacles or errors. */
   readonly ok: boolean;
+  /** The current phase of the migration. */
   readonly phase: MigrationPhase;
+  /** Where the group is meant to be: in ZooKeeper or at the coordinator. */
   readonly goal: 'zookeeper' | 'coordinator';
-  /** The store whose offsets count; with `both`, the larger one. Null if no migrating member has told yet. */
+  /**
+   * The store that holds the authoritative offsets. With `both`, the larger of the two offsets applies. Null if no
+   * migrating member has declared its store yet.
+   */
   readonly validStore: OffsetsStorage | 'both' | null;
-  /** Why the last goal was given up, until there is a new one. */
+  /** The reason why the last switch was cancelled. Null if it was not, or if a new switch has been requested since. */
   readonly calledOff: string | null;
-  /** What the next step is waiting for. */
+  /** What the next step of the migration is waiting for, or null if it is not waiting. */
   readonly waitingFor: string | null;
+  /** The members in ZooKeeper and at the coordinator. */
   readonly members: readonly MigrationMember[];
-  /** Why `switchToCoordinator` would refuse, or after the switch, `switchToZookeeper`. */
+  /**
+   * The reasons why the next switch would be refused: `switchToCoordinator` before the group has switched, and
+   * `switchToZookeeper` afterwards.
+   */
   readonly obstacles: readonly string[];
+  /** The committed offsets of each partition in both stores. */
   readonly offsets: readonly MigrationOffset[];
-  /** Why something is missing. */
+  /** The messages of errors that made the result incomplete. */
   readonly errors: readonly string[];
 }

@@ -21,7 +21,10 @@ type Owners = Pick<Verification, 'assignor' | 'partitions' | 'findings'>;
 
 const UNCHECKED: Owners = { assignor: null, partitions: 0, findings: [] };
 
-/** ZooKeeper does not record which of these the members use. */
+/**
+ * The assignors that a ZooKeeper group may use. All are tried, because ZooKeeper does not record which one the members
+ * use.
+ */
 const ASSIGNORS = [THREAD_RANGE, ...Object.values(THREAD_ROUND_ROBIN)];
 
 export async function verifyGroup(access: ClusterAccess, group: string): Promise<Verification> {
@@ -30,7 +33,7 @@ export async function verifyGroup(access: ClusterAccess, group: string): Promise
   return verificationOf(access, record);
 }
 
-/** Sends no requests. */
+/** Verifies a group from a record that was already read. It sends no requests. */
 export async function verificationOf(access: ClusterAccess, record: GroupRecord): Promise<Verification> {
   const { group, zookeeper } = record;
   const owners = await checkOwners(record, orNull(access.metadata));
@@ -57,7 +60,10 @@ function absentTopics(record: GroupRecord, metadata: MetadataCache | null): Find
     .map((topic) => finding('no-topic', unknownTopic(topic).message));
 }
 
-/** Only the locks keep members in ZooKeeper from reading what the coordinator's group reads. */
+/**
+ * Finds unlocked partitions and leftover ZooKeeper members in a group that has switched to the coordinator. Only the
+ * migration's locks stop members in ZooKeeper from consuming the same partitions.
+ */
 function gapsAfterSwitch(record: GroupRecord, metadata: MetadataCache | null): Finding[] {
   const { zookeeper, kafka } = record;
   if (zookeeper === null || phaseOf(record) !== 'coordinator') return [];
@@ -109,7 +115,10 @@ async function checkOwners(record: GroupRecord, metadata: MetadataCache | null):
   return zookeeper === null ? UNCHECKED : checkOwnerNodes(zookeeper, metadata);
 }
 
-/** The coordinator holds the assignor's own result. It may be outdated, or wrong in itself. */
+/**
+ * Checks that each partition of a coordinator group has exactly one owner. The coordinator stores the assignor's actual
+ * output, but that may be outdated or wrong.
+ */
 function checkAssignments(group: KafkaGroup, metadata: MetadataCache): Owners {
   const { state, assignor, members, isConverted = false } = group;
   const away = members.filter(({ isAway }) => isAway).map(({ instanceId }) => instanceId ?? '');
@@ -139,7 +148,9 @@ function checkAssignments(group: KafkaGroup, metadata: MetadataCache): Owners {
   return { assignor, partitions: partitions.length, findings };
 }
 
-/** Compares the nodes with the result of each assignor, and reports for the one that fits best. */
+/**
+ * Compares the owner znodes with the result of each possible assignor, and returns the findings for the closest match.
+ */
 async function checkOwnerNodes(
   { subscribed, owners }: ZookeeperGroup,
   metadata: MetadataCache,
@@ -192,14 +203,17 @@ function staleNodes({ registrations, owners }: ZookeeperGroup, connect: string):
       .map(({ path }) => stale(path, 'it belongs to no session')),
     ...[...owners]
       .sort(byPartition)
-      // A lock has a child.
+      // A migration lock has a child znode, so removing it needs `deleteall`.
       .flatMap(({ path, staleness, isLock }) =>
         staleness === null ? [] : stale(path, staleness, isLock ? 'deleteall' : 'delete'),
       ),
   ];
 }
 
-/** Anyone who can write to ZooKeeper chooses these names, and the operator pastes them into a shell. */
+/**
+ * Quotes text for a shell. Anyone with write access to ZooKeeper can choose znode names, and the operator will paste
+ * the command into a shell.
+ */
 function shellWord(text: string): string {
   return /^[\w.,:/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

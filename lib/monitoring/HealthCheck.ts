@@ -19,17 +19,20 @@ interface Sighting {
 export class HealthCheck {
   readonly #context: Context;
   readonly #source: Monitored;
-  /** What the last sample found, by code and subject. */
+  /** The symptoms that the last sample found, keyed by code and subject. */
   #sightings = new Map<string, Sighting>();
-  /** Why the session or the connector has ended, and why the last rebalance attempt has failed. */
+  /**
+   * The errors that ended the session, closed the connector, and failed the last rebalance attempt. Null if there is
+   * none.
+   */
   #sessionError: ConnectorError | null = null;
   #closeError: ConnectorError | null = null;
   #rebalanceError: ConnectorError | null = null;
-  /** Those of the last rebalance, and how many there were. */
+  /** The partitions that the last completed rebalance assigned to this member. */
   #assigned: readonly TopicPartition[] = [];
   #rebalances = 0;
   #isRebalancing = false;
-  /** The partitions that other members should own, but do not. */
+  /** The partitions that are assigned to other members, but that no live member has claimed. */
   #unowned: readonly TopicPartition[] = [];
   #hasUnusedZookeeper = false;
 
@@ -55,7 +58,9 @@ export class HealthCheck {
     });
   }
 
-  /** Notes which symptoms are new, and forgets those that are over. */
+  /**
+   * Collects the current symptoms. It keeps the start time of those that continue, and forgets those that have ended.
+   */
   sample(): void {
     const nowMs = performance.now();
     const sightings = new Map<string, Sighting>();
@@ -74,7 +79,10 @@ export class HealthCheck {
     this.#sightings = sightings;
   }
 
-  /** Never rejects: if ZooKeeper cannot be asked, the session is the problem. */
+  /**
+   * Checks for partitions without an owner. It never rejects, because an unreachable ZooKeeper is reported as a session
+   * problem.
+   */
   async refreshOwners(): Promise<void> {
     this.#unowned =
       (await this.#source
@@ -84,7 +92,10 @@ export class HealthCheck {
     this.sample();
   }
 
-  /** Never rejects. */
+  /**
+   * Checks whether `zookeeper.connect` points to a path that no broker has ever used, which suggests a wrong chroot. It
+   * never rejects.
+   */
   async checkZookeeper(): Promise<void> {
     this.#hasUnusedZookeeper = (await this.#source.cluster()?.hasUnusedZookeeper()) ?? false;
   }
@@ -156,7 +167,8 @@ export class HealthCheck {
         };
         return;
       case 'suspended': {
-        // After max.poll.interval.ms the member has left by itself. The servers matter only once it tries to come back.
+        // If all streams have exceeded max.poll.interval.ms, the member has left the group on purpose. The missing
+        // session is a problem only once a stream asks for messages again and the member tries to rejoin.
         const hasLeft = consumption.streams.areAllLeftOut;
         if (hasLeft && ![...consumption.streams].some(({ isWaiting }) => isWaiting)) break;
         const server =
@@ -217,7 +229,10 @@ function* absenceSymptoms(membership: ReturnType<Monitored['membership']>): Gene
     yield { code: 'NO_PARTITION', partitions, message: `there is no partition ${namesOf(partitions)}` };
 }
 
-/** A member with a filter names no topics, but cannot find any either. */
+/**
+ * Reports missing topics, with the advice to check the chroot. A member with a topic filter has no named topics that
+ * could be missing, so it gets a general symptom.
+ */
 function* chrootSymptoms(membership: ReturnType<Monitored['membership']>): Generator<Symptom> {
   const why = `no broker has ever used the ZooKeeper path of zookeeper.connect, which has no ${BROKER_TOPICS_PATH}`;
   const advice =

@@ -1,4 +1,4 @@
-/** The Java clients' `metrics.sample.window.ms`. */
+/** The length of the measurement window. It equals the default `metrics.sample.window.ms` of the Java clients. */
 const WINDOW_SECONDS = 30;
 
 interface Second {
@@ -15,12 +15,18 @@ export interface Reading {
   readonly max: number;
 }
 
-/** Statistics of measurements: their totals, and figures for the last 30 seconds. */
+/**
+ * Records measurements, and provides their lifetime totals as well as rates, average and maximum for the last 30
+ * seconds.
+ */
 export class Meter {
   count = 0;
   sum = 0;
   readonly #startedMs = performance.now();
-  /** The seconds with measurements, oldest first, in the 30 s up to the last one. */
+  /**
+   * One bucket for each second that has measurements, oldest first. The buckets cover the 30 s up to the latest
+   * measurement.
+   */
   #seconds: Second[] = [];
 
   record(value: number): void {
@@ -37,7 +43,10 @@ export class Meter {
     this.sum += value;
   }
 
-  /** Without a new measurement, `avg` and `max` keep their values: commits and rebalances may be minutes apart. */
+  /**
+   * Returns the current statistics. `avg` and `max` keep their values until the next measurement, because commits and
+   * rebalances may be minutes apart.
+   */
   read(): Reading {
     const age = this.#ageSeconds();
     const first = Math.max(0, Math.floor(age) - WINDOW_SECONDS);

@@ -5,7 +5,10 @@ import { Meter } from './Meter';
 import type { ConnectorMetrics } from './metricTable';
 import type { Monitored } from './Monitored';
 
-/** Collects the metrics of a connector. A message costs two additions; everything else is measured per request or on demand. */
+/**
+ * Collects the metrics of a connector. The cost per message is two additions. Everything else is measured per request
+ * or on demand.
+ */
 export class Metrics {
   readonly #context: Context;
   readonly #source: Monitored;
@@ -49,14 +52,17 @@ export class Metrics {
     });
   }
 
-  /** Notes what the streams have read since the last call. */
+  /** Records the messages and bytes that the streams have read since the last call. */
   sample(): void {
     const { records, bytes } = this.#source.consumption.streams.totals;
     this.#records.record(records - this.#records.sum);
     this.#bytes.record(bytes - this.#bytes.sum);
   }
 
-  /** Fetches bring the end of the log. Without them, the lag would freeze just when a stream has stopped. Never rejects. */
+  /**
+   * Looks up the end offsets of partitions that are not being fetched. End offsets normally come with fetch responses,
+   * so the lag would otherwise freeze just when a stream has stopped. It never rejects.
+   */
   async refreshEnds(): Promise<void> {
     const { config, signal } = this.#context;
     const { consumption } = this.#source;
@@ -75,7 +81,7 @@ export class Metrics {
       time: 'largest',
       isolationLevel: config['isolation.level'],
       onOffset: ({ fetch }, offset) => fetch.foundEnds(fetch.highWatermark, offset),
-      onError: () => undefined, // the last known end stays
+      onError: () => undefined, // Keep the last known end offset.
     });
   }
 

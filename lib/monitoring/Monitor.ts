@@ -9,7 +9,10 @@ import type { Health } from './problems';
 const SAMPLE_MS = 1_000;
 const REFRESH_MS = 5_000;
 
-/** Keeps metrics and health up to date. What needs regular requests to servers starts only when the application first asks. */
+/**
+ * Keeps metrics and health up to date. The lookups of end offsets and owners start only after the application first
+ * calls `metrics()` or `health()`, because they send regular requests.
+ */
 export class Monitor {
   readonly #context: Context;
   readonly #metrics: Metrics;
@@ -22,7 +25,7 @@ export class Monitor {
     this.#health = new HealthCheck(context, source);
   }
 
-  /** Runs until the context's signal is aborted. */
+  /** Starts the periodic tasks, which run until the context's signal is aborted. */
   start(): void {
     const { signal } = this.#context;
     const every = async (intervalMs: number, task: () => unknown): Promise<void> => {

@@ -15,6 +15,6 @@ export interface Monitored {
   > | null;
   readonly cluster: () => Pick<Cluster, 'hasUnusedZookeeper'> | null;
   readonly state: () => ConnectorState;
-  /** Since when `beforeStartingFetchers` has been running; null if it is not. */
+  /** Returns when the running `beforeStartingFetchers` callback started, or null if it is not running. */
   readonly listenerSinceMs: () => MonotonicMs | null;
 }

@@ -41,5 +41,8 @@ export const METRICS = {
   'bytes-queued': 'Fetched and decompressed bytes that all streams hold.',
 };
 
-/** The figures of a connector. docs/reference/monitoring.md explains them, and says which the Java consumer has, too. */
+/**
+ * The metrics of a connector. docs/reference/monitoring.md explains them, and says which ones the Java consumer also
+ * has.
+ */
 export type ConnectorMetrics = { readonly [Name in keyof typeof METRICS]: number };

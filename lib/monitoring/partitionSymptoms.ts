@@ -12,7 +12,10 @@ import type { HealthProblemCode, Symptom } from './problems';
 const SLOW_HANDLER_ADVICE =
   'Check that a loop reads the stream, and process its messages faster or raise max.poll.interval.ms. It gets partitions again when it asks for a message.';
 
-/** One symptom per cause, because one broker stalls many partitions. */
+/**
+ * Reports partitions that cannot be fetched. They are grouped by cause, because one failed broker stalls many
+ * partitions.
+ */
 export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
   for (const [subject, alike] of groupBy(
     stalls,
@@ -63,7 +66,11 @@ export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generato
   };
 }
 
-/** The subjects change whenever the application makes progress. A pause is deliberate, and an empty topic is no problem. */
+/**
+ * Reports streams that have work to do. A symptom's `subject` changes whenever the application makes progress, which
+ * restarts its timer, so only a stuck stream becomes a problem. Paused streams and streams without messages are not
+ * reported.
+ */
 export function* streamSymptoms(
   streams: Iterable<ConnectorStream>,
   owned: readonly PartitionTopicInfo[],
@@ -86,7 +93,7 @@ export function* streamSymptoms(
       yield { code, subject, partitions: [at], message: `${name} has not finished processing ${subject}` };
     }
     const partitions = waiting.get(queue) ?? [];
-    // A rebalance empties the queue, but does not end the work on a message.
+    // Check `inProgress` as well, because a rebalance empties the queue while a message may still be being processed.
     const hasWork = stream.inProgress !== null || partitions.length > 0;
     if (oldestTasks.length > 0 || isPaused || isWaiting || !hasWork) continue;
     yield { code, subject: `${name} ${pollCount}`, partitions, message: `${name} ${what}` };

@@ -22,39 +22,49 @@ export type HealthProblemCode =
 
 /** Something that keeps messages from being read or committed. */
 export interface HealthProblem {
+  /** The kind of problem. */
   readonly code: HealthProblemCode;
   /** What is wrong. */
   readonly message: string;
+  /** When the problem began. */
   readonly since: Date;
-  /** What to do about it. */
+  /** What to do about the problem. */
   readonly advice: string;
-  /** Empty if it concerns the member as a whole. */
+  /** The affected partitions. Empty if the problem concerns the member as a whole. */
   readonly partitions: readonly TopicPartition[];
 }
 
 /** The result of `connector.health()`. */
 export interface Health {
-  /** Whether there are no problems. */
+  /** True if there are no problems. */
   readonly ok: boolean;
-  /** The oldest first. */
+  /** The current problems, oldest first. */
   readonly problems: readonly HealthProblem[];
-  /** Only with `group.membership=migrating`, once the phase is known. */
+  /**
+   * The phase of the group's migration. It is present only with `group.membership=migrating`, once the phase is known.
+   */
   readonly migrationPhase?: MigrationPhase;
 }
 
-/** Something that is true at the moment, and is a problem if it lasts. */
+/** A condition that holds right now, and that is reported as a health problem if it lasts longer than its threshold. */
 export interface Symptom extends Pick<HealthProblem, 'code' | 'message'> {
-  /** Tells symptoms with the same code apart. The time starts again when it changes. */
+  /**
+   * Distinguishes symptoms with the same code. When the subject changes, the symptom counts as new and its timer
+   * restarts.
+   */
   readonly subject?: string;
-  /** Default: when it was first seen. */
+  /** When the symptom began. Default: when it was first sampled. */
   readonly sinceMs?: MonotonicMs;
   readonly partitions?: readonly TopicPartition[];
-  /** These two replace the ones of its code. */
+  /** If set, `thresholdMs` and `advice` override the defaults that `PROBLEMS` has for the code. */
   readonly thresholdMs?: number;
   readonly advice?: string;
 }
 
-/** How long each symptom is normal, as in an election or a rebalance, and what to do after that. */
+/**
+ * For each problem code: how long the symptom is tolerated (as during an election or a rebalance), and the advice to
+ * give once it lasts longer.
+ */
 export const PROBLEMS: Readonly<
   Record<HealthProblemCode, { readonly thresholdMs: number; readonly advice: string }>
 > = {

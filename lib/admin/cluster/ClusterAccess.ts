@@ -14,40 +14,43 @@ import { ZookeeperReader } from './ZookeeperReader';
 
 export interface AdminSetup extends ClientSetup {
   readonly usesZookeeper: boolean;
-  /** `offsets.storage`, if it was given. */
+  /** The `offsets.storage` setting, or null if the user did not set it. */
   readonly storage: OffsetsStorage | null;
-  /** `auto.commit.interval.ms`, if it was given. */
+  /** The `auto.commit.interval.ms` setting, or undefined if the user did not set it. */
   readonly commitIntervalMs: number | undefined;
   readonly codecs: Codecs;
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
-  /** How long one server may be silent. */
+  /** How long to wait for a response from a single server. */
   readonly serverTimeoutMs: number;
   readonly onProgress: (progress: Progress) => void;
 }
 
-/** The cluster during one call. ZooKeeper or the brokers may be unavailable, but not both. */
+/**
+ * The connections and metadata for one admin call. Either ZooKeeper or the brokers may be unavailable, but not both.
+ */
 export interface ClusterAccess extends AdminSetup {
-  /** Null without `zookeeper.connect`. */
+  /** The ZooKeeper connection, or the error that prevented it. Null if `zookeeper.connect` is not set. */
   readonly zookeeper: ZookeeperReader | ConnectorError | null;
   readonly cluster: Cluster;
-  /** With all topics. */
+  /** The metadata of all topics, or the error that prevented loading it. */
   readonly metadata: MetadataCache | ConnectorError;
 }
 
 /**
- * Connects, runs the work, and closes all connections. When the time is over, all requests fail, so the work ends with
- * what it has found until then.
+ * Connects, runs `work`, and closes all connections. When `timeoutMs` expires, all requests fail, so `work` finishes
+ * with the partial results that it has by then.
  */
 export async function withCluster<T>(
   setup: AdminSetup,
   work: (access: ClusterAccess) => Promise<T>,
 ): Promise<T> {
   setup.signal.throwIfAborted();
-  loadSocketSource(); // before the deadline starts
+  loadSocketSource(); // Load the socket code now, so that loading does not count against the timeout.
   const ending = new AbortController();
   const { signal } = ending;
-  setMaxListeners(Infinity, signal, setup.signal); // one per broker and per call, which is not a leak
+  // Each broker and each call adds a listener. That is not a leak, so turn off Node's warning.
+  setMaxListeners(Infinity, signal, setup.signal);
   const { config, logger, connect, serverTimeoutMs } = setup;
   const cluster = new Cluster({ config, logger, events: new Events(logger) }, { connect, serverTimeoutMs });
   let zookeeper: ClusterAccess['zookeeper'] = null;
@@ -76,7 +79,7 @@ export async function withCluster<T>(
   }
 }
 
-/** Reports the start of a step. Returns the function that reports finished items. */
+/** Reports the start of a step to `onProgress`. Returns a function to call with the number of newly finished items. */
 export function progressOf(
   { onProgress }: AdminSetup,
   step: string,
@@ -91,12 +94,14 @@ async function openZookeeper({ openSession, logger, signal }: AdminSetup): Promi
   const ignore = (): void => undefined;
   const session = await orError(openSession({ logger, signal, onWatch: ignore, onState: ignore }, null));
   if (!ConnectorError.is(session)) return new ZookeeperReader(session, signal);
-  // Here that setting follows from the time limit.
+  // Admin calls derive `zookeeper.connection.timeout.ms` from `timeoutMs`, so the error should name `timeoutMs`.
   const text = session.message.replace('zookeeper.connection.timeout.ms', 'timeoutMs (--timeout)');
   throw new ConnectorError(session.code, text, { ...session.context, cause: session.cause });
 }
 
-/** Requests all topics, because brokers may create one that a request names. */
+/**
+ * Loads the metadata of all topics. The request names no topic, because brokers may auto-create a topic that is named.
+ */
 async function readMetadata(
   { config, signal }: AdminSetup,
   cluster: Cluster,

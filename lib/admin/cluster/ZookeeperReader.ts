@@ -3,13 +3,13 @@ import PQueue from 'p-queue';
 import { MAX_IN_FLIGHT } from '../../common/inParallel';
 import type { Znode, ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 
-/** Reads nodes for many groups at once, with one limit for the requests in flight. */
+/** Reads znodes through a shared queue, which limits the requests in flight when many groups are read at once. */
 export class ZookeeperReader {
   readonly session: ZookeeperSession;
   readonly #signal: AbortSignal;
   readonly #queue = new PQueue({ concurrency: MAX_IN_FLIGHT });
 
-  /** @param signal - its reason explains why the session was closed */
+  /** @param signal - aborted when the session is closed; failed reads then reject with the signal's reason */
   constructor(session: ZookeeperSession, signal: AbortSignal) {
     this.session = session;
     this.#signal = signal;

@@ -13,11 +13,16 @@ import { NONE, TOPIC_AUTHORIZATION_FAILED } from '../../kafka/protocol/errorCode
 import type { ClusterAccess } from './ClusterAccess';
 import { isTotalLabel } from '../totalRows';
 
-/** How long to ask again. A new leader needs a moment to be known, and to catch up with its replicas. */
+/**
+ * How long to retry offset lookups during a leader election. It takes a moment until a new leader appears in the
+ * metadata and has caught up with its replicas.
+ */
 const ELECTION_MS = 2_500;
 const BACKOFF = { firstMs: 100, maxMs: 500 };
 
-/** By {@link keyOf}. Null if the leader returns no offset. */
+/**
+ * The offset or error of each partition, keyed by {@link keyOf}. The value is null if the leader returned no offset.
+ */
 type LogOffsets = ReadonlyMap<string, number | null | ConnectorError>;
 
 export interface LogBounds {
@@ -36,7 +41,7 @@ export async function logBounds(
   return { starts, ends };
 }
 
-/** A partition may be listed several times. */
+/** Looks up the start or end offset of each partition. `partitions` may contain duplicates. */
 async function logOffsets(
   access: ClusterAccess,
   partitions: readonly TopicPartition[],
@@ -58,7 +63,8 @@ async function logOffsets(
       onOffset: (at, offset) => offsets.set(keyOf(at), offset),
       onError: (at, error) => {
         if (!ConnectorError.is(error)) throw error;
-        // Metadata may also have no error code for a partition whose leader is gone.
+        // Report null only if the leader itself answered without an error code. An error without a broker means that
+        // the partition has no leader, and the metadata may give no error code for that either.
         const isFromLeader = error.context.broker !== undefined;
         offsets.set(keyOf(at), isFromLeader && error.context.brokerCode === NONE ? null : error);
       },
@@ -67,7 +73,10 @@ async function logOffsets(
   return offsets;
 }
 
-/** By {@link keyOf}: the first message that is at least as new as the time, or else the end of the log. */
+/**
+ * Looks up the offset of the first message at or after `timeMs` in each partition, or the end offset if there is no
+ * such message. The result is keyed by {@link keyOf}.
+ */
 export async function offsetsAtTime(
   access: ClusterAccess,
   partitions: readonly TopicPartition[],
@@ -84,7 +93,10 @@ export async function offsetsAtTime(
   return offsets;
 }
 
-/** Lets `lookUp` fill in the missing results, and repeats it for those that a change of leader may have spoiled. */
+/**
+ * Calls `lookUp` for the partitions that have no entry in `results`, and retries those whose error may be due to a
+ * leader election. `lookUp` must write to `results`.
+ */
 async function outlastElections(
   { signal, serverTimeoutMs }: ClusterAccess,
   partitions: readonly TopicPartition[],
@@ -101,7 +113,7 @@ async function outlastElections(
   await retry(deadline, attempt, {
     pauseMs: (isDone, retries) => (isDone ? null : backoff(retries, BACKOFF)),
   })
-    // After an abort, the errors of the partitions say more than its reason.
+    // Ignore an abort, because the per-partition errors in `results` are more informative than the abort reason.
     .catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
@@ -113,7 +125,7 @@ function mayBeElection(result: unknown): boolean {
   );
 }
 
-/** For partitions that the user names, which need not exist. */
+/** Returns the leader of a partition, or an error. The partition may come from user input, and need not exist. */
 export function leaderOf(metadata: MetadataCache, at: TopicPartition): BrokerEndpoint | ConnectorError {
   const { topic } = at;
   if (!metadata.hasTopic(topic)) return unknownTopic(topic);

@@ -9,10 +9,16 @@ import { FETCH, fetchRequest, type FetchArguments } from '../../kafka/protocol/f
 import { progressOf, type ClusterAccess } from './ClusterAccess';
 import { leaderOf } from './logOffsets';
 
-/** `no message`: only aborted messages and transaction markers follow. Null: the message has no timestamp. */
+/**
+ * The timestamp of a message, or the error from reading it. `'no message'` means that only aborted messages and
+ * transaction markers follow the offset. Null means that the message has no timestamp.
+ */
 export type MessageTime = number | 'no message' | null | ConnectorError;
 
-/** Finds the timestamp of the first message at or after each position. Returns the function that looks it up. */
+/**
+ * Fetches the timestamp of the first message at or after each position. Returns a function that gives the result for a
+ * position.
+ */
 export async function messageTimes(
   access: ClusterAccess,
   positions: readonly NextOffset[],
@@ -40,13 +46,13 @@ async function searchAt(
   questions: readonly MessageQuestion[],
   report: (finished: number) => void,
 ): Promise<void> {
-  // The leader may have changed since the ends of the logs were read.
+  // `leader` can be an error here, because leadership may have changed since the end offsets were read.
   const versions = ConnectorError.is(leader) ? leader : await orError(pool.versionsOf(leader));
   if (ConnectorError.is(versions)) {
     for (const { resolve } of questions) resolve(versions);
     return;
   }
-  // Timestamps came with version 2, and transactions with version 4.
+  // Fetch responses have timestamps since version 2, and transaction data since version 4.
   const version = versions.of(FETCH) ?? 0;
   if (version < 2) return;
   const broker = orThrow(leader);
@@ -55,7 +61,8 @@ async function searchAt(
     codecs,
     fetch: (args: FetchArguments) => orError(pool.request(broker, fetchRequest(args))),
   };
-  // The messages of an open transaction are waiting, too, but only a second search sees them.
+  // Messages in an open transaction also count as unread. A read_committed search stops before them, so those
+  // partitions get a second, read_uncommitted search.
   const open: MessageQuestion[] = [];
   const committed = questions.map((question): MessageQuestion => ({
     ...question,

@@ -15,7 +15,7 @@ import { OFFSETS_TOPIC } from '../../kafka/protocol/findCoordinator';
 import { LIST_GROUPS, listGroupsRequest } from '../../kafka/protocol/listGroups';
 import { OFFSET_FETCH } from '../../kafka/protocol/offsetFetch';
 
-/** For the requests that need more than Describe for the group. */
+/** The group permission that each of these requests needs. All other requests need Describe. */
 const PERMISSIONS: Readonly<Record<string, string>> = {
   DeleteGroups: 'Delete',
   OffsetDelete: 'Delete',
@@ -24,7 +24,7 @@ const PERMISSIONS: Readonly<Record<string, string>> = {
 
 interface Listing {
   readonly groups: ReadonlyMap<string, { readonly broker: BrokerEndpoint; readonly protocolType: string }>;
-  /** Why groups may be missing. */
+  /** The errors that may have made the list incomplete. */
   readonly errors: readonly ConnectorError[];
 }
 
@@ -41,21 +41,22 @@ export class Coordinators {
     this.#hasOffsetsTopic = cluster.metadata.hasTopic(OFFSETS_TOPIC);
   }
 
-  /** Whether there may be coordinator groups that the brokers do not list. */
+  /** True if the list of groups may be incomplete, because old brokers do not list groups without members. */
   get mayHideGroups(): boolean {
     return this.#hasOffsetsTopic && this.#canList && this.#listsOnlyActive;
   }
 
-  /** Asks all brokers, once. */
+  /** Lists the groups of all brokers. The result is cached. */
   list(): Promise<Listing> {
     return (this.#listing ??= this.#list());
   }
 
   /**
-   * Null if the brokers know nothing of the group.
+   * Returns the coordinator of a group, or null if the brokers do not know the group.
    *
-   * FindCoordinator makes brokers create the offsets topic, and a look at a cluster must not change it. That topic may
-   * also be hidden by ACLs, so without it the list of groups decides.
+   * FindCoordinator makes brokers create the offsets topic, and a read-only call must not change the cluster. If that
+   * topic is not in the metadata, it is either absent or hidden by ACLs, so the group is looked up with ListGroups
+   * instead.
    */
   async of(group: string): Promise<BrokerEndpoint | null> {
     if (this.#hasOffsetsTopic && this.#listing === undefined) return this.find(group);
@@ -67,8 +68,9 @@ export class Coordinators {
   }
 
   /**
-   * Why a group that is not listed may exist nevertheless: brokers leave out those that the client may not describe. Any
-   * broker tells that, because it checks the permission before it checks whether it is the coordinator.
+   * Returns an authorization error if the client may not describe the group, and otherwise null. Brokers omit such
+   * groups from ListGroups, so an unlisted group may still exist. Any broker can answer, because it checks the
+   * permission before it checks whether it is the coordinator.
    */
   async refusalOf(group: string): Promise<ConnectorError | null> {
     if (this.#hasOffsetsTopic || !this.#canList) return null;

@@ -19,28 +19,31 @@ import { GROUP_ID_NOT_FOUND, NONE, UNSUPPORTED_VERSION } from '../../kafka/proto
 import { listGroupsRequest } from '../../kafka/protocol/listGroups';
 import { groupError } from './Coordinators';
 
-/** Kafka's tools for the types of groups that neither request for consumer groups describes, by protocol type. */
+/** Kafka's command-line tool for each type of group that this package cannot describe, keyed by protocol type. */
 const OTHER_TOOLS = new Map([
   ['share', 'kafka-share-groups.sh'],
   ['streams', 'kafka-streams-groups.sh'],
 ]);
 
-/** The members of a group at its coordinator, whichever protocol they use. */
+/** The members of a group as its coordinator reports them, for both the classic protocol and KIP-848. */
 export type CoordinatedMembers = Pick<DescribedConsumerGroup, 'state' | 'assignor'> & {
   readonly members: readonly (Omit<DescribedConsumerGroup['members'][number], 'target'> &
     CoordinatedMember)[];
-  /** Whether it has, or once had, members that the coordinator manages. */
+  /** True if members have ever joined the group at the coordinator. False if the group only stores offsets there. */
   readonly isManaged: boolean;
-  /** Whether it uses the protocol of KIP-848. */
+  /** True if the group uses the consumer protocol of KIP-848. */
   readonly isConverted?: true;
 };
 
-/** Kafka Connect, Schema Registry, share groups and streams groups have other types. */
+/**
+ * True for the protocol type of a consumer group. Kafka Connect, Schema Registry, share groups and streams groups have
+ * other types.
+ */
 export function isConsumerProtocol(protocolType: string): boolean {
   return protocolType === 'consumer' || protocolType === '';
 }
 
-/** Describes groups of one coordinator. Those that it does not know are missing in the result. */
+/** Describes groups that share a coordinator. Groups that the coordinator does not know are omitted from the result. */
 export async function coordinatedMembers(
   pool: BrokerPool,
   broker: BrokerEndpoint,
@@ -54,14 +57,14 @@ export async function coordinatedMembers(
     if (errorCode !== NONE) results.set(group, groupError(errorCode, 'DescribeGroups', broker, group));
     else if (state !== 'Dead') results.set(group, classicMembers(described));
   }
-  // DescribeGroups calls a live group dead if it has a member of KIP-848.
+  // DescribeGroups reports a KIP-848 group as Dead, so try ConsumerGroupDescribe for the remaining groups.
   const dead = groups.filter((group) => !results.has(group));
   if (dead.length === 0 || versions.of(CONSUMER_GROUP_DESCRIBE) === null) return results;
   for (const { errorCode, group, state, assignor, members } of await pool.request(
     broker,
     consumerGroupDescribeRequest(dead),
   )) {
-    // Kafka 3 knows the request, but refuses it unless the new protocol is enabled.
+    // Kafka 3 advertises this request, but answers UNSUPPORTED_VERSION unless KIP-848 is enabled.
     if (errorCode === GROUP_ID_NOT_FOUND || errorCode === UNSUPPORTED_VERSION) continue;
     results.set(
       group,
@@ -76,7 +79,7 @@ export async function coordinatedMembers(
         : groupError(errorCode, 'ConsumerGroupDescribe', broker, group),
     );
   }
-  // Share groups and streams groups are unknown to both requests, even while they have members.
+  // Neither describe request finds share groups or streams groups, even active ones. ListGroups reveals their type.
   const unknown = new Set(dead.filter((group) => !results.has(group)));
   if (unknown.size === 0) return results;
   const listed = await pool.request(broker, listGroupsRequest());
@@ -126,7 +129,7 @@ function classicMembers({
   }
 }
 
-/** The topics that the members subscribe to, or have partitions of. */
+/** Returns the topics that the members subscribe to or have assigned partitions in. */
 export function topicsOfMembers({ members }: CoordinatedMembers): string[] {
   return [
     ...new Set(

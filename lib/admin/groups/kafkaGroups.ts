@@ -22,25 +22,31 @@ import { groupError, type Coordinators } from './Coordinators';
 import type { Scope, StoredOffset } from './zookeeperGroup';
 
 const GROUPS_PER_REQUEST = 200;
-/** A coordinator that has just been elected needs a moment. */
+/** How often to retry while a newly elected coordinator is not ready yet. */
 const RETRIES = 4;
 const BACKOFF = { firstMs: 100, maxMs: 800 };
 const NO_MEMBERS: CoordinatedMembers = { state: 'Empty', assignor: '', members: [], isManaged: false };
 
-/** What the brokers hold of a group. */
+/** The members and offsets of a group, as its coordinator reports them. */
 export interface KafkaGroup extends CoordinatedMembers {
   readonly coordinator: BrokerEndpoint;
   readonly offsets: readonly StoredOffset[];
-  /** What migrating members have stored with the offsets. */
+  /**
+   * The migration phase that members have recorded in the metadata of their committed offsets, or null if there is
+   * none.
+   */
   readonly mark: ReturnType<typeof markedPhase>;
 }
 
 export interface KafkaScope extends Scope {
-  /** The topics that ZooKeeper mentions for a group. */
+  /** Returns the topics that appear in a group's znodes. */
   readonly topicsInZookeeper: (group: string) => readonly string[];
 }
 
-/** Reads members and offsets from all coordinators at the same time. Null for a group that the brokers do not know. */
+/**
+ * Reads the members and offsets of the groups, from all coordinators in parallel. A group that the brokers do not know
+ * maps to null.
+ */
 export async function readKafkaGroups(
   access: ClusterAccess,
   coordinators: Coordinators,
@@ -114,7 +120,11 @@ async function readAt(
   return Promise.all(groups.map((group) => orError(readOne(group))));
 }
 
-/** Brokers before 0.10.2 return only the offsets that a request names. For all groups, all topics would be too many. */
+/**
+ * Chooses the topics to name in OffsetFetch, because brokers before 0.10.2 return only the offsets that a request
+ * names. When all groups are listed, asking for every topic would be too expensive, so only each group's known topics
+ * are used.
+ */
 function likelyTopics({ isOverview, topic }: Scope, known: readonly string[]): readonly string[] | 'all' {
   if (topic !== undefined) return [topic];
   return isOverview ? [...new Set(known)] : 'all';

@@ -16,12 +16,13 @@ export interface Position extends StoredOffset {
   readonly store: OffsetsStorage | 'both';
 }
 
-/** The position that counts, and the one in the other store if it differs. */
+/** The committed offset that is in effect, followed by the other store's offset if ZooKeeper and Kafka disagree. */
 export type Positions = readonly [Position, ...Position[]];
 
 /**
- * The store whose offsets count; null if nothing tells. Once a migration has left the phase `zookeeper`, the members
- * ignore their `offsets.storage`, and so does this.
+ * Returns the store that holds the authoritative offsets, or null if neither `offsets.storage` nor a migration
+ * determines it. Once a migration has left the phase `zookeeper`, it overrides `offsets.storage`, as it does for the
+ * members.
  */
 export function storeOf(record: GroupRecord, storage: OffsetsStorage | null): Store | null {
   const valid = validStoreOf(record);
@@ -36,20 +37,25 @@ export function warnOfIgnoredStorage({ storage, logger }: ClusterAccess, record:
     );
 }
 
-/** The committed offsets of a group, by {@link keyOf}. */
+/** Returns the committed offsets of a group, keyed by {@link keyOf}. */
 export function positionsOf(
   record: GroupRecord,
   storage: OffsetsStorage | null,
 ): ReadonlyMap<string, Positions> {
   const store = storeOf(record, storage);
-  // Where Kafka has deleted an offset, ZooKeeper's copy counts.
+  // After the switch, Kafka's offsets take precedence. ZooKeeper's copy is the fallback for offsets that Kafka has
+  // deleted.
   if (hasMoved(phaseOf(record)))
     return new Map([...positionsIn(record, 'zookeeper'), ...positionsIn(record, 'kafka')]);
   if (store !== 'both') return positionsIn(record, store);
   return new Map(Array.from(positionsIn(record, null), ([key, [larger]]) => [key, [larger]]));
 }
 
-/** @param storage - the only store to look at, if any */
+/**
+ * Returns the committed offsets in one store or in both, keyed by {@link keyOf}.
+ *
+ * @param storage - the store to read, or null for both
+ */
 export function positionsIn(
   record: GroupRecord,
   storage: OffsetsStorage | null,
@@ -67,14 +73,17 @@ export function positionsIn(
   for (const [key, [inZookeeper, inKafka]] of positions) {
     if (inKafka === undefined) continue;
     if (inZookeeper.offset === inKafka.offset) positions.set(key, [{ ...inKafka, store: 'both' }]);
-    // Members at the coordinator read only Kafka. With dual commit the larger offset wins.
+    // Kafka's offset comes first in a coordinator group, whose members read only Kafka. Otherwise the larger offset
+    // comes first, as with dual commit.
     else if (kindOf(record) === 'coordinator' || rankOf(inKafka) > rankOf(inZookeeper))
       positions.set(key, [inKafka, inZookeeper]);
   }
   return positions;
 }
 
-/** For calls that must not guess which store the members use. */
+/**
+ * Throws if ZooKeeper and Kafka hold different offsets for a partition. Used where guessing the store would be unsafe.
+ */
 export function assertStoresAgree(positions: readonly Positions[]): void {
   const differing = positions.filter(({ length }) => length > 1).map(([at]) => at);
   if (differing.length === 0) return;
@@ -83,10 +92,13 @@ export function assertStoresAgree(positions: readonly Positions[]): void {
   ]);
 }
 
-/** Without members, a group that has ever been managed by the coordinator has probably moved there. */
+/**
+ * Determines whether the group's membership is managed in ZooKeeper, by the coordinator, or both. If the group is empty
+ * and has ever had members at the coordinator, it is assumed to have moved there.
+ */
 export function kindOf(record: GroupRecord): 'zookeeper' | 'coordinator' | 'both' {
   const { zookeeper, kafka, hasNodes } = record;
-  // The locks keep members in ZooKeeper from reading.
+  // After the switch, the migration's locks stop any members that are left in ZooKeeper from consuming.
   if (hasMoved(phaseOf(record))) return 'coordinator';
   const isRegistered = zookeeper?.registrations.some(({ isLive }) => isLive) === true;
   if (isRegistered) return onlyAtCoordinator(record).length > 0 ? 'both' : 'zookeeper';

@@ -14,24 +14,32 @@ import { readKafkaGroups, type KafkaGroup } from './kafkaGroups';
 import { onlyAtCoordinator } from './migrationState';
 import { isNodeName, readZookeeperGroup, type Scope, type ZookeeperGroup } from './zookeeperGroup';
 
-/** Enough to keep the connection to ZooKeeper busy. More would only wait in memory. */
+/**
+ * How many groups are read in parallel. This saturates the ZooKeeper connection; more reads would only queue in memory.
+ */
 const GROUPS_AT_ONCE = 32;
 
-/** All that the servers hold under the name of a group. A part is null if there is none, or it could not be read. */
+/**
+ * Everything that ZooKeeper and Kafka store about a group. `zookeeper` or `kafka` is null if the group does not exist
+ * there, or could not be read.
+ */
 export interface GroupRecord {
   readonly group: string;
   readonly zookeeper: ZookeeperGroup | null;
   readonly kafka: KafkaGroup | null;
-  /** Whether it is in ZooKeeper, even if its nodes could not be read. Null without ZooKeeper. */
+  /**
+   * True if the group exists in ZooKeeper, even if its znodes could not be read. Null if there is no ZooKeeper
+   * connection.
+   */
   readonly hasNodes: boolean | null;
-  /** The parts that could not be read, and why. */
+  /** The stores that could not be read. `errors` has the reasons. */
   readonly unread: readonly OffsetsStorage[];
   readonly errors: readonly ConnectorError[];
 }
 
 interface AllGroups {
   readonly records: readonly GroupRecord[];
-  /** The sides whose groups may be missing, and why. */
+  /** The stores whose groups could not all be listed. `errors` has the reasons. */
   readonly unlisted: readonly OffsetsStorage[];
   readonly errors: readonly ConnectorError[];
 }
@@ -69,12 +77,12 @@ export async function readAllGroups(
   };
 }
 
-/** One group, which need not exist. */
+/** Reads one group from ZooKeeper and Kafka. It does not throw if the group does not exist. */
 export async function readGroup(access: ClusterAccess, group: string): Promise<GroupRecord> {
   const coordinators = coordinatorsOf(access);
   const names = { groups: [group], withNodes: [group] };
   const record = (await read(access, coordinators, names, { isOverview: false, readsOwners: true }))(group);
-  // A ZooKeeper group needs no permission at the brokers, unless it commits there.
+  // Check for missing permission at the brokers only if the group's offsets are expected to be in Kafka.
   const needsBrokers = (access.storage ?? (record.hasNodes === true ? 'zookeeper' : 'kafka')) === 'kafka';
   if (coordinators === null || record.kafka !== null || record.errors.length > 0 || !needsBrokers)
     return record;
@@ -82,7 +90,11 @@ export async function readGroup(access: ClusterAccess, group: string): Promise<G
   return refusal === null ? record : { ...record, errors: [refusal] };
 }
 
-/** @throws ConnectorError GROUP_NOT_FOUND, or why nothing of the group could be read */
+/**
+ * Throws unless the group was found in ZooKeeper or Kafka.
+ *
+ * @throws ConnectorError GROUP_NOT_FOUND, or the error that prevented reading the group
+ */
 export function assertExists({ usesZookeeper }: ClusterAccess, record: GroupRecord): void {
   if (exists(record)) return;
   assertComplete(record);
@@ -96,7 +108,11 @@ export function assertComplete({ errors: [error] }: GroupRecord): void {
   if (error !== undefined) throw error;
 }
 
-/** @throws ConnectorError CONFIG_INVALID if the brokers are not those that the group's nodes in ZooKeeper belong to */
+/**
+ * Checks that the brokers belong to the same Kafka cluster as the group's znodes.
+ *
+ * @throws ConnectorError CONFIG_INVALID if they belong to another cluster
+ */
 export async function assertOneCluster(
   { zookeeper, cluster, signal }: ClusterAccess,
   group: string,
@@ -107,7 +123,7 @@ export async function assertOneCluster(
   if (named !== null) await cluster.tieTo(named, signal);
 }
 
-/** A group that may be changed: all of it could be read, and it has no members. */
+/** Reads a group that is about to be modified. Throws if the group has members, or could not be read completely. */
 export async function readStoppedGroup(access: ClusterAccess, group: string): Promise<GroupRecord> {
   await assertOneCluster(access, group);
   const record = await readGroup(access, group);
@@ -135,7 +151,7 @@ export function warnOfUnseenMembers(
   }
 }
 
-/** The live members of both kinds, each once. */
+/** Returns the live members in ZooKeeper and at the coordinator. A migrating member that is in both is listed once. */
 export function membersOf(record: GroupRecord): MemberDescription[] {
   const registered = record.zookeeper?.registrations.filter(({ isLive }) => isLive) ?? [];
   return [

@@ -15,20 +15,24 @@ export async function removeGroupNodes(
   { registrations }: ZookeeperGroup,
 ): Promise<void> {
   const { root, ids, migration } = new GroupPaths(group);
-  await inParallel(registrations, ({ path }) => session.remove(path)); // all of them are stale
-  // This fails if a member has registered in the meantime, before any offset is gone.
+  // The group has no live members, so all these registrations are stale.
+  await inParallel(registrations, ({ path }) => session.remove(path));
+  // Remove `ids` first. If a member has registered in the meantime, this fails before any offset is deleted.
   await session.remove(ids);
   const folders = await childrenOf(session, [root]);
   await removeTrees(
     session,
     folders.filter((path) => path !== ids && path !== migration),
   );
-  // Only this node explains what is left after an interruption.
+  // Remove the migration znode last, because it is needed to interpret the remaining znodes if this is interrupted.
   await removeTrees(session, [migration]);
   await session.remove(root);
 }
 
-/** Deletes these offsets, and the empty folders of their topics, for which a migration would need permissions. */
+/**
+ * Deletes the offset znodes of these partitions. It also deletes their topics' parent znodes if they are empty, because
+ * a migration would otherwise need permissions for those topics.
+ */
 export async function removeOffsetNodes(
   session: ZookeeperSession,
   group: string,
@@ -40,8 +44,9 @@ export async function removeOffsetNodes(
 }
 
 /**
- * For topics whose last offsets were just deleted from Kafka. Members take the age of `owners/TOPIC` for that of the first
- * commit, so with `auto.offset.reset=largest` they would replay all messages since then.
+ * Deletes the empty per-topic znodes of topics whose last offsets were just deleted from Kafka. Members treat the
+ * creation time of `owners/TOPIC` as the time of the group's first commit. If that znode stayed, members with
+ * `auto.offset.reset=largest` would replay all messages since then.
  */
 export async function removeTracesOfOffsets(
   { zookeeper, logger }: ClusterAccess,
@@ -53,7 +58,7 @@ export async function removeTracesOfOffsets(
   try {
     await removeEmptyFolders(session, new GroupPaths(group), new Set(topics));
   } catch (error) {
-    // The offsets themselves are gone, which needs no permission in ZooKeeper.
+    // Missing permission in ZooKeeper only causes a warning, because the offsets in Kafka are already deleted.
     if (!ConnectorError.is(error) || error.code !== 'NO_AUTH') throw error;
     logger.warn(
       `ZooKeeper still shows that the group has read the topics, so members may start at old messages. ${error.message}`,
@@ -72,7 +77,7 @@ async function removeEmptyFolders(
   });
 }
 
-/** Level by level, the deepest first. */
+/** Deletes these znodes and all their descendants, one level at a time, starting with the deepest. */
 async function removeTrees(session: ZookeeperSession, paths: readonly string[]): Promise<void> {
   if (paths.length === 0) return;
   await removeTrees(session, await childrenOf(session, paths));

@@ -19,8 +19,9 @@ import { membersOf, readGroup, type GroupRecord } from './readGroups';
 const BACKOFF_MS = 200;
 
 /**
- * Writes the offsets of a stopped group, and reads them back. Kafka comes first: its coordinator refuses the commit if a
- * member has joined, and then nothing has changed. ZooKeeper has no such lock, so the members are checked again afterwards.
+ * Writes the offsets of a stopped group, and reads them back. Kafka is written first, because its coordinator refuses
+ * the commit if a member has joined, in which case nothing has changed. ZooKeeper has no such protection, so the group
+ * is checked for members again afterwards.
  */
 export async function writeOffsets(
   access: ClusterAccess,
@@ -85,9 +86,11 @@ function kafkaStore(
   record: GroupRecord,
 ): OffsetStore {
   const phase = phaseOf(record);
-  // Without the marks, a migrating member could not start while ZooKeeper is away.
+  // Keep the migration phase in the offsets' metadata. Migrating members need it to start while ZooKeeper is
+  // unreachable.
   const mark = phase === 'coordinator' || phase === 'finished' ? MARKS[phase] : '';
-  // The first commit in a cluster waits for the offsets topic to be created. Time remains to report why it has failed.
+  // Retry for most of the call's timeout, because the first commit in a cluster waits for the offsets topic to be
+  // created. The rest of the timeout is reserved for reporting a failure.
   const limitMs = timeoutMs - serverTimeoutMs;
   const limits = {
     'offsets.channel.backoff.ms': BACKOFF_MS,

@@ -18,7 +18,7 @@ import { GroupPaths, illegalPathCharacter, partitionsNamed } from '../../zookeep
 import type { ClusterAccess } from '../cluster/ClusterAccess';
 import type { ZookeeperReader } from '../cluster/ZookeeperReader';
 
-/** A committed offset, or why it cannot be read. */
+/** A committed offset, or the error from reading it. */
 export interface StoredOffset extends TopicPartition {
   readonly offset: number | ConnectorError;
 }
@@ -26,7 +26,7 @@ export interface StoredOffset extends TopicPartition {
 export interface RegistrationNode {
   readonly consumerId: string;
   readonly path: string;
-  /** False for a persistent node, which belongs to no process. */
+  /** True if the znode is ephemeral. A persistent registration belongs to no running process. */
   readonly isLive: boolean;
   readonly data: Buffer;
 }
@@ -34,24 +34,26 @@ export interface RegistrationNode {
 export interface OwnerNode extends TopicPartition {
   readonly path: string;
   readonly threadId: string;
-  /** Whether a migration has created it, to keep members in ZooKeeper from the partition. */
+  /**
+   * True if this znode is a lock, which a migration creates to stop members in ZooKeeper from claiming the partition.
+   */
   readonly isLock: boolean;
-  /** Why neither a live member nor a migration is behind it; null if one is. */
+  /** The reason why this znode is stale. Null if it belongs to a live member or to an active migration. */
   readonly staleness: string | null;
 }
 
-/** What ZooKeeper holds of a group. */
+/** The data that ZooKeeper stores about a group. */
 export interface ZookeeperGroup {
   readonly registrations: readonly RegistrationNode[];
   readonly subscribed: Subscribed | ConnectorError;
-  /** The topics that it has ever owned or committed. */
+  /** The topics that have a znode under the group's `owners` or `offsets`. */
   readonly topicsWithNodes: readonly string[];
   /** The partitions that have owner nodes. */
   readonly owned: readonly TopicPartition[];
-  /** The content of these nodes; empty unless the scope has `readsOwners`. */
+  /** The contents of the owner znodes. Empty unless `Scope.readsOwners` is true. */
   readonly owners: readonly OwnerNode[];
   readonly offsets: readonly StoredOffset[];
-  /** Null before the first migrating member has started. */
+  /** The state of the group's migration. Null until the first member with `group.membership=migrating` has started. */
   readonly migration: Migration | null;
 }
 
@@ -65,22 +67,25 @@ interface Subscribed {
   readonly topics: readonly string[];
 }
 
-/** How much of a group is needed. */
+/** Options that limit how much of a group is read. */
 export interface Scope {
-  /** Whether all groups are read. */
+  /** True when all groups are being listed, false when a single group is read. */
   readonly isOverview: boolean;
-  /** It doubles the requests to ZooKeeper. */
+  /** True to read the contents of the owner znodes, which doubles the number of requests to ZooKeeper. */
   readonly readsOwners: boolean;
-  /** Only this topic. */
+  /** If set, only the data of this topic is read. */
   readonly topic?: string | undefined;
 }
 
-/** Coordinator groups may have any name. With a slash, it would lead to the nodes of another group. */
+/**
+ * True if the group's name is valid as a znode name. Coordinator groups may have any name, and a name with a slash
+ * would point into the znodes of another group.
+ */
 export function isNodeName(group: string): boolean {
   return !/^\.{0,2}$|\//.test(group) && illegalPathCharacter(group) === undefined;
 }
 
-/** Null if ZooKeeper does not know the group. */
+/** Reads the znodes of a group. Returns null if the group does not exist in ZooKeeper. */
 export async function readZookeeperGroup(
   access: ClusterAccess,
   zookeeper: ZookeeperReader,
@@ -107,7 +112,8 @@ export async function readZookeeperGroup(
     partitionsBelow(zookeeper, paths.offsets, committedTopics),
   ]);
   const live = new Set(registrations.filter(({ isLive }) => isLive).map(({ consumerId }) => consumerId));
-  // A switch may have locked them since the state was read.
+  // Locks are legitimate as soon as a switch is requested, because it may have locked the partitions after the
+  // migration state was read.
   const needsLocks =
     migration !== null && (migration.state.phase !== 'zookeeper' || migration.state.goal !== 'zookeeper');
   const [subscribed, owners, offsets] = await Promise.all([
@@ -172,7 +178,7 @@ async function readOwner(
   if (owner.isLock)
     return { ...owner, staleness: needsLocks ? null : 'it is a lock, but the group has not switched' };
   if (isPersistent) return { ...owner, staleness: 'it belongs to no session' };
-  // kafka-node writes the id without a thread number.
+  // The owner may be a plain consumer id, because kafka-node writes it without a thread number.
   const isMember = live.has(consumerOfThread(threadId)) || live.has(threadId);
   return { ...owner, staleness: isMember ? null : 'its owner is not a member of the group' };
 }
@@ -188,7 +194,10 @@ async function readOffset(
   return offset === null ? null : { topic, partition, offset };
 }
 
-/** Includes stale registrations, because the members assign partitions to them, too. */
+/**
+ * Returns the group's subscriptions. Stale registrations are included, because the members assign partitions to them
+ * too.
+ */
 async function subscribedBy(
   { metadata, signal }: ClusterAccess,
   nodes: readonly RegistrationNode[],
@@ -197,7 +206,8 @@ async function subscribedBy(
   const registrations = new Map<string, Registration>(
     nodes.map(({ consumerId, data, path }) => [consumerId, decodeRegistration(data, path)]),
   );
-  // Only owner nodes show whether the members exclude internal topics.
+  // Registrations do not record `exclude.internal.topics`, so an internal topic counts as excluded unless it has an
+  // owner.
   const excluded = internalTopics.filter((name) => !owned.some(({ topic }) => topic === name));
   const subscriptions = new GroupSubscriptions(registrations, excluded, signal);
   const topics = await subscriptions.topics(subscriptions.hasFilters ? (orNull(metadata)?.topics ?? []) : []);

@@ -18,10 +18,16 @@ import { holdState, nodesOf, withKafkaGroup } from './groupSides';
 import { inRounds } from './inRounds';
 import { lookAt, lookOf, type Look } from './status';
 
-/** Migrating members store the new mark within milliseconds. */
+/**
+ * How long to wait for running members to record the phase `finished` in their offset metadata. They normally need only
+ * milliseconds.
+ */
 const MARK_LIMIT_MS = 5_000;
 
-/** Removes the group from ZooKeeper. The state goes last, so whatever interrupts this, it can be repeated. */
+/**
+ * Finishes a migration by deleting the group's znodes. The migration znode is deleted last, so an interrupted call can
+ * be repeated.
+ */
 export function finishMigration(setup: AdminSetup, group: string): Promise<MigrationStatus> {
   const marking = new Deadline(Math.min(MARK_LIMIT_MS, setup.timeoutMs));
   return inRounds(setup, new Deadline(setup.timeoutMs), async (access, isOver) => {
@@ -35,7 +41,7 @@ export function finishMigration(setup: AdminSetup, group: string): Promise<Migra
   });
 }
 
-/** Returns what it has to wait for, if anything. */
+/** Makes one attempt to finish the migration. Returns null on success, or a description of what it has to wait for. */
 async function tryToFinish(access: ClusterAccess, group: string, marking: Deadline): Promise<string | null> {
   const nodes = nodesOf(access, group);
   const look = await lookAt(access, group, { isFinishing: true });
@@ -44,7 +50,8 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   const { zookeeper, kafka } = record;
   const isEmpty = (kafka?.members.length ?? 0) === 0;
   if (zookeeper?.migration == null) {
-    // The last call may have ended just before this, or an old member has been here since.
+    // There is no migration znode. Either an earlier call got as far as deleting it, or a member with the old settings
+    // has recreated the group's znodes since.
     if (zookeeper === null) return null;
     const ahead = await withKafkaGroup(access, group, async (one) =>
       aheadInZookeeper(nodes, await one.offsets()),
@@ -61,17 +68,20 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   if (state.phase !== 'finished') {
     if (isEmpty) {
       if (!(await holdState(nodes, state))) return 'the last member to leave ZooKeeper';
-      // This fails while the group can still go back, and the mark stays true if `back` wins the race.
+      // Commit the offsets before changing the phase, so that a failure still leaves the group able to switch back. The
+      // metadata says `coordinator`, which is still correct if a concurrent `migrate back` updates the state first.
       await markOffsets(access, nodes, record, MARKS.coordinator);
     }
     if (!(await nodes.update(state, { phase: 'finished', calledOff: null }))) return 'another command';
   }
-  // Nobody else may create locks or offsets while they are deleted.
+  // Take the steward role (the exclusive right to advance the migration), so that no member creates locks or offsets
+  // while the znodes are deleted.
   if (!(await nodes.claimSteward()) || zookeeper.registrations.some(({ isLive }) => isLive))
     return 'the members to leave ZooKeeper';
   if (isEmpty) await markOffsets(access, nodes, record, MARKS.finished);
   else if (kafka?.mark !== 'finished') {
-    // Once the nodes are gone, only that mark tells what has happened. Other members erase the earlier one.
+    // Once the znodes are deleted, only the offset metadata shows that the migration is finished. Wait for migrating
+    // members to write it. Members that are not migrating never do, and their commits erase the earlier metadata.
     if (!marking.isOver && look.status.members.some(({ isMigrating }) => isMigrating))
       return 'the members to mark their offsets';
     access.logger.warn(
@@ -98,7 +108,10 @@ function assertMayFinish({ record, status: { group, phase, goal } }: Look): void
   assertComplete(record);
 }
 
-/** Commits the offsets of a group without members again. Where Kafka has deleted one, ZooKeeper's copy counts. */
+/**
+ * Commits the offsets of an empty group again, with the given metadata. If Kafka has deleted an offset, ZooKeeper's
+ * copy is committed instead.
+ */
 function markOffsets(
   access: ClusterAccess,
   nodes: MigrationNodes,

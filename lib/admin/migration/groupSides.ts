@@ -4,7 +4,7 @@ import { KafkaGroup } from '../../group/migration/KafkaGroup';
 import { MigrationNodes, type RecordedState } from '../../group/migration/MigrationNodes';
 import type { ClusterAccess } from '../cluster/ClusterAccess';
 
-/** For the calls that cannot do without ZooKeeper. */
+/** Returns access to the group's migration znodes. Throws if ZooKeeper is not configured or not reachable. */
 export function nodesOf({ zookeeper }: ClusterAccess, group: string): MigrationNodes {
   const session = orThrow(zookeeper)?.session;
   if (session !== undefined) return new MigrationNodes(session, group);
@@ -12,14 +12,18 @@ export function nodesOf({ zookeeper }: ClusterAccess, group: string): MigrationN
 }
 
 /**
- * Becomes the steward until the session ends, so that the group cannot go back while marks are written. Returns false if
- * there is another one, or the state is no longer this one.
+ * Takes the steward role (the exclusive right to advance the migration) until the session ends, so that the group
+ * cannot switch back while offset metadata is written. Returns false if another process has the role, or if the
+ * migration state has changed since it was read.
  */
 export async function holdState(nodes: MigrationNodes, { nodeVersion }: RecordedState): Promise<boolean> {
   return (await nodes.claimSteward()) && (await nodes.read())?.nodeVersion === nodeVersion;
 }
 
-/** Its first request makes the brokers create the offsets topic. */
+/**
+ * Runs `work` with a client for the group's coordinator, then closes the client. Note that its first request makes the
+ * brokers create the offsets topic.
+ */
 export async function withKafkaGroup<T>(
   { cluster, signal }: ClusterAccess,
   group: string,

@@ -7,12 +7,15 @@ import { progressOf, withCluster, type AdminSetup, type ClusterAccess } from '..
 
 const BACKOFF = { firstMs: 50, maxMs: 1_000 };
 
-/** Returns the result, or what it is waiting for. When the time is over, it must return the result or reject. */
+/**
+ * One attempt of a command. It returns the result, or a string that says what it is waiting for. Once `isOver()` is
+ * true, it must return a result or reject.
+ */
 type Round<T> = (access: ClusterAccess, isOver: () => boolean) => Promise<T | string>;
 
 /**
- * Repeats a round until it has a result. Each one has its own connections and its own time limit, so the wait outlasts any
- * outage. An error ends it only if a person has to act, or the time is over.
+ * Retries `round` until it returns a result. Each attempt has its own connections and timeout, so the wait survives an
+ * outage. An error is thrown only if it needs an operator's action, or if the deadline has passed.
  */
 export async function inRounds<T extends object>(
   setup: AdminSetup,
@@ -30,7 +33,8 @@ export async function inRounds<T extends object>(
       if (typeof result !== 'string') return result;
       repeated.endRound();
       showWaiting(setup, result);
-      // The steps of the next round would hide what the command is waiting for.
+      // Mute the progress of later attempts, which would overwrite the message that says what the command is waiting
+      // for.
       onProgress = (): void => undefined;
     } catch (error) {
       if (setup.signal.aborted || !ConnectorError.is(error) || !mayPass(error) || isOver()) throw error;
@@ -38,7 +42,7 @@ export async function inRounds<T extends object>(
     }
     return null;
   };
-  // One more round runs at the deadline, and it has a result.
+  // The cast is safe: a final attempt runs at the deadline, and it either returns a result or throws.
   return (await retry(new Deadline(Infinity, setup.signal), attempt, {
     pauseMs: (result, rounds) =>
       result === null ? Math.min(backoff(rounds, BACKOFF), deadline.leftMs) : null,
@@ -49,7 +53,7 @@ export function showWaiting(setup: AdminSetup, what: string): void {
   progressOf(setup, `waiting for ${what}`, 0);
 }
 
-/** Whether an error may end without anybody's help. */
+/** True if the error may be transient, so that a retry can succeed. */
 export function mayPass(error: ConnectorError): boolean {
   const isMistyped = error.code === 'GROUP_NOT_FOUND' || error.code === 'CHROOT_MISSING';
   return isElection(error) || (kindOfFailure(error) !== 'permanent' && !isMistyped);

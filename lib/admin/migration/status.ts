@@ -23,14 +23,14 @@ import type { MigrationMember, MigrationOffset, MigrationStatus } from '../types
 import { nodesOf, withKafkaGroup } from './groupSides';
 import { inRounds, mayPass } from './inRounds';
 
-/** A reason to refuse the next switch, in whichever direction. */
+/** A reason to refuse the next switch, whether to the coordinator or back to ZooKeeper. */
 interface Obstacle {
   readonly text: string;
-  /** Whether it may end within seconds. */
+  /** True if the obstacle may disappear by itself within seconds. */
   readonly mayPass: boolean;
 }
 
-/** A status, with what it was made from. */
+/** A migration status, together with the group record and obstacles that it was computed from. */
 export interface Look {
   readonly record: GroupRecord;
   readonly obstacles: readonly Obstacle[];
@@ -49,7 +49,10 @@ export function migrationStatus(setup: AdminSetup, group: string, waitMs = 0): P
   });
 }
 
-/** The status as the result of a command. Warns if the way back has left the group's offsets to expire. */
+/**
+ * Returns the status for the caller. It logs a warning if the group has switched back to ZooKeeper and Kafka will
+ * eventually expire the offsets that it still uses.
+ */
 export function reported({ logger, metadata }: ClusterAccess, { record, status }: Look): MigrationStatus {
   const { phase, goal, validStore } = status;
   const group = coordinatedGroupOf(record);
@@ -59,7 +62,7 @@ export function reported({ logger, metadata }: ClusterAccess, { record, status }
   return status;
 }
 
-/** What a group that is not `ok` is waiting for. */
+/** Describes what a migration whose status is not `ok` is waiting for. */
 export function awaitedBy({
   phase,
   goal,
@@ -93,7 +96,7 @@ export function lookOf(
   const goal = state?.goal ?? (phase === 'zookeeper' ? 'zookeeper' : 'coordinator');
   const obstacles = obstaclesOf(access, record, phase);
   const members = membersOnBothSides(record, phase);
-  // After `finish`, ZooKeeper may be gone for good.
+  // An unreachable ZooKeeper is not an error once the migration is finished, because it may have been decommissioned.
   const errors = messagesOf(record.errors.filter((one) => phase !== 'finished' || one !== access.zookeeper));
   const isAtRest = phase === 'finished' ? record.zookeeper === null : phase === goal;
   const isClear = obstacles.length + errors.length === 0 && members.every(({ problem }) => problem === null);
@@ -113,7 +116,10 @@ export function lookOf(
   return { record, obstacles, status };
 }
 
-/** The store that the members use in ZooKeeper, or that they all should use. */
+/**
+ * Returns the offset store that the members' settings select while the group is in ZooKeeper. All members must agree on
+ * it.
+ */
 export function homeOf(record: GroupRecord): Store {
   const state = record.zookeeper?.migration?.state;
   if (state !== undefined && state.phase !== 'zookeeper') return state.home;
@@ -129,7 +135,7 @@ async function unrecordedPhase(
   if (hasNodes === null && kafka?.mark != null) return kafka.mark;
   const nodes = nodesOf(access, group);
   if (hasNodes !== false && zookeeper === null) assertComplete(record);
-  // A look must not create the offsets topic.
+  // Avoid the coordinator lookup below if possible, because it would make a read-only call create the offsets topic.
   if (kafka === null && (zookeeper?.topicsWithNodes.length !== 0 || record.errors.length === 0))
     return 'zookeeper';
   return withKafkaGroup(access, group, (one) =>
@@ -159,12 +165,13 @@ function obstaclesOf({ metadata }: ClusterAccess, record: GroupRecord, phase: Mi
     atCoordinator.push(passing("the coordinator's group is rebalancing, so its members are unknown"));
   if (hasMoved(phase)) return atCoordinator;
 
-  // Kafka 0.8 only closes the connection, so its members never find out.
+  // Check the broker version here, because members cannot detect Kafka 0.8: it just closes their connection.
   const versions = orNull(metadata)?.versions;
   if (versions != null && !canMigrate(versions)) return [lasting('the brokers are older than Kafka 0.10.2')];
 
   const members = registeredIn(record);
-  // They register again when they come back from the coordinator.
+  // After an earlier switch, having no members may be temporary: members register again when they return from the
+  // coordinator.
   const mayRegister = (record.zookeeper?.migration?.state.nodeVersion ?? 0) > 0;
   const none = { text: 'the group has no members in ZooKeeper', mayPass: mayRegister };
   return [

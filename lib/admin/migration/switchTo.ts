@@ -17,7 +17,10 @@ const SIDE_NAMES: Readonly<Record<GroupSide, string>> = {
   coordinator: 'to the coordinator',
 };
 
-/** Records the goal. The members do the rest, so the group does not depend on this process. */
+/**
+ * Starts a switch by writing the goal to the migration znode. The members carry out the switch, so it continues even if
+ * this process exits.
+ */
 export async function switchTo(
   setup: AdminSetup,
   group: string,
@@ -25,7 +28,7 @@ export async function switchTo(
   waitMs: number | undefined,
 ): Promise<MigrationStatus> {
   const waiting = new Deadline(waitMs ?? 0);
-  // Time remains for one more round.
+  // Wait for less than the call's timeout, to leave time for a final attempt.
   const patienceMs = setup.timeoutMs - setup.serverTimeoutMs;
   const what = `the switch of group ${excerpt(group)} ${SIDE_NAMES[goal]}`;
   let obstructed: Deadline | undefined;
@@ -82,7 +85,10 @@ export async function switchTo(
   });
 }
 
-/** Reads only the state, because a look at the whole group would slow down the members in their pause. */
+/**
+ * Waits while the members are carrying out the switch. It polls only the migration znodes, because reading the whole
+ * group would slow the members down while consumption is paused.
+ */
 async function whileUnderWay(
   setup: AdminSetup,
   nodes: MigrationNodes,
@@ -98,7 +104,10 @@ async function whileUnderWay(
   }
 }
 
-/** Neither to repeat a command nor to give up a switch that is under way needs any. */
+/**
+ * True if the command starts a new switch, which must be checked for obstacles. Repeating a command or cancelling a
+ * switch in progress needs no checks.
+ */
 function needsChecks({ phase, goal: current }: MigrationStatus, goal: GroupSide): boolean {
   return current !== goal && hasMoved(phase) === (goal === 'zookeeper');
 }
@@ -109,20 +118,24 @@ function changeFor({ record, status }: Look, goal: GroupSide): Partial<RecordedS
   return { goal, calledOff: null, ...(isStart && { store: home, home }) };
 }
 
-/** Whether the group is on its way back, and has no member that could take it there. */
+/** True if the group is switching back to ZooKeeper, but has no migrating member that could carry out the switch. */
 function isAbandoned({ record, status: { phase, goal, members } }: Look): boolean {
   if (goal !== 'zookeeper' || phase === goal || coordinatedGroupOf(record).members === null) return false;
   return !members.some(({ isMigrating }) => isMigrating);
 }
 
-/** Takes the steps back to ZooKeeper, unless there is a steward. The claim ends with the session, even if this is killed. */
+/**
+ * Carries out the switch back to ZooKeeper in place of the members. Returns false if another process is the steward
+ * (the one process that may advance the migration). The role is tied to the ZooKeeper session, so it is released even
+ * if this process is killed.
+ */
 async function standIn(access: ClusterAccess, group: string): Promise<boolean> {
   const { config, logger, signal, cluster, serverTimeoutMs } = access;
   const nodes = nodesOf(access, group);
   if (!(await nodes.claimSteward())) return false;
   await withKafkaGroup(access, group, async (kafka) => {
     const steward = new Steward({ config, logger, signal, nodes, kafka, cluster, generation: () => null });
-    // It gives up while there is still time to tell what it has been waiting for.
+    // Stop before the call times out, so that the caller can still report what the switch is waiting for.
     for (let waitedMs = 0; waitedMs < serverTimeoutMs;) {
       const state = await nodes.read();
       if (state?.goal !== 'zookeeper' || state.phase === 'zookeeper') return;
