@@ -2,15 +2,15 @@ import { createRequire } from 'node:module';
 
 import { errorText } from '../../common/errorText';
 
-/** Why each library that was needed is missing, in the order in which that was noticed. */
+/** One message for each optional library that failed to load, oldest first. */
 const failures: string[] = [];
 
-/** Sentences for the log about the libraries that this process has needed and could not load. The list only grows. */
+/** Log messages about the optional libraries that this process needed but could not load. Entries are never removed. */
 export const libraryFailures: readonly string[] = failures;
 
 /**
- * A package that is faster than our own code, but cannot be loaded everywhere: it needs a native module or a WebAssembly file.
- * It is loaded at its first use.
+ * Loads an optional package on first use. The package is faster than this library's own JavaScript, but may fail to
+ * load because it needs a native module or a WebAssembly file.
  */
 export class Library<Api> {
   readonly #name: string;
@@ -24,11 +24,12 @@ export class Library<Api> {
     this.#load = load;
   }
 
-  /** Null if the package cannot be used here. */
+  /** Returns the package's API, loading it if necessary. Returns null if the package cannot be loaded. */
   get(): Api | null {
     if (this.#api !== undefined) return this.#api;
     try {
-      // Bundlers do not follow this `require`. They would fail at a native module, and leave a WebAssembly file behind.
+      // `createRequire` hides the package from bundlers, which would fail on a native module or omit a WebAssembly
+      // file.
       this.#api = this.#load(createRequire(__filename));
     } catch (error) {
       this.#api = null;
@@ -38,7 +39,7 @@ export class Library<Api> {
     return this.#api;
   }
 
-  /** Makes the next `get` load it anew. */
+  /** Discards the loaded API, so that the next `get` creates it again. */
   forget(): void {
     this.#api = undefined;
   }

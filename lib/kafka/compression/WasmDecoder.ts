@@ -3,20 +3,26 @@ import { readFileSync } from 'node:fs';
 import { bufferOver } from './bufferOver';
 import { Library } from './Library';
 
-/** The types of Node 20 do not have it. */
+/** The global `WebAssembly` is declared here because the type definitions of Node 20 lack it. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (compiled: object, imports: object) => { readonly exports: object };
 };
 
-/** The WebAssembly that a JavaScript file contains as a string in base64, which always starts in the same way. */
+/**
+ * Extracts a WebAssembly module that is embedded in a JavaScript file as a base64 string. The string is recognized by
+ * its start, which is the WebAssembly magic number.
+ */
 export function wasmIn(file: string): Buffer {
   const [, code] = /['"](AGFzbQ[^'"]+)/.exec(readFileSync(file, 'latin1')) ?? [];
   if (code === undefined) throw new Error(`${file} contains no WebAssembly`);
   return Buffer.from(code, 'base64');
 }
 
-/** Returns a function that starts an instance with the given imports. The code is read and compiled only once. */
+/**
+ * Returns a function that instantiates a WebAssembly module with the given imports. The module is read and compiled
+ * only once.
+ */
 export function wasmStarter(
   read: (require: NodeJS.Require) => Uint8Array,
 ): (require: NodeJS.Require, imports: object) => { readonly exports: object } {
@@ -27,29 +33,37 @@ export function wasmStarter(
   };
 }
 
-/** A decoder in WebAssembly. Positions are those in its memory. */
+/** An instance of a decompressor in WebAssembly. All positions (`...At`) are addresses in the instance's memory. */
 export interface WasmInstance {
-  /** The array is replaced when the memory grows. */
+  /** Returns the instance's memory. Do not keep the array, because it is replaced when the memory grows. */
   readonly memory: () => Uint8Array;
-  /** Returns 0 if there is no memory. */
+  /** Allocates memory in the instance and returns its address, or 0 if the allocation fails. */
   readonly malloc: (sizeBytes: number) => number;
   readonly free: (at: number) => void;
-  /** Returns the size of the output, or a negative number if the input is damaged. Throws if the instance is unusable now. */
+  /**
+   * Decompresses the input. Returns the size of the output, or a negative number if the input is corrupt. Throws if the
+   * failure has left the instance unusable.
+   */
   readonly decode: (outputAt: number, roomBytes: number, inputAt: number, inputBytes: number) => number;
 }
 
-/** Larger sets are left to the other decoder, which needs no second copy of them. */
+/**
+ * The maximum input and output size for WebAssembly. Larger data goes to the fallback decoder, which does not need to
+ * copy it into and out of WebAssembly memory.
+ */
 const MAX_SET_BYTES = 16 * 1024 * 1024;
-/** The memory of an instance never shrinks, so an instance that has used more is replaced. */
+/**
+ * An instance is discarded after a call that needed more memory than this, because WebAssembly memory never shrinks.
+ */
 const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 
-/** Runs sets through a library in WebAssembly, and keeps its memory small. */
+/** Decompresses data with a WebAssembly library, and replaces the instance when its memory has grown too large. */
 export class WasmDecoder {
   readonly #library: Library<WasmInstance>;
-  /** The memory for an input and its output; 0 if the instance has none. */
+  /** The address of the memory block that holds the input and the output, or 0 if no block is allocated. */
   #blockAt = 0;
   #blockBytes = 0;
-  /** The instance's memory and its buffer, whose getter is slow. */
+  /** Caches the instance's memory array and its ArrayBuffer, because the `buffer` getter is slow. */
   #memory: { readonly bytes: Uint8Array; readonly buffer: ArrayBufferLike } | null = null;
 
   constructor(name: string, codec: string, start: (require: NodeJS.Require) => WasmInstance) {
@@ -57,8 +71,8 @@ export class WasmDecoder {
   }
 
   /**
-   * Returns a view of the output that is valid until the next call. Returns null if the library is missing, if it rejects the
-   * input, or if the output exceeds `maxBytes`. The input is `compressed[from..)`.
+   * Decompresses `compressed[from..)`, and returns a view of the output that is valid only until the next call. Returns
+   * null if the library is unavailable, if it rejects the input, or if the output exceeds `maxBytes`.
    */
   decode(compressed: Buffer, maxBytes: number, from = 0): Buffer | null {
     const instance = compressed.length > MAX_SET_BYTES ? null : this.#library.get();
@@ -81,7 +95,8 @@ export class WasmDecoder {
   }
 
   #run(instance: WasmInstance, compressed: Buffer, from: number, maxBytes: number): Buffer | null {
-    // lz4 stops without an error when the room is full. The spare byte shows that.
+    // Allow one extra byte to detect output that is too large, because lz4 stops without an error when its buffer is
+    // full.
     const roomBytes = maxBytes + 1;
     const inputAt = this.#reserve(instance, compressed.length + roomBytes);
     if (inputAt === 0) return null;
@@ -94,7 +109,7 @@ export class WasmDecoder {
     return bufferOver(this.#memory.buffer, outputAt, sizeBytes);
   }
 
-  /** Returns 0 if there is no memory. */
+  /** Returns the address of a memory block of at least `sizeBytes` in the instance, or 0 if the allocation fails. */
   #reserve(instance: WasmInstance, sizeBytes: number): number {
     if (sizeBytes > this.#blockBytes) {
       instance.free(this.#blockAt);

@@ -1,6 +1,9 @@
 type ViewClass = new (buffer: ArrayBufferLike, byteOffset: number, length: number) => Buffer;
 
-/** The class behind Node's Buffers. Its constructor is several times as fast as `subarray`. Other runtimes lack it. */
+/**
+ * Node's internal Buffer class, whose constructor creates a view several times faster than `subarray` does. Runtimes
+ * other than Node do not have this class.
+ */
 const View = (Buffer as { readonly [Symbol.species]?: ViewClass })[Symbol.species];
 
 export const bufferOver: (buffer: ArrayBufferLike, byteOffset: number, length: number) => Buffer =

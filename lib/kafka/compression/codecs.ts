@@ -12,11 +12,13 @@ export { isTooLarge } from './damage';
 export type CodecName = 'gzip' | 'snappy' | 'lz4' | 'zstd';
 
 /**
- * Decompresses synchronously; it must not return a Promise. It must throw if the data is damaged or decompresses to more than
- * `maxBytes`. The result is delivered without a copy, so it must not be modified afterwards.
+ * A function that decompresses message data. It must be synchronous and must not return a Promise. It must throw if the
+ * data is corrupt or decompresses to more than `maxBytes`. Its result is delivered without being copied, so the
+ * function must not modify the result afterwards.
  *
- * `compressed` must not be modified. For `gzip` and `zstd`, it is the whole set. For `snappy`, it is one raw block without
- * snappy-java's framing. For `lz4`, it is a frame with a correct header checksum, even if an old producer wrote a wrong one.
+ * The function must not modify `compressed` either. For `gzip` and `zstd`, `compressed` is all compressed data of one
+ * batch. For `snappy`, it is one raw block without snappy-java's framing. For `lz4`, it is a frame with a correct
+ * header checksum, even if an old producer wrote a wrong checksum.
  */
 export type Decompressor = (compressed: Buffer, maxBytes: number) => Uint8Array;
 
@@ -24,17 +26,18 @@ export type Decompressor = (compressed: Buffer, maxBytes: number) => Uint8Array;
 export type Codecs = Readonly<Record<CodecName, Decompressor>>;
 
 /**
- * Decompresses a set. Throws if it is damaged or, with `isTooLarge` true for the error, exceeds `maxBytes`.
+ * A function that decompresses a message set or the records of a batch. It throws if the data is corrupt or if the
+ * output exceeds `maxBytes`; `isTooLarge` tells the two errors apart.
  *
- * The result is never a view of `compressed`. A codec that can choose the memory of its result calls `allocate` once, with the exact
- * size, and returns that buffer or its start. The others ignore it.
+ * The result is never a view of `compressed`. A codec that can write into a given buffer calls `allocate` once with the
+ * exact output size, and returns that buffer or its beginning. Other codecs ignore `allocate`.
  */
 export type Inflate = (compressed: Buffer, maxBytes: number, allocate?: Allocate) => Buffer;
 
-/** Indexed by the codec number in the attributes of messages and batches. */
+/** The codec names, indexed by the codec id in the attributes of messages and record batches. */
 const CODEC_NAMES: readonly ('none' | CodecName)[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
-/** The built-in codecs. */
+/** The decompression functions that are used unless the application supplies its own. */
 export const builtInCodecs: Codecs = Object.freeze({
   gzip: gunzip,
   snappy: snappyBlock,
@@ -42,7 +45,7 @@ export const builtInCodecs: Codecs = Object.freeze({
   zstd,
 });
 
-/** The built-in codecs, with those of the application in their place. */
+/** Returns a function for every codec: the application's function if it has supplied one, or else the built-in one. */
 export function codecsWith(custom: Partial<Codecs>): Codecs {
   return {
     gzip: custom.gzip ?? builtInCodecs.gzip,
@@ -52,7 +55,7 @@ export function codecsWith(custom: Partial<Codecs>): Codecs {
   };
 }
 
-/** Returns the problems in the application's codecs, if it passed any. */
+/** Validates the application's `codecs` option, and returns one message for each problem. */
 export function codecProblems(given: unknown): string[] {
   if (given === undefined) return [];
   if (typeof given !== 'object' || given === null || Array.isArray(given)) {
@@ -74,8 +77,8 @@ export function codecName(codec: number): string {
 }
 
 /**
- * Returns how to decompress sets with this codec number (the low three bits of the attributes) in a message or batch of this
- * format. Returns null for an unknown number, and for 0, which means uncompressed.
+ * Returns the decompression function for a codec id (the low three bits of the attributes) and a message format
+ * (`magic`). Returns null for an unknown id, and for 0, which means uncompressed.
  */
 export function inflaterOf(codecs: Codecs, codec: number, magic: 0 | 1 | 2): Inflate | null {
   const name = CODEC_NAMES[codec];

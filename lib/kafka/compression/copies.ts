@@ -1,13 +1,18 @@
-/* Callers have checked all positions. */
+/* The non-null assertions in this file are safe, because the callers have checked all positions. */
 /* eslint-disable @typescript-eslint/no-non-null-assertion */
 
-/** Short copies use whole words, which may write this many bytes after their end, but never after the buffer. */
+/**
+ * Copies up to this size are done in 4-byte words. They may overwrite bytes beyond the requested length, up to this
+ * size, but never write beyond the end of the buffer.
+ */
 const WORDS_BYTES = 16;
-/** From this size on, a native call is faster than a loop. */
+/** The size from which a native copy is faster than a JavaScript loop. */
 const LONG_BYTES = 64;
 const ROOM_FOR_WORDS = LONG_BYTES + WORDS_BYTES;
 
-/** Copies `length` bytes from `source[at..)` to `target[out..)`. The views cover the same bytes. */
+/**
+ * Copies `length` bytes from `source[at..)` to `target[out..)`. Each DataView must cover the same memory as its Buffer.
+ */
 export function copyLiterals(
   source: Buffer,
   sourceView: DataView,
@@ -31,7 +36,10 @@ export function copyLiterals(
   }
 }
 
-/** Copies to `bytes[out..)` the bytes that are `distance` before. A match longer than the distance repeats itself. */
+/**
+ * Copies an LZ77 match: writes `length` bytes at position `out`, taken from `distance` bytes earlier in the same
+ * buffer. If `length` is greater than `distance`, the copied bytes repeat.
+ */
 export function copyMatch(
   bytes: Buffer,
   view: DataView,
@@ -50,7 +58,10 @@ export function copyMatch(
   }
 }
 
-/** Each step doubles the available source bytes. A loop handles distances that are too short for that. */
+/**
+ * Copies a long match with `copyWithin`, doubling the size of the copy in each step. If the distance is short, a loop
+ * first repeats the pattern until native copies are worthwhile.
+ */
 function copyLongMatch(bytes: Buffer, out: number, distance: number, length: number): void {
   const at = out - distance;
   const end = out + length;

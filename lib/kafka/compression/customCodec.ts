@@ -5,7 +5,7 @@ import { shownValue } from '../../common/shownValue';
 import type { CodecName, Decompressor, Inflate } from './codecs';
 import { isTooLarge, TooLargeError } from './damage';
 
-/** An error in the application's codec. The compressed data may be fine. */
+/** Thrown if a decompression function that the application supplied has failed. The compressed data may be valid. */
 export class CustomCodecError extends Error {
   override readonly name = 'CustomCodecError';
 }
@@ -13,7 +13,7 @@ export class CustomCodecError extends Error {
 /** Wraps an application's codec, with a clear error if it throws or returns anything but bytes. */
 export function checkedCodec(name: CodecName, codec: Decompressor): Inflate {
   return (compressed, maxBytes) => {
-    // A copy, because the application may keep its input or return a view of it, and we reuse that memory.
+    // Pass a copy, because the input buffer will be reused, and the application may keep it or return a view of it.
     const result = callCodec(name, codec, Buffer.from(compressed), maxBytes);
     if (!isUint8Array(result)) throw invalidResult(name, result);
     if (result.length > maxBytes) throw new TooLargeError(maxBytes);
@@ -39,7 +39,7 @@ function invalidResult(name: CodecName, result: unknown): CustomCodecError {
       `the application's ${name} codec returned ${shownValue(result)} instead of a Uint8Array`,
     );
   }
-  // An unhandled rejection would end the process.
+  // Ignore a rejection of the returned Promise, because an unhandled rejection would terminate the process.
   Promise.resolve(result).catch(() => undefined);
   return new CustomCodecError(
     `the application's ${name} codec returned a Promise; it must return a Uint8Array synchronously`,

@@ -1,9 +1,12 @@
 import { errorCode } from '../../common/errorText';
 
-/** Also the code of node:zlib's error, so that one check covers both. */
+/**
+ * The error code for output that exceeds the size limit. node:zlib uses the same code, so one check covers its errors
+ * too.
+ */
 const TOO_LARGE = 'ERR_BUFFER_TOO_LARGE';
 
-/** Thrown if the output exceeds the limit. */
+/** Thrown if the decompressed data exceeds the size limit. */
 export class TooLargeError extends Error {
   override readonly name = 'TooLargeError';
   readonly code = TOO_LARGE;
@@ -22,7 +25,7 @@ export class DamagedError extends Error {
   }
 }
 
-/** True if a set was rejected for its size, not for damage. */
+/** Returns true if decompression failed because the output was too large, rather than because the data was corrupt. */
 export function isTooLarge(error: unknown): boolean {
   return errorCode(error) === TOO_LARGE;
 }

@@ -4,14 +4,17 @@ import { gunzipSmall, MAX_SMALL_BYTES } from './gzipLibrary';
 import { type Allocate, resultOf } from './outputBuffer';
 
 const MIN_CHUNK_BYTES = 1024;
-/** Node keeps the last chunk of each call for a while, so chunks as large as their sets would defeat `queued.max.bytes`. */
+/**
+ * The maximum size of zlib's output chunks. Node retains the last chunk of each call for a while, so chunks as large as
+ * a whole batch would make memory use exceed `queued.max.bytes`.
+ */
 const MAX_CHUNK_BYTES = 1024 * 1024;
 /** The maximum compression ratio of deflate. */
 const MAX_BYTES_PER_BYTE = 1032;
 
 /**
- * gzip data ends with the decompressed size. It is only a hint, but with an output chunk of that size plus one byte, most sets are
- * decompressed in one step into a buffer of the right size.
+ * Decompresses gzip data. The decompressed size in the gzip trailer is not trusted, but serves as a hint: with an
+ * output chunk of that size plus one byte, most data is decompressed in one step into a buffer of the right size.
  */
 export function gunzip(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const hintBytes = compressed.length >= 4 ? compressed.readUInt32LE(compressed.length - 4) + 1 : 0;

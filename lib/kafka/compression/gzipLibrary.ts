@@ -2,17 +2,29 @@ import { constants, createGunzip, gzipSync, type Gunzip, type ZlibReset } from '
 
 import { Library } from './Library';
 
-/** The stream keeps a buffer of this size. For larger sets, a new stream is a small part of the cost. */
+/**
+ * The maximum output size for the reusable gunzip stream, which keeps a buffer of this size. Larger data uses
+ * `gunzipSync`, whose setup time is then only a small part of the total.
+ */
 export const MAX_SMALL_BYTES = 32 * 1024;
 
-/** Not documented, but Node keeps them for packages such as minizlib, with which npm unpacks. */
+/**
+ * A gunzip stream with two internal members. They are undocumented, but Node keeps them because packages such as
+ * minizlib, which npm uses, depend on them.
+ */
 interface SyncGunzip extends Gunzip, ZlibReset {
   _handle: { close(): void };
-  /** Does the work of `gunzipSync`. It also adds a listener for errors, and closes and removes the handle. */
+  /**
+   * Decompresses synchronously, as `gunzipSync` does. As side effects, it adds an 'error' listener, closes the handle,
+   * and sets `_handle` to null.
+   */
   _processChunk(input: Buffer, flush: number): Buffer;
 }
 
-/** `gunzipSync` sets up a stream for each call, which takes longer than a small set does. This keeps one stream open. */
+/**
+ * A gunzip stream that stays open and is reused. `gunzipSync` creates a stream for each call, which takes longer than
+ * decompressing a small batch.
+ */
 const gzipLibrary = new Library('a reusable stream of node:zlib', 'gzip', () => {
   const stream = createGunzip({
     chunkSize: MAX_SMALL_BYTES + 1,
@@ -33,7 +45,10 @@ const gzipLibrary = new Library('a reusable stream of node:zlib', 'gzip', () => 
   return decode;
 });
 
-/** Returns a view that is valid until the next call. Null if the set is damaged or not small, or if the runtime has no such stream. */
+/**
+ * Decompresses gzip data with the reusable stream, and returns a view that is valid only until the next call. Returns
+ * null if the data is corrupt, if the output exceeds `MAX_SMALL_BYTES`, or if the runtime cannot reuse a stream.
+ */
 export function gunzipSmall(compressed: Buffer): Buffer | null {
   try {
     return gzipLibrary.get()?.(compressed) ?? null;

@@ -4,20 +4,20 @@ import { lz4Library } from './lz4Library';
 import { type Allocate, finishedOutput, outputFor, resultOf } from './outputBuffer';
 import { xxHash32 } from './xxHash32';
 
-/** Set in the size of an uncompressed block. */
+/** The bit in an lz4 block's size field that marks the block as uncompressed. */
 const STORED = 0x8000_0000;
 const SIZE_BYTES = 4;
 const CHECKSUM_BYTES = 4;
-/** The maximum compression ratio: a length byte adds at most this to a match. */
+/** The maximum compression ratio of lz4: each additional length byte extends a match by at most 255 bytes. */
 const MAX_BYTES_PER_BYTE = 255;
 
-/** What liblz4 writes at least for a match with the distance 0. */
+/** For an invalid match with distance 0, liblz4 writes at least these four zero bytes to its output. */
 const ZEROS = Buffer.alloc(4);
 const SEARCH_FROM_BYTES = 1024;
 
 /**
- * Decompresses one frame. Further bytes are an error; the JVM's reader would silently lose them. Whatever the library does not
- * read goes to our own decoder, which says what is wrong.
+ * Decompresses one lz4 frame. Bytes after the frame are an error here, whereas the JVM client silently drops them. If
+ * the WebAssembly library is unavailable or rejects the frame, the JavaScript decoder runs, which has precise errors.
  */
 export function lz4Frame(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const header = readLz4Header(compressed);
@@ -47,7 +47,11 @@ export function lz4Frame(compressed: Buffer, maxBytes: number, allocate?: Alloca
   return finishedOutput(output, sizeBytes, allocate);
 }
 
-/** liblz4 accepts the distance 0, which the format forbids. In all but small frames, a search for its zeros is faster than a walk through the blocks. */
+/**
+ * Returns true if the frame has a match with distance 0, which the lz4 format forbids but liblz4 accepts. liblz4
+ * outputs zeros for such a match, so for a large frame, a quick search for zeros in the output can avoid parsing the
+ * blocks.
+ */
 function hasMatchWithoutSource(compressed: Buffer, header: Lz4Header, decoded: Buffer): boolean {
   if (compressed.length >= SEARCH_FROM_BYTES && !decoded.includes(ZEROS)) return false;
   for (let at = header.endAt; ;) {
@@ -60,7 +64,7 @@ function hasMatchWithoutSource(compressed: Buffer, header: Lz4Header, decoded: B
   }
 }
 
-/** Checks the sizes of all blocks. Returns their maximum decompressed size. */
+/** Validates the sizes of all blocks in a frame, and returns an upper bound for the frame's decompressed size. */
 function boundOf(compressed: Buffer, header: Lz4Header): number {
   const { endAt, maxBlockBytes, blockChecksums, contentChecksum } = header;
   const checksumBytes = blockChecksums ? CHECKSUM_BYTES : 0;
@@ -125,7 +129,10 @@ function decodeBlocks(compressed: Buffer, header: Lz4Header, output: Buffer, max
   }
 }
 
-/** The output buffer fits everything allowed, so either the limit or the size in the header was exceeded. */
+/**
+ * Creates the error for output that does not fit into the output buffer. If the frame header states a size, the frame
+ * is corrupt. Otherwise the output has exceeded `maxBytes`.
+ */
 function overflowError({ contentBytes }: Lz4Header, maxBytes: number, at: number): Error {
   return contentBytes === null
     ? new TooLargeError(maxBytes)
@@ -178,15 +185,16 @@ function readLz4Header(frame: Buffer): Lz4Header {
     blockChecksums: (flags & BLOCK_CHECKSUM) !== 0,
     contentChecksum: (flags & CONTENT_CHECKSUM) !== 0,
     contentBytes: (flags & CONTENT_SIZE) === 0 ? null : Number(frame.readBigUInt64LE(CONTENT_SIZE_AT)),
-    // 4 to 7 stand for 64 KiB, 256 KiB, 1 MiB and 4 MiB.
+    // The block size codes 4 to 7 mean 64 KiB, 256 KiB, 1 MiB and 4 MiB.
     maxBlockBytes: 1 << (2 * (blockSize >>> 4) + 8),
     endAt: checksumAt + 1,
   };
 }
 
 /**
- * Returns the frame with a correct header checksum. Up to 0.9, Kafka included the magic number in the checksum. Brokers still do
- * so for sets of format 0, even when they convert newer ones down (KAFKA-3160). In other formats it is an error.
+ * Returns the lz4 frame with a correct header checksum, copying the frame if the checksum must be fixed. Up to 0.9,
+ * Kafka wrongly included the frame's magic number in the checksum, and brokers still do so for message format 0, even
+ * when they down-convert (KAFKA-3160). In other message formats, a wrong checksum is an error.
  */
 export function withValidHeader(frame: Buffer, magic: number): Buffer {
   const checksumAt = checksumPosition(frame);
@@ -215,7 +223,7 @@ function expectedChecksum(frame: Buffer, checksumAt: number): number {
   return checksum(frame, FLAGS_AT, checksumAt);
 }
 
-/** The checksum is the second byte of the hash. */
+/** Returns the lz4 header checksum of `frame[start..end)`, which is the second-lowest byte of the xxHash32. */
 function checksum(frame: Buffer, start: number, end: number): number {
   return (xxHash32(frame, start, end) >>> 8) & 0xff;
 }

@@ -4,12 +4,13 @@ import { DamagedError } from './damage';
 const MIN_MATCH_BYTES = 4;
 const RUN_MASK = 15;
 
-/* Positions are compared with the ends before bytes are read or written. */
+/* The non-null assertions below are safe, because positions are bounds-checked before bytes are read or written. */
 /* eslint-disable @typescript-eslint/no-non-null-assertion */
 
 /**
- * Decompresses the block in `input[start..end)` to `output[from..to)`. Returns the end of its output, or -1 if it does not fit.
- * Matches may start anywhere from `output[windowStart]` on. May overwrite bytes after the end, but only inside `output`.
+ * Decompresses the lz4 block in `input[start..end)` to `output[from..to)`. Returns the position after the last byte
+ * written, or -1 if the output does not fit. Matches may refer back as far as `output[windowStart]`. Bytes of `output`
+ * after the returned position may be overwritten.
  */
 export function decodeLz4Block(
   input: Buffer,
@@ -65,7 +66,9 @@ export function decodeLz4Block(
   }
 }
 
-/** Whether a match in the block in `input[start..end)` has the distance 0. The block must be well-formed otherwise. */
+/**
+ * Returns true if the lz4 block in `input[start..end)` has a match with distance 0. The block must otherwise be valid.
+ */
 export function hasZeroDistance(input: Buffer, start: number, end: number): boolean {
   for (let at = start; ;) {
     const token = input[at++]!;

@@ -4,12 +4,12 @@ import { WasmDecoder, wasmStarter } from './WasmDecoder';
 
 const NAME = '@foxglove/wasm-lz4';
 
-/** The hook by which Emscripten lets its caller start the instance. */
+/** The Emscripten option that lets the caller instantiate the WebAssembly module itself. */
 interface Hook {
   instantiateWasm(imports: object, receive: (instance: object) => void): object;
 }
 
-/** What Emscripten adds to the object with the hook. */
+/** The members that Emscripten adds to its options object once the module has been instantiated. */
 interface Lz4Module {
   readonly HEAPU8: Uint8Array;
   readonly _malloc: (sizeBytes: number) => number;
@@ -26,7 +26,10 @@ interface Lz4Module {
 
 const start = wasmStarter((require) => readFileSync(require.resolve(`${NAME}/dist/wasm-lz4.wasm`)));
 
-/** liblz4's reader of frames. The package's main file starts a single instance, asynchronously, so we start our own. */
+/**
+ * The lz4 frame decoder of liblz4, in WebAssembly. The package's entry point is bypassed, because it creates only one
+ * instance and does so asynchronously.
+ */
 export const lz4Library = new WasmDecoder(NAME, 'lz4', (require) => {
   const module = startModule(require);
   const context = module._createDecompressionContext();
@@ -36,7 +39,7 @@ export const lz4Library = new WasmDecoder(NAME, 'lz4', (require) => {
     free: module._free,
     decode: (outputAt, roomBytes, inputAt, inputBytes) => {
       const sizeBytes = module._decompressFrame(context, outputAt, roomBytes, inputAt, inputBytes);
-      // The module has no function that resets or frees a context.
+      // Throw so that the whole instance is replaced, because the module cannot reset or free an unfinished context.
       if (sizeBytes < 0 || sizeBytes === roomBytes)
         throw new Error('the context is in the middle of a frame');
       return sizeBytes;
@@ -45,7 +48,7 @@ export const lz4Library = new WasmDecoder(NAME, 'lz4', (require) => {
 });
 
 function startModule(require: NodeJS.Require): Lz4Module {
-  // Without WebAssembly, Emscripten would print an error and reject a promise.
+  // Check first, because if WebAssembly is missing, Emscripten prints an error and rejects a promise.
   if (!('WebAssembly' in globalThis)) throw new Error('WebAssembly is not defined');
   const errors: unknown[] = [];
   const module: Hook = {
@@ -53,7 +56,7 @@ function startModule(require: NodeJS.Require): Lz4Module {
       try {
         receive(start(require, imports));
       } catch (error) {
-        // It would do the same with this error.
+        // Rethrow this error later, because Emscripten would print it and reject a promise.
         errors.push(error);
       }
       return {};

@@ -1,10 +1,12 @@
 import type { Logger } from '../../common/logger';
 import { libraryFailures } from './Library';
 
-/** How many failures each logger has been told. */
+/** For each logger, the number of entries of `libraryFailures` that have already been logged to it. */
 const told = new WeakMap<Logger, number>();
 
-/** Logs each library that this process has needed and could not load, once for each logger. */
+/**
+ * Logs a message for each optional library that was needed but could not be loaded. A logger gets each message once.
+ */
 export function logSlowPaths(logger: Logger): void {
   const count = told.get(logger) ?? 0;
   if (count === libraryFailures.length) return;

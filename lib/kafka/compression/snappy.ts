@@ -16,8 +16,8 @@ const HEADER_BYTES = 16;
 const SIZE_BYTES = 4;
 
 /**
- * Decompresses the two snappy formats of producers: blocks in snappy-java's framing, or one raw block. A raw block cannot start
- * like the framing, because its first element would be a copy from before its start.
+ * Decompresses snappy data in either format that producers use: blocks in snappy-java's framing, or a single raw block.
+ * The formats cannot be confused: read as a raw block, the framing's magic bytes would be an invalid back-reference.
  */
 export function inflateSnappy(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   if (!hasHeader(compressed, 0)) return snappyBlock(compressed, maxBytes, allocate);
@@ -29,7 +29,10 @@ export function snappyBlock(compressed: Buffer, maxBytes: number, allocate?: All
   return decodeBlocks(compressed, [{ start: 0, end: compressed.length }], maxBytes, allocate);
 }
 
-/** Whatever the library does not read goes to our own decoder, which says what is wrong. */
+/**
+ * Decompresses raw snappy blocks into one buffer. If the WebAssembly library is unavailable or rejects a block, the
+ * JavaScript decoder runs, which has precise errors.
+ */
 function decodeBlocks(
   compressed: Buffer,
   blocks: readonly Block[],
@@ -43,7 +46,7 @@ function decodeBlocks(
   let out = 0;
   for (const { start, end } of blocks) {
     const outEnd = out + snappyBlockSize(compressed, start, end);
-    // Copying the framing before the only block is faster than making a view without it.
+    // For a single block, pass the whole input with a start position. That is faster than creating a subarray.
     const decoded =
       blocks.length === 1 && end === compressed.length
         ? snappyLibrary.decode(compressed, sizeBytes, start)
@@ -55,7 +58,7 @@ function decodeBlocks(
   return output;
 }
 
-/** `inflateSnappy` with a custom decompressor for raw blocks. */
+/** Decompresses snappy data like `inflateSnappy`, but calls the application's `inflateBlock` for each raw block. */
 export function inflateSnappyWith(inflateBlock: Inflate, compressed: Buffer, maxBytes: number): Buffer {
   if (!hasHeader(compressed, 0)) return inflateBlock(compressed, maxBytes);
   const parts: Buffer[] = [];
@@ -74,7 +77,10 @@ function hasHeader(bytes: Buffer, at: number): boolean {
   return true;
 }
 
-/** The raw blocks inside the framing. Streams may be concatenated, so another header can follow a block. */
+/**
+ * Returns the positions of the raw blocks in a snappy-java stream. Streams may be concatenated, so another stream
+ * header can follow a block.
+ */
 function blocksOf(stream: Buffer): Block[] {
   const blocks: Block[] = [];
   let at = 0;

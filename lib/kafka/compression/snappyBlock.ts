@@ -1,14 +1,17 @@
 import { copyLiterals, copyMatch } from './copies';
 import { DamagedError } from './damage';
 
-/** The maximum compression ratio: a copy of 64 bytes takes 3 bytes. */
+/** The maximum compression ratio of snappy, rounded up: a 3-byte copy instruction produces at most 64 bytes. */
 const MAX_BYTES_PER_BYTE = 22;
 const MAX_LENGTH_BYTES = 5;
 
-/* Positions are compared with the ends before bytes are read or written. */
+/* The non-null assertions below are safe, because positions are bounds-checked before bytes are read or written. */
 /* eslint-disable @typescript-eslint/no-non-null-assertion */
 
-/** The decompressed size that the raw block in `input[start..end)` states. Throws if it is impossibly large. */
+/**
+ * Returns the decompressed size stated at the start of the raw block in `input[start..end)`. Throws if a block of this
+ * length cannot hold that much.
+ */
 export function snappyBlockSize(input: Buffer, start: number, end: number): number {
   let size = 0;
   let at = start;

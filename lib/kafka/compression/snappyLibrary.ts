@@ -8,9 +8,12 @@ const PAGE_BYTES = 64 * 1024;
 
 interface SnappyExports {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): number };
-  /** All memory from here on is ours. */
+  /** The address at which the module's unused memory starts. The caller may use all memory from this address on. */
   readonly __heap_base: { readonly value: number };
-  /** Writes as many bytes as the block states. Returns 0 unless it is damaged. */
+  /**
+   * Decompresses one raw block, writing as many bytes as the block states. Returns 0 on success, and another value if
+   * the block is corrupt.
+   */
   readonly uncompress: (inputAt: number, inputBytes: number, outputAt: number) => number;
 }
 
@@ -19,8 +22,8 @@ const start = wasmStarter((require) =>
 );
 
 /**
- * Decodes raw blocks. We take only the package's WebAssembly, because it is an ES module, which `require` cannot load in all
- * versions of Node 20.
+ * The WebAssembly decoder for raw snappy blocks. Only the WebAssembly code is taken from the package, because the
+ * package is an ES module, which `require` cannot load in some versions of Node 20.
  */
 export const snappyLibrary = new WasmDecoder(NAME, 'snappy', (require) => {
   const { memory, __heap_base: heap, uncompress } = start(require, {}).exports as SnappyExports;

@@ -5,7 +5,7 @@ const PRIME_4 = 0x27d4eb2f;
 const PRIME_5 = 0x165667b1;
 const STRIPE_BYTES = 16;
 
-/** The checksum of lz4 frames: 32-bit xxHash of `bytes[start..end)` with seed 0, unsigned. */
+/** Returns the unsigned 32-bit xxHash of `bytes[start..end)` with seed 0. lz4 frames use it as their checksum. */
 export function xxHash32(bytes: Buffer, start: number, end: number): number {
   const length = end - start;
   let at = start;

@@ -9,25 +9,37 @@ import { ZstdSequences } from './zstdSequences';
 
 type NativeZstd = (bytes: Buffer, options: { maxOutputLength: number; chunkSize: number }) => Buffer;
 
-/** Missing before Node 22.15 and in the types of Node 20. */
+/**
+ * Node's own zstd decompressor, or undefined before Node 22.15. The cast is needed because the types of Node 20 lack
+ * it.
+ */
 const native = (zlib as { readonly zstdDecompressSync?: NativeZstd }).zstdDecompressSync;
 
 const MIN_CHUNK_BYTES = 1024;
 const MAX_CHUNK_BYTES = 1024 * 1024;
 
-/** Node's zstd sets up a stream and its window for each set, so it is faster than the library only for large ones. */
+/**
+ * Compressed data below this size is decompressed with the WebAssembly library. Node's own zstd is faster only for
+ * larger data, because it sets up a new stream and window for each call.
+ */
 const LIBRARY_BELOW_BYTES = native === undefined ? Infinity : 32 * 1024;
 
 const withoutLibrary: typeof zstdInJs = native === undefined ? zstdInJs : zstdNative(native);
 
-/** Decompresses all frames of a set. Whatever the library does not read goes to the other decoder, which says what is wrong. */
+/**
+ * Decompresses all zstd frames in `compressed`. If the WebAssembly library is unavailable or rejects the data, Node's
+ * zstd or the JavaScript decoder runs, which has precise errors.
+ */
 export function zstd(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   if (compressed.length >= LIBRARY_BELOW_BYTES) return withoutLibrary(compressed, maxBytes);
   const decoded = zstdLibrary.decode(compressed, boundOf(zstdFramesOf(compressed), maxBytes));
   return decoded === null ? withoutLibrary(compressed, maxBytes, allocate) : resultOf(decoded, allocate);
 }
 
-/** Exported for its spec. It takes the place of Node's zstd before Node 22.15. */
+/**
+ * Decompresses zstd data in JavaScript. This is the fallback before Node 22.15, which added zstd. Exported for its
+ * spec.
+ */
 export function zstdInJs(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const frames = zstdFramesOf(compressed);
   const output = outputFor(boundOf(frames, maxBytes));
@@ -42,7 +54,10 @@ export function zstdInJs(compressed: Buffer, maxBytes: number, allocate?: Alloca
   return finishedOutput(output, out, allocate);
 }
 
-/** Exported for its spec. Node's zstd ignores truncated frames and stops after the first one, so it gets one complete frame at a time. */
+/**
+ * Wraps Node's zstd function so that it is called with one complete frame at a time, because it accepts truncated
+ * frames without an error and stops after the first frame. Exported for its spec.
+ */
 export function zstdNative(decompress: NativeZstd): (compressed: Buffer, maxBytes: number) => Buffer {
   return (compressed, maxBytes) => {
     const frames = zstdFramesOf(compressed);
@@ -50,7 +65,7 @@ export function zstdNative(decompress: NativeZstd): (compressed: Buffer, maxByte
     const parts: Buffer[] = [];
     let out = 0;
     for (const frame of frames) {
-      // With one spare byte in the chunk, zlib sees the end without a second chunk.
+      // One spare byte lets zlib detect the end of the output without allocating a second chunk.
       const boundBytes = Math.min(frame.boundBytes, maxBytes) + 1;
       const chunkSize = Math.min(Math.max(boundBytes, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);
       const maxOutputLength = Math.max(maxBytes - out, 1);
@@ -65,7 +80,10 @@ export function zstdNative(decompress: NativeZstd): (compressed: Buffer, maxByte
   };
 }
 
-/** The maximum size to expect. Compares the limit with sizes stated in headers. */
+/**
+ * Returns an upper bound for the decompressed size of the frames, at most `maxBytes`. Throws TooLargeError if the sizes
+ * stated in the frame headers already exceed `maxBytes`.
+ */
 function boundOf(frames: readonly ZstdFrame[], maxBytes: number): number {
   let declaredBytes = 0;
   let boundBytes = 0;
@@ -82,7 +100,10 @@ function assertContentSize({ contentBytes, start }: ZstdFrame, sizeBytes: number
   throw new DamagedError(`a zstd frame contains ${sizeBytes} bytes instead of ${contentBytes}`, start);
 }
 
-/** The output buffer fits everything allowed, so either the limit or the size in the header was exceeded. */
+/**
+ * Creates the error for output that does not fit into the output buffer. If the frame header states a size, the frame
+ * is reported as corrupt. Otherwise the output has exceeded `maxBytes`.
+ */
 function overflowError({ contentBytes, start }: ZstdFrame, maxBytes: number): Error {
   return contentBytes === null
     ? new TooLargeError(maxBytes)
@@ -95,8 +116,8 @@ function slim(bytes: Buffer): Buffer {
 }
 
 /**
- * Decompresses a frame to `output[from..to)`. Returns the end of its output, or -1 if it does not fit. Does not check the
- * content checksum, because Kafka's own checksum covers the data.
+ * Decompresses a frame to `output[from..to)`. Returns the position after the last byte written, or -1 if the output
+ * does not fit. The frame's content checksum is not verified, because Kafka's own checksum covers the data.
  */
 function decodeZstdFrame(input: Buffer, frame: ZstdFrame, output: Buffer, from: number, to: number): number {
   const view = new DataView(input.buffer, input.byteOffset, input.length);

@@ -20,7 +20,7 @@ export const RLE_BLOCK = 1;
 const UNKNOWN_BLOCK = 3;
 
 const MAGIC = 0xfd2fb528;
-/** The last four bits are arbitrary. */
+/** The magic number of a skippable frame. Its lowest four bits may have any value. */
 const SKIPPABLE_MAGIC = 0x184d2a50;
 const MAGIC_BYTES = 4;
 const SIZE_BYTES = 4;
@@ -33,10 +33,12 @@ const DICTIONARY_ID_BYTES = [0, 1, 2, 4] as const;
 const CONTENT_SIZE_BYTES = [0, 2, 4, 8] as const;
 
 const MAX_BLOCK_BYTES = 128 * 1024;
-/** libzstd's default limit. */
+/** The largest window size that a frame may require. This is also libzstd's default limit. */
 const MAX_WINDOW_BYTES = 128 * 1024 * 1024;
 
-/** Returns the frames of a set without skippable ones. Anything else in the set is an error. */
+/**
+ * Locates and validates the zstd frames in `bytes`. Skippable frames are left out. Throws if there are any other bytes.
+ */
 export function zstdFramesOf(bytes: Buffer): ZstdFrame[] {
   const frames: ZstdFrame[] = [];
   if (bytes.length === 0) throw new DamagedError('no zstd frame', 0);
@@ -115,15 +117,15 @@ function walkBlocks(
   return { end: at, boundBytes };
 }
 
-/** A size field of two bytes starts at 256. */
+/** Reads the content size field of a frame header. If the field has two bytes, it stores the size minus 256. */
 function contentSize(bytes: Buffer, at: number, sizeBytes: number): number {
   if (sizeBytes === 8) return Number(bytes.readBigUInt64LE(at));
   return bytes.readUIntLE(at, sizeBytes) + (sizeBytes === 2 ? 256 : 0);
 }
 
-/** The window size has a 5-bit exponent and a 3-bit mantissa in eighths. */
+/** Decodes the window descriptor byte, which has a 5-bit exponent and a 3-bit mantissa that counts eighths. */
 function windowSize(descriptor: number): number {
-  // `**` would be a slow call.
+  // This uses a shift because the `**` operator is slow.
   const base = 1024 * ((1 << (descriptor >>> 3)) >>> 0);
   return base + (base / 8) * (descriptor & 7);
 }

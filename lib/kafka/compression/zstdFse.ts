@@ -1,8 +1,11 @@
 import { DamagedError } from './damage';
 
-/** A decoding table for finite state entropy: `entries[state]` is the symbol plus `bits << 8` plus `nextState << 16`. */
+/**
+ * A decoding table for zstd's finite state entropy (FSE) coding. `entries[state]` packs three values: `symbol | (bits
+ * << 8) | (nextState << 16)`.
+ */
 export interface FseTable {
-  /** Size of a state in bits. */
+  /** The base-2 logarithm of the table size, which is the number of bits in a state. */
   readonly log: number;
   readonly entries: Uint32Array;
 }
@@ -10,18 +13,18 @@ export interface FseTable {
 const MAX_SYMBOLS = 256;
 const MIN_LOG = 5;
 
-/* All positions and symbols are range-checked before use. */
+/* The non-null assertions below are safe, because all positions and symbols are range-checked before use. */
 /* eslint-disable @typescript-eslint/no-non-null-assertion */
 
-/** End of the last table read. */
+/** The value that `endOfFseTable` returns. `readFseTable` sets it. */
 let nextAt = 0;
 
-/** End of the last table read. */
+/** Returns the input position after the table that the last call of `readFseTable` has read. */
 export function endOfFseTable(): number {
   return nextAt;
 }
 
-/** Reads a table description in `input[start..end)`. */
+/** Reads the description of an FSE table from `input[start..end)`, and builds the decoding table. */
 export function readFseTable(
   input: Buffer,
   start: number,
@@ -33,7 +36,8 @@ export function readFseTable(
   let bitAt = start * 8 + 4;
   const log = (byteAt(input, start, end) & 0x0f) + MIN_LOG;
   if (log > maxLog) throw new DamagedError('a zstd table is too large', start);
-  // This always stops at the end of the input, because the bits after it are 0, which means a rare symbol (-1).
+  // This loop terminates even if the input is truncated: bits after the end are read as 0, which decodes to the count
+  // -1 and so still reduces `remaining`.
   let remaining = 1 << log;
   let symbol = 0;
   while (remaining > 0) {
@@ -52,7 +56,7 @@ export function readFseTable(
     remaining -= Math.abs(count);
     counts[symbol++] = count;
     if (count !== 0) continue;
-    // Skipped symbols already have the count 0.
+    // Skip a run of symbols with count 0. Their entries in `counts` are already 0.
     for (let zeros = 3; zeros === 3; symbol += zeros) {
       zeros = bitsAt(input, bitAt, end) & 3;
       bitAt += 2;
@@ -64,7 +68,10 @@ export function readFseTable(
   return fseTable(counts.subarray(0, symbol), log);
 }
 
-/** Builds the table for these symbol counts out of `1 << log`; -1 means less than one. */
+/**
+ * Builds an FSE decoding table. `counts[symbol]` is the symbol's probability as a share of `1 << log`, where -1 means a
+ * share of less than one.
+ */
 export function fseTable(counts: ArrayLike<number>, log: number): FseTable {
   const size = 1 << log;
   const entries = new Uint32Array(size);
@@ -93,12 +100,12 @@ export function fseTable(counts: ArrayLike<number>, log: number): FseTable {
   return { log, entries };
 }
 
-/** The table for a single symbol. */
+/** Returns an FSE table that always decodes to `symbol`. */
 export function fseTableOfOne(symbol: number): FseTable {
   return { log: 0, entries: Uint32Array.of(symbol) };
 }
 
-/** At least 16 bits from that position; bits after the end are 0. */
+/** Returns at least 16 bits of the input, starting at bit position `bitAt`. Bits after `end` are read as 0. */
 function bitsAt(input: Buffer, bitAt: number, end: number): number {
   const at = bitAt >>> 3;
   const word =

@@ -1,7 +1,10 @@
 import { DamagedError } from './damage';
 import { endOfFseTable, readFseTable } from './zstdFse';
 
-/** A decoding table for literals: `entries[next bits]` is the symbol plus its code length `<< 8`. */
+/**
+ * A Huffman decoding table for zstd literals. `entries` is indexed by the next `log` bits of the stream, and each entry
+ * is `symbol | (codeLength << 8)`.
+ */
 export interface HuffmanTable {
   /** Length of the longest code in bits. */
   readonly log: number;
@@ -11,21 +14,24 @@ export interface HuffmanTable {
 const MAX_BITS = 11;
 const MAX_WEIGHTS = 255;
 const MAX_WEIGHTS_LOG = 6;
-/** A header byte from this value on is the number of 4-bit weights; below, it is the size of the compressed weights. */
+/**
+ * If the header byte of a Huffman table is at least this value, `header - 127` uncompressed 4-bit weights follow. A
+ * smaller header byte is the size of the compressed weights.
+ */
 const PLAIN_WEIGHTS = 128;
 
-/* Positions are compared with the ends before bytes are read or written. */
+/* The non-null assertions below are safe, because positions are bounds-checked before bytes are read or written. */
 /* eslint-disable @typescript-eslint/no-non-null-assertion */
 
-/** End of the last table read. */
+/** The value that `endOfHuffmanTable` returns. `readHuffmanTable` sets it. */
 let nextAt = 0;
 
-/** End of the last table read. */
+/** Returns the input position after the table that the last call of `readHuffmanTable` has read. */
 export function endOfHuffmanTable(): number {
   return nextAt;
 }
 
-/** Reads a table description in `input[start..end)`. */
+/** Reads the description of a Huffman table from `input[start..end)`, and builds the decoding table. */
 export function readHuffmanTable(input: Buffer, view: DataView, start: number, end: number): HuffmanTable {
   if (start >= end) throw new DamagedError('a zstd block ends before its Huffman table', start);
   const weights = new Uint8Array(MAX_WEIGHTS + 1);
@@ -47,7 +53,7 @@ export function readHuffmanTable(input: Buffer, view: DataView, start: number, e
   return huffmanTable(weights, count, start);
 }
 
-/** Decompresses the weights. There are as many as the bits encode. */
+/** Decompresses FSE-coded Huffman weights into `weights` until the bit stream ends. Returns the number of weights. */
 function readWeights(input: Buffer, view: DataView, start: number, end: number, weights: Uint8Array): number {
   const { log, entries } = readFseTable(input, start, end, MAX_WEIGHTS_LOG, MAX_BITS + 1);
   const base = endOfFseTable();
@@ -71,7 +77,10 @@ function readWeights(input: Buffer, view: DataView, start: number, end: number, 
   throw new DamagedError('a zstd Huffman table has too many weights', start);
 }
 
-/** The last weight is not stored: it completes the sum to a power of two. */
+/**
+ * Builds a Huffman decoding table from `count` weights. The weight of the last symbol is not stored, but is derived
+ * from the rule that the total must be a power of two.
+ */
 function huffmanTable(weights: Uint8Array, count: number, start: number): HuffmanTable {
   let sum = 0;
   for (let index = 0; index < count; index++) {
@@ -112,7 +121,7 @@ export function decodeHuffmanStream(
   const mask = (1 << log) - 1;
   let bitsLeft = bitsBelowMark(input, start, end);
   let out = from;
-  // A word always contains at least 25 more bits, enough for two codes.
+  // Decode two symbols per step. Each 32-bit read has at least 25 unread bits, which is enough for two codes.
   for (const last = to - 2; out <= last && bitsLeft >= 2 * MAX_BITS; out += 2) {
     const wordEnd = (bitsLeft + 7) >>> 3;
     const word = view.getUint32(start + wordEnd - 4, true);
@@ -133,14 +142,20 @@ export function decodeHuffmanStream(
   if (out !== to || bitsLeft !== 0) throw new DamagedError('a zstd literal stream has a wrong length', start);
 }
 
-/** The number of bits in a stream, which is read backwards. The highest set bit of its last byte marks its end. */
+/**
+ * Returns the number of data bits in the bit stream at `input[start..end)`. The highest set bit of the last byte is an
+ * end marker, and the stream is read backwards from there.
+ */
 export function bitsBelowMark(input: Buffer, start: number, end: number): number {
   const last = end > start ? input[end - 1]! : 0;
   if (last === 0) throw new DamagedError('a zstd bit stream has no end mark', end);
   return (end - start) * 8 - 8 + 31 - Math.clz32(last);
 }
 
-/** The `count` bits above the lowest `bits`, at most 25. `start` is at least 4, because zstd frames start with a magic number. */
+/**
+ * Returns `count` bits (at most 25) of the stream that begins at byte `start`, from bit position `bits` upwards. It may
+ * read up to 4 bytes before `start`, which is safe because a zstd frame begins with a 4-byte magic number.
+ */
 function bitsBelow(view: DataView, start: number, bits: number, count: number): number {
   const wordEnd = (bits + count + 7) >>> 3;
   const word = view.getUint32(start + wordEnd - 4, true);

@@ -2,7 +2,7 @@ import { wasmIn, WasmDecoder, type WasmInstance, wasmStarter } from './WasmDecod
 
 const NAME = 'zstddec';
 
-/** The package's README lists them. */
+/** The exports of the `zstddec` WebAssembly module, as listed in that package's README. */
 interface ZstdExports extends Pick<WasmInstance, 'malloc' | 'free'> {
   readonly memory: { readonly buffer: ArrayBuffer };
   readonly ZSTD_decompress: WasmInstance['decode'];
@@ -11,8 +11,9 @@ interface ZstdExports extends Pick<WasmInstance, 'malloc' | 'free'> {
 const start = wasmStarter((require) => wasmIn(require.resolve(NAME)));
 
 /**
- * libzstd's decoder. We take only the package's WebAssembly. Its class starts asynchronously through `fetch`, reports no errors,
- * and has a single instance, whose memory never shrinks.
+ * The decoder of libzstd, in WebAssembly. Only the WebAssembly code is taken from the package, because the package's
+ * own class starts asynchronously through `fetch`, reports no errors, and has a single instance whose memory never
+ * shrinks.
  */
 export const zstdLibrary = new WasmDecoder(NAME, 'zstd', (require) => {
   const onGrowth = (): void => {

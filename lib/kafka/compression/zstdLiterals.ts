@@ -2,28 +2,34 @@ import { DamagedError } from './damage';
 import { decodeHuffmanStream, endOfHuffmanTable, type HuffmanTable, readHuffmanTable } from './zstdHuffman';
 
 const MAX_LITERALS = 128 * 1024;
-/** Extra bytes, because whole words are read at the end. */
+/** Padding at the end of the literals buffer, because `copyLiterals` reads whole words, even past the last literal. */
 const ROOM_FOR_WORDS = 16;
 const STORED = 0;
 const RLE = 1;
 const WITH_TABLE = 2;
-/** The four streams are preceded by three sizes of two bytes. */
+/** The size of the jump table that precedes four Huffman streams. It holds three stream sizes of two bytes each. */
 const JUMP_TABLE_BYTES = 6;
 
-/** Reused for every block; its contents are never returned to callers. */
+/** The buffer for decoded literals. It is reused for every block, and never becomes part of a decompression result. */
 let scratch: Buffer | null = null;
 
-/** Reads the literals of consecutive blocks, which may reuse the previous Huffman table. */
+/**
+ * Reads the literals section of each block in a zstd frame. It keeps the last Huffman table, which later blocks may
+ * reuse.
+ */
 export class ZstdLiterals {
-  /** The buffer that contains the block's literals: the input or a separate one. */
+  /**
+   * The current block's literals are `bytes[start..end)`. This is the input buffer if they are stored uncompressed, and
+   * the scratch buffer otherwise.
+   */
   bytes: Buffer;
   start = 0;
   end = 0;
 
   readonly #input: Buffer;
-  /** The same bytes. */
+  /** A DataView of `#input`. */
   readonly #view: DataView;
-  /** The last table in this frame. */
+  /** The most recent Huffman table in this frame, or null if there has been none. */
   #table: HuffmanTable | null = null;
 
   constructor(input: Buffer, view: DataView) {
@@ -66,7 +72,7 @@ export class ZstdLiterals {
   ): number {
     const headerBytes = sizeFormat < 2 ? 3 : sizeFormat + 2;
     const sizeBits = sizeFormat < 2 ? 10 : 4 * sizeFormat + 6;
-    // A header of 5 bytes exceeds 32 bits.
+    // Use division instead of bit operators, because a 5-byte header does not fit into 32 bits.
     const header = Math.floor(this.#header(start, headerBytes, blockEnd) / 16);
     const size = header % (1 << sizeBits);
     let at = start + headerBytes;
@@ -101,7 +107,9 @@ export class ZstdLiterals {
     }
   }
 
-  /** A buffer for literals that must be decoded. */
+  /**
+   * Points `bytes`, `start` and `end` at the scratch buffer, and returns that buffer for decoding `size` literals into.
+   */
   #own(size: number): Buffer {
     scratch ??= Buffer.allocUnsafeSlow(MAX_LITERALS + ROOM_FOR_WORDS);
     this.bytes = scratch;

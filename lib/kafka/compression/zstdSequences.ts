@@ -4,38 +4,49 @@ import { endOfFseTable, type FseTable, fseTableOfOne, readFseTable, fseTable } f
 import { bitsBelowMark } from './zstdHuffman';
 import type { ZstdLiterals } from './zstdLiterals';
 
-/** Larger codes stand for distances beyond the maximum window; their bits may not fit in one word. */
+/**
+ * The largest offset code that is accepted. Larger codes mean distances beyond the maximum window size, and their extra
+ * bits may not fit into one 32-bit read.
+ */
 const MAX_OFFSET_CODE = 27;
 
 const PREDEFINED = 0;
 const RLE = 1;
 const FSE_COMPRESSED = 2;
 
-/** The number of bits that can be read from one word at any bit position. */
+/** The number of bits that a single 32-bit read is guaranteed to provide, whatever the bit position. */
 const WORD_BITS = 25;
 
-/* Positions are compared with the ends before bytes are read or written, and symbols when their table is read. */
+/*
+ * The non-null assertions below are safe, because positions are bounds-checked before bytes are read or written, and
+ * symbols are checked when their table is read.
+ */
 /* eslint-disable @typescript-eslint/no-non-null-assertion */
 
-/** Executes the sequences of consecutive blocks. Each is a run of literals and a match. Keeps tables and distances. */
+/**
+ * Decodes and executes the sequences of each block in a zstd frame. A sequence copies some literals and then a match.
+ * The class keeps the FSE tables and the recent match distances, which carry over from block to block.
+ */
 export class ZstdSequences {
   readonly #input: Buffer;
-  /** The same bytes. */
+  /** A DataView of `#input`. */
   readonly #view: DataView;
   readonly #output: Buffer;
-  /** The same bytes. */
+  /** A DataView of `#output`. */
   readonly #outputView: DataView;
-  /** Start of the frame in the output. Matches cannot reach before it. */
+  /** The position in the output at which this frame starts. A match must not refer to earlier bytes. */
   readonly #frameStart: number;
-  /** The tables of the previous block, if any. */
+  /**
+   * The three FSE tables that were used last, which the next block may reuse. Null before the first sequences are read.
+   */
   #literalLengths: FseTable | null = null;
   #offsets: FseTable | null = null;
   #matchLengths: FseTable | null = null;
-  /** The most recent distances. */
+  /** The three most recent match distances, newest first. The initial values are defined by the zstd format. */
   #distance1 = 1;
   #distance2 = 4;
   #distance3 = 8;
-  /** Position of the next table. */
+  /** The position of the next byte to read from the input. */
   #at = 0;
 
   constructor(input: Buffer, view: DataView, output: Buffer, frameStart: number) {
@@ -47,8 +58,8 @@ export class ZstdSequences {
   }
 
   /**
-   * Decompresses the block whose sequences are in `input[start..end)` to `output[from..to)`. Returns the end of its output, or -1
-   * if it does not fit. May overwrite bytes after that end, but only inside the output buffer.
+   * Decompresses the block whose sequences are in `input[start..end)` to `output[from..to)`. Returns the position after
+   * the last byte written, or -1 if the output does not fit. Later bytes of the output buffer may be overwritten.
    */
   execute(start: number, end: number, literals: ZstdLiterals, from: number, to: number): number {
     const count = this.#readCount(start, end);
@@ -132,7 +143,8 @@ export class ZstdSequences {
         distance2 = distance1;
         distance1 = distance;
       } else {
-        // Without literals, the last distance would only extend the previous match, so the codes shift by one.
+        // Offsets 1 to 3 select a recent distance. If the sequence has no literals, their meaning shifts by one,
+        // because repeating the most recent distance would only extend the previous match.
         const place = literalLength === 0 ? offset + 1 : offset;
         if (place === 1) {
           distance = distance1;
@@ -218,7 +230,10 @@ export class ZstdSequences {
   }
 }
 
-/** The next `count` bits, at most 25. Bits before the stream's start are harmless. */
+/**
+ * Returns the next `count` bits (at most 25) of a stream that is read backwards and has `bitsLeft` unread bits. Reading
+ * past the start of the stream is harmless, because the caller detects it afterwards.
+ */
 function bitsBefore(view: DataView, start: number, bitsLeft: number, count: number): number {
   const wordEnd = (bitsLeft + 7) >> 3;
   const word = view.getUint32(start + wordEnd - 4, true);
@@ -233,11 +248,13 @@ function truncated(at: number): DamagedError {
   return new DamagedError('a zstd block ends in the middle of its sequences', at);
 }
 
-/** Describes one of the three codes of a sequence. */
+/**
+ * The limits and the default table for one of the three values in a sequence: literal length, offset or match length.
+ */
 interface SequenceCode {
   readonly maxLog: number;
   readonly maxSymbol: number;
-  /** The default table, for blocks without one. */
+  /** The table that the zstd format predefines for blocks that do not include their own. */
   readonly predefined: FseTable;
 }
 
@@ -272,7 +289,9 @@ const MATCH_LENGTH: SequenceCode = {
   ),
 };
 
-/** For each length code, the number of extra bits and the base length. */
+/**
+ * These tables give the number of extra bits and the base length for each literal length code and match length code.
+ */
 const LITERAL_LENGTH_BITS = Uint8Array.of(
   ...new Array<number>(16).fill(0),
   ...[1, 1, 1, 1, 2, 2, 3, 3, 4, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16],

@@ -25,38 +25,41 @@ export type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
 
 export interface BrokerConnectionOptions {
   readonly clientId: string;
-  /** Timeout of each wait in `connect`, and the default timeout of a request. */
+  /** The timeout for each step of `connect`, and the default timeout for requests. */
   readonly timeoutMs: number;
   /** The connection closes after this long without a request. Default: never. */
   readonly maxIdleMs?: number | undefined;
-  /** Longer responses are rejected. */
+  /** The maximum size of a response. A larger response is rejected. */
   readonly maxFrameBytes: number;
-  /** Default: plaintext without authentication. */
+  /** The TLS and SASL settings. Default: plaintext without authentication. */
   readonly security?: BrokerSecurity;
   readonly socketFactory?: SocketFactory | undefined;
-  /** Aborts `connect`. Has no effect once connected. */
+  /** Aborts `connect`. The signal has no effect once the connection is established. */
   readonly signal?: AbortSignal;
   /** Remembers which brokers do not respond to ApiVersions. */
   readonly memory?: BrokerVersionsMemory;
-  /** Shared by all connections of a client. */
+  /** The cache of DNS lookups, which all connections of a client share. */
   readonly addresses?: HostAddresses;
 }
 
 type AttemptOptions = BrokerConnectionOptions & Route;
 
-/** On ApiVersions, 0.8 closes the connection and 0.9 never responds. */
+/**
+ * How long to wait for an ApiVersions response from a broker that may be too old for the request. Kafka 0.8 closes the
+ * connection, but 0.9 never responds.
+ */
 const VERSIONS_TIMEOUT_MS = 2000;
 
 /**
- * One authenticated connection to one broker, with the request versions to use. The first error closes it. It never
- * retries; the owner opens a new connection.
+ * An authenticated connection to one broker, together with the request versions that the broker supports. The first
+ * error closes the connection. This class never retries or reconnects; the caller must open a new connection.
  */
 export class BrokerConnection {
   readonly broker: BrokerEndpoint;
   /** The request versions to use with this broker. */
   readonly versions: BrokerVersions;
   readonly #requests: BrokerRequests;
-  /** Set if the broker limits the lifetime of the login. */
+  /** Renews the SASL login before it expires. Null if the broker does not limit the lifetime of the login. */
   #login: ExpiringLogin | null = null;
 
   private constructor(broker: BrokerEndpoint, versions: BrokerVersions, requests: BrokerRequests) {
@@ -67,8 +70,9 @@ export class BrokerConnection {
   }
 
   /**
-   * Connects, negotiates versions, and authenticates. If the host has several addresses, only the first one that responds
-   * gets a login, because brokers limit the rate of logins, and directories lock an account after a few wrong ones.
+   * Connects to a broker, negotiates request versions, and authenticates. If the host has several IP addresses, the
+   * login is sent only to the first address that responds, because brokers limit the rate of logins, and user
+   * directories lock an account after a few failed logins.
    */
   static async connect(broker: BrokerEndpoint, given: BrokerConnectionOptions): Promise<BrokerConnection> {
     const options = { addresses: new HostAddresses(), ...given };
@@ -85,14 +89,16 @@ export class BrokerConnection {
   }
 
   /**
-   * Connects to one address and negotiates versions. If the broker does not respond to ApiVersions, this connects again and
-   * assumes 0.8 or 0.9. If its registration shows that it is newer, the missing response is an error instead: with the
-   * old versions, the broker would have to convert every message, and messages would lose their timestamps.
+   * Connects to one IP address and negotiates request versions. If the broker does not respond to ApiVersions, this
+   * method reconnects and assumes Kafka 0.8 or 0.9. However, it throws if the broker's registration in ZooKeeper shows
+   * a newer release, because with the old request versions, the broker would have to down-convert every message, and
+   * messages would lose their timestamps.
    */
   static async #negotiate(broker: BrokerEndpoint, options: AttemptOptions): Promise<BrokerConnection> {
     const { memory, signal, timeoutMs, security = PLAINTEXT } = options;
     const isKerberos = security.sasl?.mechanism === 'GSSAPI';
-    // Brokers that do not respond to ApiVersions have no other mechanism.
+    // In strict mode, the broker must respond to ApiVersions. Any SASL mechanism other than Kerberos implies strict
+    // mode, because brokers that are too old for ApiVersions support only Kerberos.
     const strict = supportsApiVersions(broker) || (security.sasl !== undefined && !isKerberos);
     if (strict || !memory?.lacksApiVersions(broker)) {
       if (broker.kafka09 !== undefined && security.sasl === undefined)
@@ -110,11 +116,12 @@ export class BrokerConnection {
         requests.close();
         const isSilent = !hasResponse && ConnectorError.is(error) && error.code === 'BROKER_UNREACHABLE';
         if (!isSilent || signal?.aborted) throw error;
-        // A SASL listener of 0.9 takes the request for an invalid Kerberos token, and closes the connection.
+        // A SASL listener of Kafka 0.9 treats ApiVersions as an invalid Kerberos token, and closes the connection.
         const isKerberosOf09 = isKerberos && !strict && requests.isHungUp;
         if (security.sasl && !isKerberosOf09)
           throw isLegacy(broker) ? saslUnsupported(requests.address, error) : error;
-        // Without SASL, only 0.8 closes the connection on ApiVersions, and 0.8 does not support TLS.
+        // A closed TLS connection does not indicate an old broker: without SASL, only Kafka 0.8 closes the connection
+        // on ApiVersions, and 0.8 does not support TLS.
         if (strict || (security.protocol === 'SSL' && requests.isHungUp)) throw error;
       }
     }
@@ -124,7 +131,8 @@ export class BrokerConnection {
       await open(broker, options),
     );
     try {
-      // A broken address is as silent as an old broker. Only a login or another request can tell them apart.
+      // A broken address also fails to respond to ApiVersions. Check with a login or another request that an old broker
+      // really listens here.
       await connection.#logInIfRequired(options);
       if (options.hasAlternatives && !security.sasl)
         await connection.request(listOffsetsRequest([], 'read_uncommitted'), { ...(signal && { signal }) });
@@ -137,7 +145,8 @@ export class BrokerConnection {
   }
 
   /**
-   * Detects 0.9 with a probe instead of a timeout, so that a network problem cannot make a newer broker look like it.
+   * Connects to a broker that is known to run Kafka 0.9 or later. Kafka 0.9 is detected with a probe request instead of
+   * a timeout, so that a network problem cannot make a newer broker look like 0.9.
    */
   static async #connectSince09(broker: BrokerEndpoint, options: AttemptOptions): Promise<BrokerConnection> {
     let requests = await open(broker, options);
@@ -158,7 +167,7 @@ export class BrokerConnection {
     }
   }
 
-  /** Logs in if the protocol has SASL, and opens the connection for all requests. */
+  /** Authenticates if SASL is configured, and then raises the response size limit so that all requests can be sent. */
   async #logInIfRequired(options: BrokerConnectionOptions): Promise<void> {
     const { timeoutMs, maxFrameBytes, security: { sasl } = PLAINTEXT } = options;
     const requests = this.#requests;
@@ -173,7 +182,7 @@ export class BrokerConnection {
     requests.open(maxFrameBytes);
   }
 
-  /** The address that a look-up of the host has returned, for messages. */
+  /** The IP address that the host name resolved to, for use in error messages. Undefined if no lookup was made. */
   get ipAddress(): string | undefined {
     return this.#requests.ipAddress;
   }
@@ -183,14 +192,15 @@ export class BrokerConnection {
   }
 
   /**
-   * Rejects with BROKER_UNREACHABLE (network, timeout, abort, closed) or BROKER_ERROR (a malformed response, or no common
-   * version of the request, which leaves the connection open).
+   * Sends a request and resolves with its response. Rejects with BROKER_UNREACHABLE after a network error, a timeout or
+   * an abort, or if the connection is closed. Rejects with BROKER_ERROR if the response is malformed, or if client and
+   * broker have no common version of the request. Only in that last case is the connection unaffected.
    */
   request<T>(request: KafkaRequest<T>, options?: RequestOptions): Promise<T> {
     return (this.#login ?? this.#requests).request(request, options);
   }
 
-  /** Closes immediately and rejects all pending requests. */
+  /** Closes the connection immediately, and rejects all pending requests. */
   close(): void {
     this.#requests.close();
   }
@@ -234,19 +244,25 @@ function saslUnsupported(broker: string, cause?: unknown): ConnectorError {
   return new ConnectorError('BROKER_ERROR', text, { broker, cause });
 }
 
-/** The probe is repeated, because 0.9 loses requests that it reads together with ApiVersions of any client. */
+/**
+ * The interval at which the probe request that detects Kafka 0.9 is repeated. One probe is not enough, because 0.9
+ * loses requests that it reads at the same time as an ApiVersions request from any client.
+ */
 const PROBE_INTERVAL_MS = 1_000;
 const EARLY_PROBE_MS = 50;
-/** All brokers since 0.9 refuse this request with nothing but an error code. */
+/**
+ * The probe request that detects Kafka 0.9: an invalid Heartbeat. Every broker since 0.9 responds to it with only an
+ * error code.
+ */
 const PROBE = heartbeatRequest({ group: '', generationId: -1, memberId: '', instanceId: null });
 const PROBE_RESPONSE_BYTES = 2;
 
 /**
- * Asks a broker of 0.9 or later for its versions. Returns null for 0.9, which ignores the request. A timeout alone
- * cannot tell, since the network may be slow. But responses keep their order, so a broker that responds to a later
- * request first has ignored this one.
+ * Sends ApiVersions to a broker that runs Kafka 0.9 or later. Returns null for 0.9, which ignores the request. A
+ * timeout cannot prove that the request was ignored, because the network may be slow. So this function sends a probe
+ * request afterwards: brokers respond in order, and if the probe's response arrives first, ApiVersions was ignored.
  *
- * Closes the connection if it has sent a probe, or has failed.
+ * The connection is closed afterwards if a probe was sent or the request failed.
  */
 async function versionsSince09(
   requests: BrokerRequests,

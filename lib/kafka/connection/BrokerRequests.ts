@@ -15,14 +15,14 @@ import { FrameReader, type ExpectedResponse } from './FrameReader';
 import type { LoginConnection } from './logIn';
 
 export interface BrokerRequestsOptions {
-  /** `host:port`, for messages. */
+  /** The broker's `host:port`, for use in error messages. */
   readonly address: string;
-  /** The address that a look-up of the host has returned, for messages. */
+  /** The IP address that the host name resolved to, for use in error messages. */
   readonly ipAddress?: string | undefined;
   readonly clientId: string;
   /** Default timeout of a request. */
   readonly timeoutMs: number;
-  /** After `open`, the connection closes when no request has been pending for this long. */
+  /** The connection is closed when it has been idle for this long. The limit applies only after `open` was called. */
   readonly maxIdleMs?: number | undefined;
   readonly security: BrokerSecurity;
   /** Called when the connection is lost or a response is malformed, before any request is rejected. */
@@ -30,22 +30,31 @@ export interface BrokerRequestsOptions {
 }
 
 export interface RequestOptions extends Pick<ExpectedResponse, 'allocate'> {
-  /** The connection is closed when no byte has arrived for this long. */
+  /** The request fails and the connection is closed if no bytes arrive for this long. */
   readonly timeoutMs?: number;
-  /** Called at that moment. If it returns true, the broker is known to be alive, and the timeout starts again. */
+  /**
+   * Called when the timeout expires. If it resolves with true, the broker is known to be alive and is only delaying the
+   * response, so the timeout is restarted.
+   */
   readonly isHeldBack?: () => Promise<boolean>;
-  /** Aborting a request that was already sent closes the connection, because its response will still arrive. */
+  /**
+   * Aborts the request. If the request was already sent, the connection is closed, because the unwanted response would
+   * still arrive on it.
+   */
   readonly signal?: AbortSignal;
 }
 
 /** A request that was sent and has no response yet. */
 interface Pending extends ExpectedResponse {
-  /** Decodes the response, or the start of one that is too long, and resolves. Throws if it is malformed. */
+  /**
+   * Decodes the response and resolves the request's promise. Throws if the response is malformed. `isCut` is true if
+   * `body` is only the beginning of a response that exceeds the size limit.
+   */
   readonly respond: (body: Buffer, isCut: boolean) => void;
   readonly fail: (error: ConnectorError) => void;
 }
 
-/** The longest response accepted before `open`, since the server has not been verified yet. */
+/** The maximum size of a response until `open` is called. It is small because the server has not been verified yet. */
 const MAX_LOGIN_BYTES = 64 * 1024;
 const MAX_CORRELATION_ID = 0x7fff_ffff;
 
@@ -56,13 +65,13 @@ const MAX_CORRELATION_ID = 0x7fff_ffff;
  */
 export class BrokerRequests implements LoginConnection {
   readonly address: string;
-  /** Until they are known, requests are sent in their lowest version. */
+  /** The request versions that the broker supports. While this is null, every request is sent in its lowest version. */
   versions: BrokerVersions | null = null;
   readonly #options: BrokerRequestsOptions;
   readonly #socket: Socket;
   /** Splits the incoming bytes into responses. */
   readonly #frames: FrameReader;
-  /** Requests without a response, oldest first. */
+  /** The requests that are in flight, oldest first. */
   readonly #pending: Pending[] = [];
   /** Correlation id of the last request sent. */
   #correlationId = 0;
@@ -72,12 +81,12 @@ export class BrokerRequests implements LoginConnection {
   #receivedBytes = 0;
   /** The longest response accepted at the moment. */
   #maxFrameBytes = MAX_LOGIN_BYTES;
-  /** The broker has closed the connection. */
+  /** True if the broker, rather than this client, has closed the connection. */
   #isHungUp = false;
   /** Why the connection was closed; null while it is open. */
   #closedBy: ConnectorError | null = null;
   readonly #closing = new AbortController();
-  /** Starts again with each response. */
+  /** Closes the connection when it has been idle for `maxIdleMs`. Every response restarts the timer. */
   #idleTimer: NodeJS.Timeout | undefined;
 
   /** @param socket - from `openBrokerSocket` */
@@ -88,7 +97,7 @@ export class BrokerRequests implements LoginConnection {
     this.#frames = new FrameReader(
       () => this.#pending[0],
       (body, isCut) => {
-        // It stays pending until its response is decoded, so that a malformed response rejects it.
+        // Remove the request from `#pending` only after decoding, so that it is rejected if its response is malformed.
         this.#pending[0]?.respond(body, isCut);
         this.#pending.shift();
         this.#responses += 1;
@@ -110,16 +119,17 @@ export class BrokerRequests implements LoginConnection {
       room: () => this.#frames.room(),
       filled: (buffer, bytes) => this.#take(buffer, bytes),
     });
-    // If the socket failed before these listeners were added, it emits nothing more.
+    // A socket that failed before these listeners were added emits no more events, so check its state here.
     if (socket.destroyed) this.#lose('it was closed', socket.errored ?? undefined);
   }
 
-  /** Accepts longer responses from now on, because authentication has succeeded. */
+  /** Marks the end of authentication: raises the response size limit to `maxFrameBytes`, and starts the idle timer. */
   open(maxFrameBytes: number): void {
     this.#maxFrameBytes = maxFrameBytes;
     const { maxIdleMs } = this.#options;
     if (maxIdleMs === undefined || this.isClosed) return;
-    // Load balancers forget idle connections without closing them, so the next request would wait for its whole timeout.
+    // Close idle connections, because load balancers drop them silently. The next request on a dropped connection would
+    // wait for its whole timeout.
     this.#idleTimer ??= setTimeout(() => {
       if (this.#pending.length === 0) this.#end(this.#unreachable('connections.max.idle.ms has passed'));
     }, maxIdleMs);
@@ -141,7 +151,11 @@ export class BrokerRequests implements LoginConnection {
     return this.#isHungUp;
   }
 
-  /** Rejects with BROKER_UNREACHABLE (network, timeout, abort, closed) or BROKER_ERROR (no common version, a malformed response). */
+  /**
+   * Sends a request and resolves with its response. Rejects with BROKER_UNREACHABLE after a network error, a timeout or
+   * an abort, or if the connection is closed. Rejects with BROKER_ERROR if the response is malformed, or if client and
+   * broker have no common version of the request.
+   */
   async request<T>(request: KafkaRequest<T>, options: RequestOptions = {}): Promise<T> {
     const version = this.#versionOf(request);
     return this.#send(`${request.api.name} v${version}`, options, () => {
@@ -157,7 +171,10 @@ export class BrokerRequests implements LoginConnection {
     });
   }
 
-  /** Sends a request with the correlation id of the last one, which gets the first response. A second one is an error. */
+  /**
+   * Sends an extra request that reuses the correlation id of the previous request. Whichever response arrives first
+   * resolves the previous request. A second response is treated as an error.
+   */
   sendAlternative(request: KafkaRequest<unknown>): void {
     if (this.#closedBy === null)
       this.#socket.write(this.#encode(request, this.#versionOf(request), this.#correlationId));
@@ -183,7 +200,10 @@ export class BrokerRequests implements LoginConnection {
     return encodeRequest(request, { version, correlationId, clientId: this.#options.clientId });
   }
 
-  /** `prepare` is called only while the connection is open. It may throw if the request cannot be encoded. */
+  /**
+   * Writes a request to the socket, and waits for its response with a timeout. `prepare` encodes the request, and may
+   * throw. It is not called if the connection is closed.
+   */
   #send<T>(
     name: string,
     { timeoutMs = this.#options.timeoutMs, isHeldBack, signal, allocate }: RequestOptions,
@@ -208,7 +228,8 @@ export class BrokerRequests implements LoginConnection {
       let timer: ResponseTimer | undefined;
       let isSettled = false;
       const expire = async (): Promise<void> => {
-        // A long response on a slow link is fine as long as bytes keep arriving (like SO_TIMEOUT in the JVM).
+        // The request times out only if no bytes arrive, so that a large response on a slow link can complete.
+        // SO_TIMEOUT in the JVM works the same way.
         const isAlive = this.#receivedBytes !== seenBytes || (await isHeldBack?.());
         if (isSettled) return;
         if (isAlive) startTimer();
@@ -248,7 +269,7 @@ export class BrokerRequests implements LoginConnection {
     });
   }
 
-  /** Closes immediately and rejects all pending requests. */
+  /** Closes the connection immediately, and rejects all pending requests. */
   close(): void {
     this.#end(this.#unreachable('connection closed'));
   }
@@ -272,12 +293,15 @@ export class BrokerRequests implements LoginConnection {
     else this.#end(this.#refused(`${why}: ${advice}`, cause));
   }
 
-  /** Suggests why a broker closes the connection on the first requests. */
+  /**
+   * Returns advice to append to the error message if the broker closed the connection on one of the first requests,
+   * which usually means that a security setting is wrong. Otherwise returns an empty string.
+   */
   #hint(): string {
     const { tls, sasl } = this.#options.security;
     const always = '; if this happens every time,';
     if (this.#pending.length === 0) return '';
-    // With TLS 1.3 the client is connected before the broker has seen its certificate.
+    // With TLS 1.3, the handshake completes on the client before the broker has checked the client's certificate.
     if (this.#responses === 0 && tls)
       return `${always} the broker rejects this client's certificate or requires one: check ssl.keystore.location`;
     if (this.#responses === 0)

@@ -1,13 +1,13 @@
 import { brokerAddress, type BrokerEndpoint } from './brokerVersions';
 
 /**
- * Remembers which brokers do not respond to ApiVersions, so that it is sent to them only once. An entry is removed when
- * a connection to that address fails, because the broker may have been upgraded.
+ * Remembers which brokers do not respond to ApiVersions, so that later connections can skip that request. A broker is
+ * forgotten when a connection to it fails, because the broker may have been upgraded.
  */
 export class BrokerVersionsMemory {
-  /** Whether any broker has lacked ApiVersions, so that the others probably do, too. */
+  /** True if any broker has failed to respond to ApiVersions. The other brokers are then probably just as old. */
   hasSeenLegacyBroker = false;
-  /** Addresses that did not respond. */
+  /** The `host:port` of each broker that did not respond to ApiVersions. */
   readonly #addresses = new Set<string>();
 
   lacksApiVersions(broker: BrokerEndpoint): boolean {

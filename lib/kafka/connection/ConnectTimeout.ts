@@ -1,4 +1,7 @@
-/** A reason to abort connecting. The step that it interrupts then reports what has not happened within this time. */
+/**
+ * The abort reason for a connection attempt that has timed out. It carries the time limit, so that the interrupted step
+ * can report, for example, "no response to ApiVersions within 500 ms".
+ */
 export class ConnectTimeout extends Error {
   override readonly name = 'ConnectTimeout';
   readonly limitMs: number;
@@ -9,7 +12,10 @@ export class ConnectTimeout extends Error {
   }
 }
 
-/** Describes a step that was aborted for this reason: as `late` with the time limit, if that was the reason. */
+/**
+ * Returns the error text for an aborted step: "`late` within N ms" if the abort reason is a ConnectTimeout, and
+ * `otherwise` for any other reason.
+ */
 export function abortText(reason: unknown, late: string, otherwise = 'aborted'): string {
   return reason instanceof ConnectTimeout ? `${late} within ${reason.limitMs} ms` : otherwise;
 }

@@ -1,27 +1,28 @@
 import type { OnReadOpts } from 'node:net';
 
-/** Receives the bytes of a connection in its own buffers, so that responses are read straight into their final buffer. */
+/** A receiver for the bytes of a socket. It supplies the buffers to read into, so that responses need not be copied. */
 export interface BytesSink {
-  /** The buffer for the next bytes. */
+  /** Returns the buffer into which the socket should read next. */
   room(): Buffer;
   /**
-   * `bytes` bytes have arrived at the start of `buffer`: the last result of `room`, or another buffer. Never throws.
+   * Reports that `bytes` bytes have arrived at the start of `buffer`, which need not come from `room`. Never throws.
    */
   filled(buffer: Buffer, bytes: number): void;
 }
 
-/** How much is read at once before a sink is attached. */
+/** The size of the buffer into which the socket reads until a sink is attached. */
 const ROOM_BYTES = 1024;
 
 /**
- * Keeps bytes that arrive before the connection has a sink. Brokers never send first, and a paused socket reads nothing, but
- * bytes can arrive together with the end of a TLS handshake. Reading then stops until there is a sink.
+ * Buffers the bytes that a socket receives before its receiver (the sink) is attached. This is rare, because brokers
+ * never send first and a paused socket reads nothing. But bytes can arrive together with the end of a TLS handshake.
+ * The socket is then paused until the sink is attached.
  */
 export class EarlyBytes {
   readonly #room = Buffer.allocUnsafeSlow(ROOM_BYTES);
-  /** The bytes that arrived so far. */
+  /** The bytes that arrived before the sink was attached. */
   readonly #held: Buffer[] = [];
-  /** Null before `goTo`. */
+  /** The receiver of the socket's bytes. Null until `goTo` is called. */
   #sink: BytesSink | null = null;
 
   /** The `onread` option for the socket. */
@@ -30,7 +31,10 @@ export class EarlyBytes {
     callback: (bytes, buffer) => this.take(buffer as Buffer, bytes),
   };
 
-  /** `bytes` bytes have arrived at the start of `buffer`. Returns false if the socket must pause. */
+  /**
+   * Passes the first `bytes` bytes of `buffer` to the sink, or buffers them if there is no sink yet. Returns false if
+   * the socket must pause.
+   */
   take(buffer: Buffer, bytes: number): boolean {
     if (this.#sink === null) {
       this.#held.push(Buffer.from(buffer.subarray(0, bytes)));
@@ -40,7 +44,7 @@ export class EarlyBytes {
     return true;
   }
 
-  /** Sends all bytes to `sink` from now on, starting with those kept. Afterwards the socket must be resumed. */
+  /** Passes the buffered bytes and all future bytes to `sink`. The caller must resume the socket afterwards. */
   goTo(sink: BytesSink): void {
     this.#sink = sink;
     for (const held of this.#held.splice(0)) sink.filled(held, held.length);

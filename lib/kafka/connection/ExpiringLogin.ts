@@ -6,23 +6,25 @@ import type { KafkaRequest } from '../protocol/wire';
 import type { BrokerRequests, RequestOptions } from './BrokerRequests';
 import { logIn, type LoginPlan, type LoginValidity } from './logIn';
 
-/** The fraction of its lifetime after which a login is renewed. */
+/** A SASL login is renewed after this fraction of its lifetime has passed. */
 const RENEW_AT_FRACTION = 0.85;
-/** Brokers refuse to renew a login twice within a second. */
+/** The minimum time between two renewals of a login. Brokers refuse a second renewal within one second. */
 const MIN_INTERVAL_MS = 1000;
 
 /**
- * Sends requests on a connection whose login expires, and logs in again before the first one that would be late (KIP-368).
- * An idle connection needs no timer, because brokers accept the new login even after the old one has expired.
+ * Sends requests on a connection whose SASL login expires (KIP-368). If the login is about to expire, it
+ * re-authenticates before sending the next request. An idle connection needs no timer, because brokers accept
+ * re-authentication even after the login has expired.
  *
- * Requests are sent one at a time. Nothing may come between those of a login, and a broker checks the expiry when it reads
- * a request, which it does only after it has responded to the one before.
+ * Requests are not pipelined, for two reasons. No other request may be sent during re-authentication. And a pipelined
+ * request could outlive the login, because the broker reads it, and checks the expiry, only after responding to the
+ * previous request.
  */
 export class ExpiringLogin {
   readonly #requests: BrokerRequests;
   readonly #plan: LoginPlan;
   #renewAtMs: number;
-  /** Resolves when all requests so far have ended. */
+  /** The tail of the request queue. It resolves when all earlier requests have succeeded or failed. */
   #idle: Promise<void> = Promise.resolve();
 
   constructor(requests: BrokerRequests, plan: LoginPlan, validity: LoginValidity) {
@@ -52,8 +54,9 @@ export class ExpiringLogin {
   }
 
   /**
-   * A refusal counts as a lost connection, because a new one may succeed: brokers do not let a connection change its user,
-   * which happens with temporary AWS credentials.
+   * Re-authenticates on the open connection. A failure is reported as BROKER_UNREACHABLE, because a login on a new
+   * connection may still succeed: brokers refuse re-authentication as a different user, and the user changes with
+   * temporary AWS credentials.
    */
   async #renew(signal: AbortSignal | undefined): Promise<void> {
     try {

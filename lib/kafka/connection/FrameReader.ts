@@ -4,37 +4,46 @@ const CORRELATION_BYTES = 4;
 const HTTP = 0x48545450;
 const TLS_RECORD_TYPES = [0x15, 0x16];
 
-/** Buffer for bytes that arrive between responses: the next header, and what arrives together with it. */
+/**
+ * The size of the buffer that the socket reads into while no response body is in progress. The buffer receives the next
+ * frame header and any bytes that arrive with the header.
+ */
 const SCRATCH_BYTES = 64 * 1024;
 
-/** The response that must come next. */
+/** Describes the response that the connection expects next. */
 export interface ExpectedResponse {
   /** Correlation id of the request; null for a raw SASL token (SaslHandshake v0), which has only a length. */
   readonly id: number | null;
   /** The longest frame accepted, not counting the length field. */
   readonly maxBytes: number;
-  /** How many bytes of a longer frame are delivered before it is rejected, at most `maxBytes`; 0 rejects it immediately. */
+  /**
+   * For a frame that exceeds `maxBytes`: how many of its first bytes are delivered (at most `maxBytes`) before the
+   * connection fails. If this is 0, the connection fails as soon as the length has been read.
+   */
   readonly headBytes: number;
-  /** Returns the buffer for the body, of exactly this size. Default: a new one. */
+  /** Returns a buffer of exactly `sizeBytes` for the response body. By default, a new buffer is allocated. */
   readonly allocate?: ((sizeBytes: number) => Buffer) | undefined;
 }
 
-/** Thrown for bytes that are not a response of a broker. */
+/** Thrown if the received bytes are not a valid Kafka response frame. */
 export class FrameError extends Error {
   override readonly name = 'FrameError';
 }
 
 /**
- * Splits the bytes of a connection into responses. The length and correlation id are checked before a buffer of exactly that
- * size is allocated, so anything that is not the Kafka protocol is detected at its first bytes and allocates nothing. If a
- * frame is too long, its start can still be delivered; nothing follows it.
+ * Splits the bytes of a connection into responses. It checks the length and correlation id of a frame before allocating
+ * a buffer for the body, so data of another protocol is detected in its first bytes and causes no allocation. If a
+ * frame exceeds the size limit, its beginning can still be delivered, but no later frame is.
  */
 export class FrameReader {
-  /** Receives headers and whatever arrives with them. */
+  /** The buffer that the socket reads into while no response body is in progress. */
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
-  /** Returns the response that is expected next, or undefined. */
+  /** Returns the response that is expected next, or undefined if no request is pending. */
   readonly #expected: () => ExpectedResponse | undefined;
-  /** Receives the body of a response, without length and id. `isCut` means that it is only the start of one that is too long. */
+  /**
+   * The callback for each response body, which excludes the length and correlation id. `isCut` is true if `body` is
+   * only the beginning of a response that exceeds the size limit.
+   */
   readonly #deliver: (body: Buffer, isCut: boolean) => void;
   /** The header of the frame being read. */
   readonly #header = Buffer.alloc(LENGTH_BYTES + CORRELATION_BYTES);
@@ -42,11 +51,11 @@ export class FrameReader {
   #headerBytes = 0;
   /** The body being read; null until the header is complete. */
   #body: Buffer | null = null;
-  /** How many bytes of it have arrived. */
+  /** The number of bytes of the current response body that have arrived. */
   #bodyBytes = 0;
-  /** Thrown after the start of a frame that is too long has been delivered. */
+  /** The error to throw once the beginning of an oversized frame has been delivered. Null if no frame was oversized. */
   #tooLong: FrameError | null = null;
-  /** True once nothing more may be delivered. */
+  /** True after `stop` was called. No more responses are delivered then. */
   #stopped = false;
 
   constructor(expected: () => ExpectedResponse | undefined, deliver: (body: Buffer, isCut: boolean) => void) {
@@ -54,17 +63,23 @@ export class FrameReader {
     this.#deliver = deliver;
   }
 
-  /** True while a frame is incomplete. */
+  /** True if a part of a frame has arrived and the rest is still missing. */
   get inside(): boolean {
     return this.#headerBytes > 0;
   }
 
-  /** The buffer for the next bytes: the body being read, if there is one. */
+  /**
+   * Returns the buffer into which the socket should read next: the unfilled rest of the current response body, or the
+   * scratch buffer if no body is in progress.
+   */
   room(): Buffer {
     return this.#body === null ? this.#scratch : this.#body.subarray(this.#bodyBytes);
   }
 
-  /** `bytes` bytes have arrived at the start of the last `room`, or of any other buffer. Throws FrameError. */
+  /**
+   * Processes the first `bytes` bytes of `buffer`, which need not come from `room`. Throws FrameError if they are not a
+   * valid response.
+   */
   filled(buffer: Buffer, bytes: number): void {
     if (this.#body === null || buffer.buffer !== this.#body.buffer) {
       this.push(buffer.subarray(0, bytes));
@@ -74,7 +89,7 @@ export class FrameReader {
     if (this.#bodyBytes === this.#body.length) this.#complete(this.#body);
   }
 
-  /** Takes the next chunk of the connection; throws FrameError. */
+  /** Processes the next bytes from the socket by copying them. Throws FrameError if they are not a valid response. */
   push(chunk: Buffer): void {
     let at = 0;
     while (at < chunk.length && !this.#stopped) {

@@ -16,7 +16,7 @@ import { EarlyBytes, type BytesSink } from './EarlyBytes';
 export interface BrokerSocketOptions extends Server {
   /** Timeout for connecting, including the TLS handshake. */
   readonly timeoutMs: number;
-  /** Without it, the connection is plaintext. */
+  /** The TLS settings. If they are undefined, the connection is plaintext. */
   readonly tls?: TlsSettings | undefined;
   readonly socketFactory?: SocketFactory | undefined;
   readonly signal?: AbortSignal;
@@ -24,19 +24,24 @@ export interface BrokerSocketOptions extends Server {
 
 /** An open connection. */
 export interface BrokerSocket {
-  /** Always has an 'error' listener. Read it only with `readInto`. */
+  /** The socket, which always has an 'error' listener. Its data must be read only through `readInto`. */
   readonly socket: Socket;
-  /** Starts reading. */
+  /** Starts reading from the socket, and passes all received bytes to `sink`. */
   readonly readInto: (sink: BytesSink) => void;
 }
 
-/** The parts of kafka-node's client that are used here. Its own types omit most of them. */
+/**
+ * The members of kafka-node's client that are used here. They are declared here because kafka-node's types omit most.
+ */
 interface SocketSource {
-  /** Set while the client shuts down; it then ignores closed sockets instead of looking for other brokers. */
+  /** If true, kafka-node assumes that it is shutting down, and does not look for other brokers when a socket closes. */
   closing: boolean;
-  /** Called when a connection opens, to send ApiVersions and to authenticate. */
+  /** kafka-node calls this method when a connection opens, to send ApiVersions and to authenticate. */
   initializeBroker: () => void;
-  /** Calls `tls.connect(port, host, sslOptions)` or `net.createConnection(port, host)`; the latter takes options for a port. */
+  /**
+   * Creates a socket with `tls.connect(port, host, sslOptions)` or `net.createConnection(port, host)`. For a plaintext
+   * socket, `port` may be an options object, because `net.createConnection` accepts one as its first argument.
+   */
   createBroker(
     host: string,
     port: number | ReadingOptions,
@@ -44,7 +49,7 @@ interface SocketSource {
   ): { readonly socket: KafkaNodeSocket };
 }
 
-/** With `onread`, Node reads into our own buffers. */
+/** The socket option `onread`, which makes Node read directly into buffers that this library supplies. */
 interface ConnectingOptions {
   readonly onread: OnReadOpts;
 }
@@ -53,27 +58,27 @@ type ReadingOptions = TcpNetConnectOpts & ConnectingOptions;
 
 /** A socket with the properties that kafka-node adds. */
 type KafkaNodeSocket = Socket & {
-  /** Set to keep kafka-node from reconnecting when the socket closes. */
+  /** If true, kafka-node does not reconnect when the socket closes. */
   closing?: boolean;
 };
 
 type SocketSourceClass = new (options: {
   readonly kafkaHost: string;
   readonly autoConnect: false;
-  /** Passed to tls.connect; without it, the socket is plaintext. */
+  /** The options for `tls.connect`. If they are undefined, the socket is plaintext. */
   readonly sslOptions?: ConnectionOptions & ConnectingOptions;
 }) => SocketSource;
 
 const MAX_PORT = 65_535;
-/** As kafka-node sets it for its sockets. */
+/** The TCP keep-alive delay for sockets from a `socketFactory`. kafka-node uses the same value for its own sockets. */
 const KEEP_ALIVE_MS = 60_000;
 
 const noop = (): void => undefined;
 
 /**
- * Loads kafka-node's client, which takes longer than a program that never connects should have to wait. `import()` would
- * fail in jest, and bundlers follow a `require` with a literal name. It blocks the event loop once, so call it before
- * starting a timeout.
+ * Loads kafka-node's client class. It is loaded on demand because loading is slow, and a program that never connects
+ * should not pay for it. This uses `require` because `import()` fails in jest, and bundlers can follow a `require` with
+ * a literal name. The first call blocks the event loop, so call this function before starting a timeout.
  */
 export function loadSocketSource(): SocketSourceClass {
   // eslint-disable-next-line @typescript-eslint/no-require-imports
@@ -102,7 +107,8 @@ async function openWithFactory(factory: SocketFactory, options: BrokerSocketOpti
     return await openSocket(options, (bytes) => {
       given.setKeepAlive(true, KEEP_ALIVE_MS);
       const socket: Socket = tls ? connectWithTls({ ...tlsOptions(host, tls), socket: given }) : given;
-      // Node takes `onread` only for a socket that it creates, so these bytes are copied once more.
+      // Node supports `onread` only for sockets that it creates itself. Use 'data' events here, which cost an extra
+      // copy.
       return socket.on('data', (chunk) => bytes.take(chunk, chunk.length));
     });
   } catch (error) {
@@ -118,7 +124,7 @@ export function connectFailure(
 ): ConnectorError {
   const broker = brokerAddress(options);
   const advice = options.tls && tlsAdvice(cause);
-  // Node's message about a certificate for another host may end with an empty list.
+  // Strip a trailing colon: Node's message about a host name mismatch may end with an empty list of names.
   const what = advice === undefined ? why : `${why.replace(/[: ]+$/, '')}: ${advice}`;
   const text = `cannot connect to broker ${broker}${atAddress(options)}: ${what}`;
   return new ConnectorError(advice === undefined ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR', text, {
@@ -133,7 +139,10 @@ function openSocket(
   create: (bytes: EarlyBytes) => Socket,
 ): Promise<BrokerSocket> {
   const { timeoutMs, tls, signal } = options;
-  /** A plaintext listener reads the first bytes of TLS as the length of a huge request, and closes the connection. */
+  /**
+   * Advice for a failed TLS handshake. A plaintext listener reads the first bytes of the handshake as the length of a
+   * huge request, and closes the connection.
+   */
   const hint = tls
     ? '; if this happens every time, the listener does not use TLS: check security.protocol'
     : '';
@@ -186,21 +195,21 @@ function openSocket(
 }
 
 /**
- * kafka-node creates the plaintext or TLS socket. After that, it no longer touches it: it neither writes to it, reads from it
- * nor reconnects. Its parser does not limit the length of a response and fails on malformed ones, and its retries would
- * continue unnoticed.
+ * Lets kafka-node create a plaintext or TLS socket, and then detaches kafka-node from the socket, so that it does not
+ * write, read or reconnect. The rest of kafka-node is avoided because its parser does not limit the size of a response
+ * and fails on malformed responses, and because its retries would continue in the background.
  */
 function createSocket(
   Source: SocketSourceClass,
   { host, port, address = host, tls }: BrokerSocketOptions,
   connecting: ConnectingOptions,
 ): Socket {
-  // Node rejects such a port too, but only after creating a handle that nothing could close.
+  // Check the port here. Node also rejects an invalid port, but only after creating a handle that would then leak.
   if (!Number.isInteger(port) || port < 1 || port > MAX_PORT) throw new RangeError(`${port} is not a port`);
   const source = new Source({
     kafkaHost: `${host}:${port}`,
     autoConnect: false,
-    // The certificate must match the name, not the address.
+    // Connect to the IP address, but verify the certificate against the host name.
     ...(tls && { sslOptions: { ...tlsOptions(host, tls), host: address, ...connecting } }),
   });
   source.closing = true;

@@ -18,20 +18,29 @@ export interface BrokerEndpoint {
   readonly id?: number;
   readonly host: string;
   readonly port: number;
-  /** Its other listeners with the same security protocol, since not every listener is reachable from everywhere. */
+  /**
+   * The broker's other listeners with the same security protocol. They are alternatives to `host` and `port`, because
+   * not every listener is reachable from every network.
+   */
   readonly others?: readonly { readonly host: string; readonly port: number }[];
-  /** JSON version of its registration in ZooKeeper. The inter-broker protocol is 0.8 for 1, 0.9 for 2, and 0.10 or later above. */
+  /**
+   * The `version` field of the broker's registration in ZooKeeper. It shows the inter-broker protocol: 1 means Kafka
+   * 0.8, 2 means 0.9, and 3 or higher means 0.10 or later.
+   */
   readonly registrationVersion?: number;
-  /** Set if it is known not to run Kafka 0.8: whether it runs 0.9. */
+  /** How probable it is that the broker runs Kafka 0.9. Set only if the broker is known to be newer than 0.8. */
   readonly kafka09?: 'possible' | 'likely';
 }
 
-/** `host:port`, with brackets around an IPv6 address. */
+/** Returns `host:port`, with brackets around an IPv6 address. */
 export function brokerAddress({ host, port }: BrokerEndpoint): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** A broker that a response names, with what is known about it. An unknown one may be as old as the oldest of the others. */
+/**
+ * Completes a broker address from a response with the details of the broker in `known` that has the same id. If there
+ * is no such broker, it is assumed to be as old as the oldest known broker.
+ */
 export function knownBroker(
   address: { readonly id: number; readonly host: string; readonly port: number },
   known: readonly BrokerEndpoint[],
@@ -45,7 +54,9 @@ export function supportsApiVersions({ registrationVersion = 1 }: BrokerEndpoint)
   return registrationVersion >= 3;
 }
 
-/** True if the registration says 0.8 or 0.9, which do not respond to ApiVersions. */
+/**
+ * Returns true if the broker's registration in ZooKeeper shows Kafka 0.8 or 0.9, which do not respond to ApiVersions.
+ */
 export function isLegacy({ registrationVersion }: BrokerEndpoint): boolean {
   return registrationVersion !== undefined && registrationVersion < 3;
 }
@@ -53,8 +64,9 @@ export function isLegacy({ registrationVersion }: BrokerEndpoint): boolean {
 type Wanted = Pick<KafkaRequest<unknown>, 'api' | 'minVersion' | 'maxVersion'>;
 
 /**
- * The newest versions in releases that do not respond to ApiVersions; null if they lack the request. 0.8 responds to Fetch v1
- * in the format of v0, and closes the connection on OffsetCommit v2.
+ * The highest version of each request in Kafka 0.8 and 0.9, which cannot report their versions. Null means that the
+ * release lacks the request. The limits matter: 0.8 responds to Fetch v1 in the format of v0, and closes the connection
+ * on OffsetCommit v2.
  */
 const LEGACY_VERSIONS: readonly (readonly [api: Api, in08: number | null, in09: number])[] = [
   [FETCH, 0, 1],
@@ -72,16 +84,16 @@ const LEGACY_VERSIONS: readonly (readonly [api: Api, in08: number | null, in09: 
 ];
 
 const LEADER_AND_ISR_API_KEY = 4;
-/** KRaft controllers elect their leader with this request. Brokers do not offer it. */
+/** The API key of the Vote request, with which KRaft controllers elect their leader. Brokers do not support it. */
 const VOTE_API_KEY = 52;
 
 /** The versions of requests that a broker supports. */
 export class BrokerVersions {
-  /** The release of a broker that does not respond to ApiVersions. */
+  /** The Kafka release of a broker that does not respond to ApiVersions. Null for all newer brokers. */
   readonly legacy: '0.8' | '0.9' | null;
-  /** `host:port`, for messages. */
+  /** The broker's `host:port`, for use in error messages. */
   readonly #broker: string;
-  /** By API key. */
+  /** The range of versions that the broker supports for each API key. */
   readonly #ranges: ReadonlyMap<number, VersionRange>;
 
   private constructor(
@@ -94,7 +106,7 @@ export class BrokerVersions {
     this.#ranges = new Map(ranges);
   }
 
-  /** For a broker that does not respond to ApiVersions. */
+  /** Returns the versions of Kafka 0.8 or 0.9, for a broker that does not respond to ApiVersions. */
   static assumed(endpoint: BrokerEndpoint): BrokerVersions {
     const is09 = (endpoint.registrationVersion ?? 1) >= 2;
     const ranges = LEGACY_VERSIONS.flatMap(([{ key }, in08, in09]) => {
@@ -104,7 +116,11 @@ export class BrokerVersions {
     return new BrokerVersions(endpoint, is09 ? '0.9' : '0.8', ranges);
   }
 
-  /** @throws ConnectorError BROKER_ERROR if the response has an error, or no consumer could use this broker */
+  /**
+   * Returns the versions that a broker has listed in its ApiVersions response.
+   *
+   * @throws ConnectorError BROKER_ERROR if the response has an error, or the broker lacks a request that consumers need
+   */
   static reported(endpoint: BrokerEndpoint, { errorCode, apiKeys }: ApiVersionsResponse): BrokerVersions {
     if (errorCode !== NONE) {
       const broker = brokerAddress(endpoint);
@@ -126,20 +142,22 @@ export class BrokerVersions {
     return versions;
   }
 
-  /** Whether the broker runs in KRaft mode. Others accept the requests of a controller in ZooKeeper. */
+  /** True if the broker runs in KRaft mode. Only brokers in ZooKeeper mode support the LeaderAndIsr request. */
   get isKraft(): boolean {
     return this.legacy === null && !this.#ranges.has(LEADER_AND_ISR_API_KEY);
   }
 
-  /** The highest version that the broker and this client share; null if there is none. */
+  /**
+   * Returns the highest version of a request that both the broker and this client support, or null if there is none.
+   */
   of(api: Api): number | null {
     return this.#highest(api, api.clientVersions);
   }
 
   /**
-   * The version in which a request is sent.
+   * Returns the version in which to send a request: the highest that the request, the client and the broker allow.
    *
-   * @throws ConnectorError BROKER_ERROR if there is none
+   * @throws ConnectorError BROKER_ERROR if there is no such version
    */
   choose({ api, minVersion = 0, maxVersion = Infinity }: Wanted): number {
     const { min, max } = api.clientVersions;

@@ -2,9 +2,11 @@ import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 
 export interface Race<A, T> {
-  /** In the order to try them. */
+  /** The addresses, in the order in which they are tried. */
   readonly among: readonly A[];
-  /** Stops soon after its signal is aborted. The signal has no effect on a connection that is already open. */
+  /**
+   * Connects to one address. It must stop soon after `signal` is aborted, but must not close an established connection.
+   */
   readonly attempt: (one: A, signal: AbortSignal) => Promise<T>;
   /** The next address is tried when the previous one has failed or has taken this long. */
   readonly headStartMs: number;
@@ -14,8 +16,9 @@ export interface Race<A, T> {
 }
 
 /**
- * Connects to whichever of several equivalent addresses responds first ("happy eyeballs", RFC 8305). An address that does not
- * respond only delays the next one by its head start, and a slow one keeps its chance.
+ * Connects to whichever of several equivalent addresses responds first ("happy eyeballs", RFC 8305). The attempts start
+ * `headStartMs` apart and then run in parallel, so an unresponsive address causes only a short delay, and a slow
+ * address can still succeed.
  */
 export async function firstToConnect<A, T>(race: Race<A, T>): Promise<T> {
   const { among, attempt, headStartMs, discard, signal } = race;
@@ -24,7 +27,7 @@ export async function firstToConnect<A, T>(race: Race<A, T>): Promise<T> {
   signal?.addEventListener('abort', stop, { once: true });
   if (signal?.aborted) stop();
   const running: Promise<T>[] = [];
-  /** The first successful attempt wins. */
+  /** The established connections, in the order in which they succeeded. Only the first is kept. */
   const connected: T[] = [];
   let headStart = new AbortController();
   try {
@@ -51,7 +54,10 @@ export async function firstToConnect<A, T>(race: Race<A, T>): Promise<T> {
   }
 }
 
-/** Combines the errors of all addresses. A permanent refusal takes precedence over an unreachable address. */
+/**
+ * Combines the errors from all addresses into one. Its code is BROKER_ERROR if any address refused the client, because
+ * a refusal is permanent and matters more than an unreachable address.
+ */
 function joined(errors: readonly unknown[]): unknown {
   const known = errors.filter((error) => ConnectorError.is(error));
   const primary = known.find(({ code }) => code === 'BROKER_ERROR') ?? known[0];
@@ -59,7 +65,10 @@ function joined(errors: readonly unknown[]): unknown {
   return new ConnectorError(primary.code, joinMessages(known), { ...primary.context, cause: primary.cause });
 }
 
-/** Advice follows a semicolon, and is often the same for all addresses. It then appears once, after the last of them. */
+/**
+ * Joins error messages with semicolons. A part that occurs in several messages, typically the advice after a semicolon,
+ * is kept only at its last occurrence.
+ */
 export function joinMessages(errors: readonly Error[]): string {
   const parts = [...new Set(errors.map(({ message }) => message))].flatMap((one) => one.split('; '));
   return parts.filter((part, index) => parts.lastIndexOf(part) === index).join('; ');

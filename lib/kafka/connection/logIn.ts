@@ -20,9 +20,15 @@ import {
 import type { KafkaRequest } from '../protocol/wire';
 import type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
 
-/** A short timeout for brokers must not fail a mechanism that derives a key or starts a process on a busy machine. */
+/**
+ * The minimum time that a SASL mechanism gets to produce a token, even if the broker timeout is shorter. Deriving a key
+ * or starting a process can be slow on a busy machine.
+ */
 const MIN_MECHANISM_LIMIT_MS = 10_000;
-/** Amazon MSK gives this reason with the error code of wrong credentials. */
+/**
+ * Matches the error message with which Amazon MSK reports too many logins. MSK uses the same error code as for wrong
+ * credentials, so only the message tells the two cases apart.
+ */
 const RATE_LIMIT = /\bToo many connects\b/;
 
 /** The parts of a connection that authentication needs. */
@@ -31,10 +37,10 @@ export interface LoginConnection {
   readonly address: string;
   /** True once the broker has closed the connection. */
   readonly isHungUp: boolean;
-  /** Aborted with the error that closes the connection. */
+  /** A signal that is aborted when the connection closes. Its reason is the error that closed the connection. */
   readonly closeSignal: AbortSignal;
   request<T>(request: KafkaRequest<T>, options: Abortable): Promise<T>;
-  /** Sends a raw token and resolves with the one in the response. */
+  /** Sends a SASL token without a Kafka request header, and resolves with the broker's token. */
   exchangeToken(token: Buffer, options: Abortable): Promise<Buffer>;
   sendToken(token: Buffer): void;
 }
@@ -47,14 +53,17 @@ export interface LoginPlan {
   readonly broker: BrokerEndpoint;
   readonly sasl: SaslSettings;
   readonly versions: BrokerVersions;
-  /** How long the mechanism may take for one token. */
+  /** How long the SASL mechanism may take to produce one token. `MIN_MECHANISM_LIMIT_MS` applies if it is longer. */
   readonly timeoutMs: number;
 }
 
 export interface LoginValidity {
-  /** The `performance.now()` at which the last token was sent. The broker starts counting a little later. */
+  /**
+   * The `performance.now()` time at which the last SASL token was sent. The login's lifetime is counted from this time,
+   * which is safe because the broker starts counting slightly later.
+   */
   readonly fromMs: number;
-  /** Infinity if the broker sets no limit. */
+  /** How long the login is valid. Infinity if the broker sets no limit. */
   readonly lifetimeMs: number;
 }
 
@@ -89,7 +98,7 @@ class LoginAttempt {
   async run(): Promise<LoginValidity> {
     const { versions } = this.#plan;
     const hasRequests = versions.of(SASL_HANDSHAKE) === 1 && versions.of(SASL_AUTHENTICATE) !== null;
-    // Kafka 0.9 has only Kerberos, and expects its first token at once.
+    // Skip the handshake for Kafka 0.9, which supports only Kerberos and expects the first token immediately.
     if (versions.legacy === null) await this.#handshake(hasRequests ? 1 : 0);
     await (hasRequests ? this.#sendRequests() : this.#sendRawTokens());
     if (hasRequests && this.#login.mechanism === 'GSSAPI') await this.#confirmPrincipal();
@@ -104,7 +113,10 @@ class LoginAttempt {
     if (response.errorCode !== NONE) throw handshakeRefused(this.#connection.address, this.#login, response);
   }
 
-  /** KIP-152: every token gets a response, and a refusal has a reason. */
+  /**
+   * Exchanges the SASL tokens in SaslAuthenticate requests (KIP-152). The broker responds to every token, and gives a
+   * reason if it rejects the login.
+   */
   async #sendRequests(): Promise<void> {
     let token = await this.#nextToken(null);
     while (token !== null) {
@@ -121,7 +133,10 @@ class LoginAttempt {
     }
   }
 
-  /** Before KIP-152, the broker closes the connection if it rejects a token. */
+  /**
+   * Exchanges the SASL tokens as raw frames, for brokers without SaslAuthenticate (KIP-152). Such a broker rejects a
+   * login by closing the connection.
+   */
   async #sendRawTokens(): Promise<void> {
     const connection = this.#connection;
     try {
@@ -131,7 +146,7 @@ class LoginAttempt {
       }
       if (token === null) return;
       connection.sendToken(token);
-      // Only the next response shows that the broker has accepted it. This request is empty.
+      // The last token gets no response, so send an empty request to find out whether the broker accepted the login.
       await connection.request(listOffsetsRequest([], 'read_uncommitted'), this.#options);
     } catch (cause) {
       if (!connection.isHungUp) throw cause;
@@ -141,7 +156,10 @@ class LoginAttempt {
     }
   }
 
-  /** A broker accepts a principal that it cannot turn into a user name, and then closes the connection at each request. */
+  /**
+   * Sends a request after a Kerberos login to check that the login really works. A broker accepts a principal that it
+   * cannot map to a user name, but then closes the connection on the first request.
+   */
   async #confirmPrincipal(): Promise<void> {
     try {
       await this.#connection.request(apiVersionsRequest(), this.#options);
@@ -153,7 +171,10 @@ class LoginAttempt {
     }
   }
 
-  /** The mechanism may be the application's code, and may wait for a KDC or for another server. */
+  /**
+   * Gets the next token from the SASL mechanism. The call has a timeout and can be aborted, because the mechanism may
+   * be application code, and may wait for a KDC or another server.
+   */
   async #nextToken(challenge: Buffer | null): Promise<Buffer | null> {
     const { address, closeSignal } = this.#connection;
     const { signal } = this.#options;
@@ -182,12 +203,16 @@ class LoginAttempt {
 
 const MAX_SHOWN_CHARACTERS = 300;
 
-/** The cause of a login that was aborted while it waited for its mechanism, not for the broker. */
+/**
+ * The `cause` of the error when a login is aborted while it waits for the SASL mechanism rather than for the broker.
+ */
 export class MechanismInterrupted extends Error {
   override readonly name = 'MechanismInterrupted';
 }
 
-/** A refusal that says nothing about the credentials, so a later login may succeed. */
+/**
+ * Thrown if a broker refuses a login because of its rate limit. The credentials may be correct, so a retry can succeed.
+ */
 export class TooManyLogins extends ConnectorError {
   constructor(broker: string, why: string) {
     const text = `broker ${broker} limits the rate of logins (${why}); if this lasts, start fewer clients at a time`;
@@ -235,7 +260,10 @@ function loginRefused(
   return new ConnectorError('BROKER_ERROR', text, { broker, ...details });
 }
 
-/** The error is not kept as the cause: those of HTTP clients, for example, contain the request with its secrets. */
+/**
+ * Creates the error for a SASL mechanism that has thrown. The original error is not attached as `cause`, because it may
+ * contain secrets. For example, the errors of HTTP clients include the request.
+ */
 function mechanismFailed(
   broker: string,
   { mechanism, source }: DescribedLogin,

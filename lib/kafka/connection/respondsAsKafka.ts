@@ -11,8 +11,9 @@ import { throughAnyAddress, type AnyAddressOptions } from './throughAnyAddress';
 type Options = Server & AnyAddressOptions & { readonly signal: AbortSignal };
 
 /**
- * Whether a Kafka broker or controller listens at this address, without TLS. No request works with all of them: 0.8 and 0.9
- * lack ApiVersions, and Kafka 4 lacks the first version of ListOffsets. Both are too short to open a session in ZooKeeper.
+ * Resolves with true if a Kafka broker or controller listens at the address without TLS. Two requests are tried,
+ * because 0.8 and 0.9 lack ApiVersions, and Kafka 4 lacks ListOffsets v0. If the server is ZooKeeper, neither request
+ * opens a session there, because both are too short.
  */
 export async function respondsAsKafka(options: Options): Promise<boolean> {
   return (

@@ -18,22 +18,27 @@ const RETRY_BACKOFF = { firstMs: 1_000, maxMs: 4_000 };
 
 export interface AnyAddressOptions {
   readonly addresses: HostAddresses;
-  /** It gets the name, so nothing is looked up. */
+  /** The application's socket factory. If it is set, no DNS lookup is made, because the factory gets the host name. */
   readonly socketFactory?: SocketFactory | undefined;
-  /** The time for the look-up. */
+  /** The timeout for the DNS lookup. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** One attempt to reach a broker. */
+/** The parameters of one attempt to connect to a broker. */
 export interface Route {
   readonly address?: string | undefined;
-  /** Whether the host has other addresses. If so, the attempt may succeed only after a valid response. */
+  /**
+   * True if the host has other IP addresses to try. The attempt must then succeed only after a valid Kafka response, so
+   * that a broken address is not chosen over a working one.
+   */
   readonly hasAlternatives?: boolean;
   readonly signal?: AbortSignal;
 }
 
-/** Connects to a broker through the first address of its host at which `attempt` succeeds. */
+/**
+ * Resolves a broker's host name, calls `attempt` for its IP addresses, and returns the first connection that succeeds.
+ */
 export async function throughAnyAddress<T extends { close(): void }>(
   { host, port }: Server,
   { addresses, socketFactory, timeoutMs, signal = new AbortController().signal }: AnyAddressOptions,
@@ -54,7 +59,7 @@ export async function throughAnyAddress<T extends { close(): void }>(
       }
     });
 
-  loadSocketSource(); // before the deadline starts
+  loadSocketSource(); // Loading blocks the event loop, so it must happen before the timeout starts.
   const late = (): Error => new ConnectTimeout(timeoutMs);
   const known = await new Deadline(timeoutMs, signal)
     .run((ending) => addresses.of(broker, ending), late)
@@ -63,7 +68,8 @@ export async function throughAnyAddress<T extends { close(): void }>(
       const why = abortText(error, 'the look-up of its name has not finished', otherwise);
       throw connectFailure(broker, why, error);
     });
-  // If the broker has moved, its last known address may stay silent for the whole timeout.
+  // `known` may come from the cache while a DNS lookup is still running. If that lookup finds a new address, start
+  // over, because an attempt at the old address of a broker that has moved may hang for the whole timeout.
   const moved = new AbortController();
   const answer = addresses.lateAnswer(broker).then((found) => {
     if (found.some(({ address }) => known.every((old) => old.address !== address))) moved.abort();
@@ -78,8 +84,9 @@ export async function throughAnyAddress<T extends { close(): void }>(
 }
 
 /**
- * Connects to whichever address responds first. A silent one takes the whole timeout to fail. Meanwhile, those that could
- * not be reached are tried again, because their broker may only have been restarting.
+ * Connects to whichever address responds first. An unresponsive address takes the whole timeout to fail. During that
+ * time, the addresses that have already failed as unreachable are retried, because the broker may just have been
+ * restarting.
  */
 function raceAddresses<T extends { close(): void }>(
   servers: readonly Server[],
@@ -107,7 +114,8 @@ function raceAddresses<T extends { close(): void }>(
     untilAnyAborted([lost, allFailed.signal], async (ending) => {
       for (let retries = 0; ; retries += 1) {
         await delay(backoff(retries, RETRY_BACKOFF), ending);
-        // Not a ConnectorError, so the caller gets the errors of the first attempts.
+        // Throw a plain Error, which `firstToConnect` ignores, so that the caller sees the errors of the first
+        // attempts.
         if (ending.aborted) throw new Error('the first attempts have ended');
         const connection = await tryAll([...unreachable], ending).catch(() => null);
         if (connection !== null) return connection;

@@ -6,7 +6,7 @@ export const API_VERSIONS = {
   key: 18,
   name: 'ApiVersions',
   flexibleSince: 3,
-  // The only version that every broker since 0.10.0 understands.
+  // Only version 0 is used, because it is the only version that every broker since 0.10.0 understands.
   clientVersions: { min: 0, max: 0 },
   request: struct({
     clientSoftwareName: field(string, { since: 3 }),
@@ -33,7 +33,10 @@ export const API_VERSIONS = {
 
 export type ApiVersionsResponse = ResponseOf<typeof API_VERSIONS>;
 
-/** Supported since 0.10.0. Older brokers close the connection (0.8) or never respond (0.9). */
+/**
+ * Asks a broker which request versions it supports. Brokers older than 0.10.0 close the connection (0.8) or never
+ * respond (0.9).
+ */
 export function apiVersionsRequest(): KafkaRequest<ApiVersionsResponse> {
   return declaredRequest(API_VERSIONS, {}, (response) => response);
 }

@@ -64,7 +64,7 @@ export const CONSUMER_GROUP_DESCRIBE = {
   }),
 } satisfies Api;
 
-/** By `memberType`. */
+/** The names of the group protocols, indexed by the `memberType` field of the response. */
 const PROTOCOLS = ['classic', 'consumer'] as const;
 
 export interface PlannedPartition extends TopicPartition {
@@ -74,28 +74,30 @@ export interface PlannedPartition extends TopicPartition {
 interface ConsumerGroupMember {
   readonly memberId: string;
   readonly instanceId: string | null;
-  /** Null if the coordinator does not tell. */
+  /** The group protocol that the member uses. Null if the coordinator does not report it. */
   readonly protocol: (typeof PROTOCOLS)[number] | null;
-  /** A static member that has shut down. Its partitions wait for it. */
+  /**
+   * True for a static member that has shut down. The coordinator keeps its partitions for it until its session expires.
+   */
   readonly isAway: boolean;
   readonly clientId: string;
   readonly host: string;
-  /** Those that it subscribes to by name. */
+  /** The topics that the member subscribes to by name, as opposed to by regular expression. */
   readonly topics: readonly string[];
   readonly partitions: readonly TopicPartition[];
-  /** What it will have when their owners have released them. */
+  /** The member's target assignment: the partitions that it will own once their current owners have released them. */
   readonly target: readonly PlannedPartition[];
 }
 
 export interface DescribedConsumerGroup {
   readonly errorCode: number;
   readonly group: string;
-  /** `Stable` only when each member has the partitions that the broker's assignor chose. */
+  /** The state of the group. It is `Stable` only when every member owns the partitions of its target assignment. */
   readonly state: string;
   readonly assignor: string;
-  /** Grows with each change of the members or their topics. */
+  /** The group epoch, which increases whenever the members or their subscribed topics change. */
   readonly groupEpoch: number;
-  /** The epoch of the group for which the targets were computed. */
+  /** The group epoch for which the target assignment was computed. */
   readonly assignmentEpoch: number;
   readonly members: readonly ConsumerGroupMember[];
 }
@@ -133,7 +135,7 @@ export function consumerGroupDescribeRequest(
   );
 }
 
-/** The same for one group. */
+/** Describes a single group that uses the protocol of KIP-848. */
 export function describeConsumerGroupRequest(group: string): KafkaRequest<DescribedConsumerGroup> {
   return ofOneGroup(consumerGroupDescribeRequest([group]));
 }

@@ -4,12 +4,15 @@ import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
 const partitionsOfTopic = struct({ topicId: field(uuid), partitions: field(array(int32)) });
 
-/** The one request of the group protocol of KIP-848. In a request, null and -1 mean "unchanged". */
+/**
+ * ConsumerGroupHeartbeat, with which a member of a KIP-848 group joins, heartbeats and leaves. In the request, null or
+ * -1 means that a field has not changed since the previous heartbeat.
+ */
 export const CONSUMER_GROUP_HEARTBEAT = {
   key: 68,
   name: 'ConsumerGroupHeartbeat',
   flexibleSince: 0,
-  // Version 0 belongs to the preview in Kafka 3.
+  // Version 0 is not used, because it belongs to the preview of the protocol in Kafka 3.
   clientVersions: { min: 1, max: 1 },
   request: struct({
     groupId: field(string),
@@ -36,7 +39,10 @@ export const CONSUMER_GROUP_HEARTBEAT = {
 
 export const JOIN_EPOCH = 0;
 export const LEAVE_EPOCH = -1;
-/** A static member leaves with it, and its partitions wait for a successor until the session ends. */
+/**
+ * The member epoch that a static member sends when it leaves. The coordinator then keeps the member's partitions until
+ * the session expires, so that a restarted member with the same instance id gets them back.
+ */
 export const STATIC_LEAVE_EPOCH = -2;
 
 export interface PartitionsOfTopic {
@@ -46,16 +52,19 @@ export interface PartitionsOfTopic {
 
 export interface ConsumerGroupHeartbeat {
   readonly group: string;
-  /** The member chooses it. */
+  /** The member id. In this protocol, the client generates the id, not the coordinator. */
   readonly memberId: string;
   readonly memberEpoch: number;
   readonly instanceId: string | null;
   readonly rackId: string | null;
   readonly rebalanceTimeoutMs: number;
   readonly topics: readonly string[];
-  /** Null leaves the choice to the broker. */
+  /** The name of the server-side assignor. If it is null, the broker chooses the assignor. */
   readonly assignor: string | null;
-  /** Leaving a partition out releases it. Must be empty with JOIN_EPOCH. */
+  /**
+   * The partitions that the member owns. Omitting a partition tells the coordinator that the member has released it.
+   * The list must be empty if `memberEpoch` is JOIN_EPOCH.
+   */
   readonly owned: readonly PartitionsOfTopic[];
 }
 
@@ -64,11 +73,16 @@ export interface ConsumerGroupHeartbeatResult {
   readonly errorMessage: string | null;
   readonly memberEpoch: number;
   readonly heartbeatIntervalMs: number;
-  /** All that the member may use now. Null means no news, and empty means nothing. */
+  /**
+   * The member's complete current assignment. Null means that it has not changed; an empty list means no partitions.
+   */
   readonly assignment: readonly PartitionsOfTopic[] | null;
 }
 
-/** Always has all fields: the broker then repeats the assignment, so a lost response does no harm. */
+/**
+ * Builds a heartbeat request. It always includes all fields, even unchanged ones, because the broker then repeats the
+ * assignment in its response. A lost response therefore does no harm.
+ */
 export function consumerGroupHeartbeatRequest({
   group,
   topics,

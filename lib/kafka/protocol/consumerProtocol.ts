@@ -7,8 +7,9 @@ import { byTopic, type TopicGroup } from './topicGroups';
 import { malformedResponse } from './wire';
 
 /*
- * The bytes that members of a group exchange through the coordinator, as in Java's ConsumerProtocol. Later versions append fields,
- * so a reader of version 0 understands all of them. Assignors may add data of their own, which other clients ignore.
+ * Encodes the subscriptions and assignments that group members exchange through the coordinator, in the format of
+ * Java's ConsumerProtocol. Later versions only append fields, so a reader of version 0 can read every version. An
+ * assignor may add its own user data, which other clients ignore.
  */
 
 const VERSION = 0;
@@ -17,10 +18,10 @@ const MAX_STRING_BYTES = 32_767;
 const subscribedTopics = array(string);
 const assignedTopics = array(struct({ name: field(string), partitions: field(array(int32)) }));
 
-/** The partitions that a member says are its own. */
+/** The partitions that a member reports as owned when it joins its group. */
 export interface Claims {
   readonly owned: readonly TopicPartition[];
-  /** When they were; -1 if that is unknown. */
+  /** The group generation in which the member owned the partitions, or -1 if it is unknown. */
   readonly generation: number;
 }
 
@@ -28,7 +29,7 @@ export const NO_CLAIMS: Claims = { owned: [], generation: -1 };
 
 export interface MemberTopics {
   readonly topics: readonly string[];
-  /** Empty if there is none. */
+  /** The assignor's own data. The Buffer is empty if there is none. */
   readonly userData: Buffer;
 }
 
@@ -37,7 +38,10 @@ export interface MemberPartitions {
   readonly userData: Buffer;
 }
 
-/** The topics that a member subscribes to. Version 1 adds the partitions that it owns, and version 2 their generation. */
+/**
+ * Encodes a member's subscription for JoinGroup. Version 0 has the topics and the user data. Version 1 adds the owned
+ * partitions, and version 2 adds the generation in which they were owned.
+ */
 export function encodeSubscription(
   { topics, userData, owned = [], generation = -1 }: MemberTopics & Partial<Claims>,
   version: 0 | 1 | 2 = VERSION,
@@ -55,8 +59,9 @@ export function decodeSubscription(bytes: Buffer): MemberTopics & Claims {
 }
 
 /**
- * The user data of Java's StickyAssignor: the member's last assignment. Sarama refuses bytes after it, so a report travels
- * inside, as the names of topics without partitions. No assignor looks at those.
+ * Encodes the user data of Java's StickyAssignor, which is the member's previous assignment. This client also sends its
+ * own extra data, the `report`. Because the Sarama client rejects trailing bytes, the report is embedded as the names
+ * of topics that have no partitions, which all assignors ignore.
  *
  * @param report - ASCII text
  */
@@ -71,7 +76,11 @@ export function encodeStickyData({ owned, generation }: Claims, report: Buffer):
   return writer.toBuffer();
 }
 
-/** The first form has no generation, and earlier releases of this client put their report after it. Other bytes claim nothing. */
+/**
+ * Decodes the user data of Java's StickyAssignor, and extracts this client's extra data (the `report`). It also accepts
+ * the first version of the format, which has no generation, and a report at the end of the data, where earlier releases
+ * of this client put it. If the bytes have another format, the result has no owned partitions.
+ */
 export function decodeStickyData(bytes: Buffer): Claims & { readonly report: Buffer } {
   const reader = new ByteReader(bytes);
   const topics = ifPresent(() => assignedTopics.read(reader), null);
@@ -90,7 +99,7 @@ export function encodeAssignment({ partitions, userData }: MemberPartitions): Bu
   ).toBuffer();
 }
 
-/** Zero bytes mean no partitions. */
+/** Decodes a member's assignment from SyncGroup. An empty Buffer means that no partitions are assigned. */
 export function decodeAssignment(bytes: Buffer): MemberPartitions {
   if (bytes.length === 0) return { partitions: [], userData: NO_USER_DATA };
   const { topics, userData } = decode(assignedTopics, bytes, 'SyncGroup');
@@ -105,7 +114,10 @@ function partitionsIn(
   );
 }
 
-/** The coordinator compares bytes, and would take another order for a change. */
+/**
+ * Sorts partitions and groups them by topic. The order must be stable, because the coordinator compares subscriptions
+ * byte by byte, and would treat a different order as a change.
+ */
 function sortedByTopic(partitions: readonly TopicPartition[]): TopicGroup<number>[] {
   const sorted = partitions.toSorted(
     (a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic) || a.partition - b.partition,
@@ -125,7 +137,10 @@ function write<W>(
   return writer;
 }
 
-/** Some clients omit fields that their version should have, and newer ones add some: only the topics must be there. */
+/**
+ * Decodes the version, topics and user data of a subscription or an assignment. Only the version and the topics are
+ * required, because some clients omit fields that their version should have. Extra fields are ignored.
+ */
 function decode<T>(
   type: Readable<T>,
   bytes: Buffer,
@@ -149,6 +164,6 @@ function ifPresent<T>(read: () => T, otherwise: T): T {
   try {
     return read();
   } catch {
-    return otherwise; // it is missing or cut off
+    return otherwise; // The field is missing or truncated.
   }
 }

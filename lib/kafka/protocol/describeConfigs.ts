@@ -3,18 +3,18 @@ import { array, bool, int16, int32, int8, nullableArray, nullableString, string 
 import { UNKNOWN_SERVER_ERROR } from './errorNames';
 import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-/** The type of resource that stands for a group. */
+/** The `resourceType` code for a consumer group. */
 export const GROUP_RESOURCE = 32;
 const BROKER_RESOURCE = 4;
-/** The source of a value that was set for a group. */
+/** The `configSource` code for a value that was configured for one specific group. */
 const DYNAMIC_GROUP_CONFIG = 8;
 
-/** From version 1 on. Null keys ask for all settings. */
+/** The layout of DescribeConfigs in version 1 and later. Null in `configurationKeys` requests all settings. */
 export const DESCRIBE_CONFIGS = {
   key: 32,
   name: 'DescribeConfigs',
   flexibleSince: 4,
-  // Groups have settings since Kafka 4, so older versions are of no use.
+  // Older versions are not needed, because this request is used for group settings, which exist only since Kafka 4.
   clientVersions: { min: 4, max: 4 },
   request: struct({
     resources: field(
@@ -64,7 +64,7 @@ export interface DescribedConfig {
   readonly errorCode: number;
   /** Null if the broker does not know the setting. */
   readonly value: string | null;
-  /** Whether a group has this value of its own, instead of that of the brokers. */
+  /** True if the value was configured for this group, and false if it comes from the broker's configuration. */
   readonly isOfGroup: boolean;
 }
 

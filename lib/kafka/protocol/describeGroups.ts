@@ -16,7 +16,7 @@ export const DESCRIBE_GROUPS = {
   key: 15,
   name: 'DescribeGroups',
   flexibleSince: 5,
-  // Version 6 only turns the state `Dead` into an error.
+  // Version 6 is not used. Its only change is to report an error instead of the state `Dead`.
   clientVersions: { min: 0, max: 5 },
   request: struct({
     groups: field(array(string)),
@@ -57,18 +57,21 @@ interface DescribedMember {
   readonly instanceId: string | null;
   readonly clientId: string;
   readonly host: string;
-  /** Its subscription. It is empty unless the group is stable. */
+  /** The member's encoded subscription. The Buffer is empty unless the group is stable. */
   readonly metadata: Buffer;
-  /** During a rebalance it is empty before Kafka 4, and may be the previous one since then. */
+  /**
+   * The member's encoded assignment. During a rebalance, brokers before Kafka 4 return an empty Buffer, and newer
+   * brokers may return the previous assignment.
+   */
   readonly assignment: Buffer;
 }
 
 export interface DescribedGroup {
   readonly errorCode: number;
   readonly group: string;
-  /** `Dead` for an unknown group, and for one that uses the protocol of KIP-848. */
+  /** The state of the group. It is `Dead` if the group does not exist or uses the protocol of KIP-848. */
   readonly state: string;
-  /** `consumer`; empty if the group only stores offsets. */
+  /** The protocol type: `consumer` for a consumer group, or an empty string for a group that only stores offsets. */
   readonly protocolType: string;
   readonly assignor: string;
   readonly members: readonly DescribedMember[];
@@ -97,12 +100,12 @@ export function describeGroupsRequest(groups: readonly string[]): KafkaRequest<r
   );
 }
 
-/** The same for one group. */
+/** Asks a coordinator for the members of a single group. */
 export function describeGroupRequest(group: string): KafkaRequest<DescribedGroup> {
   return ofOneGroup(describeGroupsRequest([group]));
 }
 
-/** Turns a request that describes a list with one group into one that gives this group. */
+/** Wraps a request whose result is a list with one group, so that the result is the group itself. */
 export function ofOneGroup<T>(request: KafkaRequest<readonly T[]>): KafkaRequest<T> {
   return {
     ...request,

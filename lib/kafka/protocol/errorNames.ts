@@ -139,10 +139,10 @@ export const ERROR_NAMES = [
   'CONTROLLER_ID_NOT_REGISTERED',
 ] as const;
 
-/** The code for errors without a code of their own. */
+/** The error code that a broker sends if no more specific code applies. */
 export const UNKNOWN_SERVER_ERROR = -1;
 
-/** The name in the protocol guide, such as `OFFSET_OUT_OF_RANGE`, or a text with the code if it is unknown. */
+/** Returns the name of an error code, such as `OFFSET_OUT_OF_RANGE`, or `ERROR_CODE_<code>` if the code is unknown. */
 export function errorName(code: number): string {
   if (code === UNKNOWN_SERVER_ERROR) return 'UNKNOWN_SERVER_ERROR';
   return ERROR_NAMES[code] ?? `ERROR_CODE_${code}`;

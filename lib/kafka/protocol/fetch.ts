@@ -48,8 +48,9 @@ const fetchedTopic = struct({
 });
 
 /**
- * Versions 0 and 1 return messages in format 0, versions 2 and 3 also in format 1. Version 4 (0.11) and later return record
- * batches as they are in the log; version 10 (2.1) also those compressed with zstd.
+ * The layout of Fetch. Versions 0 and 1 return messages in format 0, and versions 2 and 3 can also return format 1.
+ * Since version 4 (Kafka 0.11), record batches are returned as they are stored. Batches compressed with zstd require
+ * version 10 (Kafka 2.1).
  */
 export const FETCH = {
   key: 1,
@@ -115,19 +116,25 @@ export interface FetchPosition {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
-  /** Maximum bytes of this partition. Since version 3, the first partition may exceed it if its first entry is larger. */
+  /**
+   * The maximum number of bytes to return for this partition. Since Fetch v3, the first partition with data may exceed
+   * the limit if its first batch is larger.
+   */
   readonly maxBytes: number;
-  /** The broker refuses the partition if it is in another epoch (version 9). Default: not checked. */
+  /**
+   * The leader epoch that the client knows. Since Fetch v9, the broker returns an error for the partition if its own
+   * epoch differs. By default, the epoch is not checked.
+   */
   readonly currentLeaderEpoch?: number;
-  /** Needed for version 13. */
+  /** The topic id, which Fetch v13 sends instead of the topic name. */
   readonly topicId?: string | null;
 }
 
 /** A fetch session (KIP-227, version 7). */
 export interface FetchSessionArguments {
-  /** 0 for none. */
+  /** The session id, or 0 if there is no session. */
   readonly id: number;
-  /** 0 asks for a new session, -1 for none. */
+  /** The session epoch. 0 asks the broker to create a new session, and -1 fetches without a session. */
   readonly epoch: number;
   /** The partitions to remove from the session. */
   readonly forgotten: readonly Pick<FetchPosition, 'topic' | 'partition' | 'topicId'>[];
@@ -136,16 +143,22 @@ export interface FetchSessionArguments {
 export interface FetchArguments {
   readonly maxWaitMs: number;
   readonly minBytes: number;
-  /** Maximum bytes of the response. Only version 3 and later have it; their brokers serve partitions in the order requested. */
+  /**
+   * The maximum size of the whole response. The field exists since Fetch v3, in which brokers fill the response in the
+   * order of the requested partitions.
+   */
   readonly maxBytes: number;
-  /** Only version 4 and later have it; older brokers have no transactions. */
+  /** The isolation level. It is sent only since Fetch v4, because older brokers have no transactions. */
   readonly isolationLevel: IsolationLevel;
-  /** `client.rack`. Since version 11, which followers accept, too (KIP-392). Default: none. */
+  /** The `client.rack` setting, if any. It is sent since Fetch v11, which allows fetching from followers (KIP-392). */
   readonly rack?: string;
   readonly partitions: readonly FetchPosition[];
-  /** Default: none. */
+  /** The fetch session to use. By default, the request uses no session. */
   readonly session?: FetchSessionArguments | undefined;
-  /** By id, the names of all topics that the response may have. Without them, version 13 is not used. */
+  /**
+   * Maps topic ids to names, for every topic that the response may contain. If the map is missing, the request is
+   * limited to Fetch v12, because v13 identifies topics only by id.
+   */
   readonly topicNames?: ReadonlyMap<string, string> | undefined;
   readonly maxVersion?: number | undefined;
 }
@@ -154,43 +167,60 @@ export interface FetchedPartition {
   readonly topic: string;
   readonly partition: number;
   readonly errorCode: number;
-  /** -1 if there is an error. Infinity above 2^53. */
+  /** The partition's high watermark. It is -1 if the partition has an error, and Infinity if it exceeds 2^53. */
   readonly highWatermark: number;
-  /** Where the first open transaction starts; the high watermark before version 4. */
+  /**
+   * The first offset of the oldest open transaction, or the high watermark if no transaction is open. Before Fetch v4,
+   * it is always the high watermark.
+   */
   readonly lastStableOffset: number;
-  /** The aborted transactions that overlap `records`, in no particular order; only with `read_committed`. */
+  /** The aborted transactions that overlap `records`, in any order. Brokers list them only for `read_committed`. */
   readonly abortedTransactions: readonly AbortedTransaction[];
-  /** The id of the replica that the leader wants the client to read from instead; -1 for none. There are then no records. */
+  /**
+   * The id of the broker that the leader tells the client to fetch from instead, or -1 if there is no such broker. If a
+   * broker is named, `records` is empty.
+   */
   readonly preferredReplica: number;
-  /** A view of the response, which it keeps in memory; empty if there are no records. */
+  /**
+   * The fetched bytes, which are empty if there are no records. This is a view that keeps the whole response in memory.
+   */
   readonly records: Buffer;
 }
 
 export interface FetchResponse {
-  /** An error of the whole request; there are then no partitions. Always 0 before version 7. */
+  /**
+   * The error code for the request as a whole. If it is not 0, `partitions` is empty. It is always 0 before Fetch v7.
+   */
   readonly errorCode: number;
-  /** How long the broker throttles this client because of a quota. Up to version 7, it has already waited that long. */
+  /**
+   * How long the broker throttles this client because of a quota. Up to Fetch v7, the broker has already delayed the
+   * response by this time.
+   */
   readonly throttleMs: number;
-  /** The fetch session that the broker keeps for this client; 0 for none. */
+  /** The id of the fetch session that the broker keeps for this client, or 0 if there is no session. */
   readonly sessionId: number;
   /** True if the response exceeded the connection's limit. The records of its last partition are then incomplete. */
   readonly isCut: boolean;
   readonly partitions: readonly FetchedPartition[];
 }
 
-/** The last version that only leaders serve. */
+/** The last Fetch version that only the leader of a partition serves. Later versions can also be sent to followers. */
 export const LAST_FOR_LEADERS = 10;
 
 const NO_SESSION: FetchSessionArguments = { id: 0, epoch: -1, forgotten: [] };
 const NO_REPLICA = -1;
 const LAST_BY_NAME = 12;
-/** Enough for everything before the first records: about 80,000 empty partitions. */
+/**
+ * How much of an oversized fetch response is read. This is enough to reach the first records, even if about 80,000
+ * empty partitions precede them.
+ */
 const HEAD_BYTES = 4 * 1024 * 1024;
 
 /**
- * Since version 3, the first partition with data returns at least one whole message or batch, whatever `maxBytes` says (KIP-74),
- * so a response can have any length. If it exceeds the connection's limit, it is read up to its first records, which show
- * which partition has the large batch and where the batch ends. A repeated request would only get the same response.
+ * Builds a Fetch request. Since version 3, the first partition with data returns at least one whole message or batch
+ * regardless of `maxBytes` (KIP-74), so a response can have any size. If the response exceeds the connection's limit,
+ * its beginning is still read, to find out which partition has the oversized batch and at which offset the batch ends.
+ * Simply retrying the request would return the same response.
  */
 export function fetchRequest(args: FetchArguments): KafkaRequest<FetchResponse> {
   const { session = NO_SESSION, topicNames, maxVersion = Infinity } = args;
@@ -227,7 +257,10 @@ export function fetchRequest(args: FetchArguments): KafkaRequest<FetchResponse> 
   };
 }
 
-/** Written by hand for speed. Tagged fields are skipped: up to version 13, only replicas need them. */
+/**
+ * Reads a Fetch response without the generic struct reader, for speed. Tagged fields are skipped, because up to version
+ * 13 only replicas need them.
+ */
 function readResponse(reader: ByteReader, topicNames: FetchArguments['topicNames']): FetchResponse {
   const { version } = reader;
   const throttleMs = version >= 1 ? reader.int32() : 0;
@@ -250,7 +283,7 @@ function readPartition(reader: ByteReader, topic: string): FetchedPartition {
   const errorCode = reader.int16();
   const highWatermark = reader.int64();
   const lastStableOffset = version >= 4 ? reader.int64() : highWatermark;
-  if (version >= 5) reader.int64(); // log start
+  if (version >= 5) reader.int64(); // Skip the log start offset.
   const aborted =
     version >= 4 ? reader.nullableArray(abortedTransaction.minBytes(reader), readAborted) : null;
   const preferredReplica = version >= 11 ? reader.int32() : NO_REPLICA;
@@ -269,7 +302,7 @@ function readPartition(reader: ByteReader, topic: string): FetchedPartition {
 }
 
 function readAborted(reader: ByteReader): AbortedTransaction {
-  // The id is rounded like the one in the header of a batch, so that they match.
+  // Round a huge producer id in the same way as the id in a batch header, so that the two ids compare as equal.
   const aborted = { producerId: reader.roundedInt64(), firstOffset: reader.int64() };
   reader.tags();
   return aborted;

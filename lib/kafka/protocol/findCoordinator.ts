@@ -3,7 +3,7 @@ import { array, int16, int32, int8, nullableString, string } from './encoding/ty
 import type { BrokerAddress } from './metadata';
 import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-/** From version 4 on, one request asks for several keys. */
+/** The layout of FindCoordinator. Since version 4, one request can look up several groups. */
 export const FIND_COORDINATOR = {
   key: 10,
   name: 'FindCoordinator',
@@ -39,7 +39,7 @@ export const FIND_COORDINATOR = {
 
 export interface FoundCoordinator {
   readonly errorCode: number;
-  /** Meaningless if there is an error. */
+  /** The address of the coordinator. It is valid only if `errorCode` is 0. */
   readonly coordinator: BrokerAddress;
 }
 
@@ -51,5 +51,7 @@ export function findCoordinatorRequest(group: string): KafkaRequest<FoundCoordin
   }));
 }
 
-/** The first request for any coordinator makes the brokers create it. */
+/**
+ * The internal topic for committed offsets. Brokers create it when they receive their first FindCoordinator request.
+ */
 export const OFFSETS_TOPIC = '__consumer_offsets';

@@ -3,7 +3,7 @@ import { array, bool, bytes, int16, int32, lenientBytes, nullableString, string 
 import { NONE } from './errorCodes';
 import { type Api, declaredRequest, type KafkaRequest, type ResponseOf } from './wire';
 
-/* The requests of a member whose group the brokers coordinate. */
+/* This file defines the requests of the classic group protocol: JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */
 
 export const JOIN_GROUP = {
   key: 11,
@@ -45,7 +45,7 @@ export const SYNC_GROUP = {
   key: 14,
   name: 'SyncGroup',
   flexibleSince: 4,
-  // Version 5 only repeats the protocol, which the generation already determines.
+  // Version 5 is not needed. It only adds the protocol type and name, which the generation already determines.
   clientVersions: { min: 0, max: 4 },
   request: struct({
     groupId: field(string),
@@ -82,7 +82,7 @@ export const HEARTBEAT = {
   }),
 } satisfies Api;
 
-/** Up to version 2, a request removes one member; later versions remove several. */
+/** The layout of LeaveGroup. Up to version 2, a request removes one member; later versions can remove several. */
 export const LEAVE_GROUP = {
   key: 13,
   name: 'LeaveGroup',
@@ -118,13 +118,15 @@ export const LEAVE_GROUP = {
   }),
 } satisfies Api;
 
-/** Groups of other types, such as those of Kafka Connect, reject consumers. */
+/**
+ * The protocol type that consumers send in JoinGroup. A group of another type, such as Kafka Connect's, rejects them.
+ */
 const PROTOCOL_TYPE = 'consumer';
 
 /** A member of a group, as the coordinator knows it. */
 export interface MemberIdentity {
   readonly group: string;
-  /** Empty before the coordinator has assigned one. */
+  /** The member id, which is empty until the coordinator has assigned an id. */
   readonly memberId: string;
   /** `group.instance.id`; null for a dynamic member. */
   readonly instanceId: string | null;
@@ -137,9 +139,12 @@ export interface GenerationIdentity extends MemberIdentity {
 
 export interface JoinGroupParameters extends MemberIdentity {
   readonly sessionTimeoutMs: number;
-  /** How long the coordinator waits for the other members. Version 0 uses the session timeout. */
+  /**
+   * How long the coordinator waits for all members to rejoin. JoinGroup v0 lacks the field and uses the session
+   * timeout.
+   */
   readonly rebalanceTimeoutMs: number;
-  /** Assignors by name, the preferred one first, each with the member's subscription. */
+  /** The assignors that the member supports, in order of preference, each with the member's encoded subscription. */
   readonly protocols: readonly { readonly name: string; readonly metadata: Buffer }[];
 }
 
@@ -152,14 +157,17 @@ export interface JoinedMember {
 export interface JoinGroupResponse {
   readonly errorCode: number;
   readonly generationId: number;
-  /** The assignor that all members support. Empty if the brokers assign. */
+  /** The name of the assignor that the coordinator has chosen. Empty if the broker computes the assignment itself. */
   readonly protocolName: string;
-  /** Member id of the leader. Empty if the brokers assign. */
+  /** The member id of the group leader. Empty if the broker computes the assignment itself. */
   readonly leaderId: string;
-  /** The leader must not assign: everyone keeps their partitions (a static leader that restarted). */
+  /**
+   * True if the leader must not compute an assignment, because all members keep their partitions. This happens when the
+   * leader is a static member that has restarted.
+   */
   readonly skipAssignment: boolean;
   readonly memberId: string;
-  /** Only the leader gets the members. */
+  /** All members of the group if this member is the leader. Otherwise the list is empty. */
   readonly members: readonly JoinedMember[];
 }
 
@@ -184,7 +192,10 @@ export function joinGroupRequest({
   );
 }
 
-/** Sends the leader's assignment, or none, and gets this member's part of it once the leader has sent it. */
+/**
+ * Builds a SyncGroup request. The leader sends the assignments of all members, and other members send an empty map. The
+ * response arrives once the leader has sent its request, and contains this member's assignment.
+ */
 export function syncGroupRequest(
   { group, generationId, memberId, instanceId }: GenerationIdentity,
   assignments: ReadonlyMap<string, Buffer>,
@@ -212,7 +223,9 @@ export function heartbeatRequest({
   return declaredRequest(HEARTBEAT, fields, ({ errorCode }) => ({ errorCode }));
 }
 
-/** Tells the coordinator to give this member's partitions to the others now, instead of after the session timeout. */
+/**
+ * Leaves the group, so that the coordinator reassigns this member's partitions without waiting for the session timeout.
+ */
 export function leaveGroupRequest({
   group,
   memberId,
@@ -224,7 +237,9 @@ export function leaveGroupRequest({
 /** The first version of LeaveGroup that can name a static member (Kafka 2.4). */
 export const LEAVE_BY_INSTANCE_ID = 3;
 
-/** Removes a static member from outside, whichever protocol it uses. */
+/**
+ * Removes a static member from its group by instance id, as an administrator does. It works with both group protocols.
+ */
 export function removeMemberRequest(
   group: string,
   instanceId: string,

@@ -1,5 +1,7 @@
-/** The isolation levels by their names in the settings, with their codes in requests (KIP-98). */
+/** Maps the values of `isolation.level` to their codes in requests (KIP-98). */
 export const ISOLATION_LEVELS = { read_uncommitted: 0, read_committed: 1 } as const;
 
-/** Whether messages of uncommitted transactions are read. */
+/**
+ * The values of `isolation.level`. With `read_committed`, messages of open and aborted transactions are not delivered.
+ */
 export type IsolationLevel = keyof typeof ISOLATION_LEVELS;

@@ -1,2 +1,4 @@
-/** Brokers count the leaders of a partition (KIP-320). This value stands for an epoch that is not known. */
+/**
+ * The value for an unknown leader epoch. A partition's leader epoch increases with every change of leader (KIP-320).
+ */
 export const NO_EPOCH = -1;

@@ -6,7 +6,7 @@ export const LIST_GROUPS = {
   key: 16,
   name: 'ListGroups',
   flexibleSince: 3,
-  // Later versions add filters.
+  // Later versions are not needed, because they only add filters and the fields to filter by.
   clientVersions: { min: 0, max: 3 },
   request: struct({
     statesFilter: field(array(string), { since: 4 }),

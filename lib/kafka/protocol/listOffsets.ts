@@ -8,7 +8,9 @@ import { topicsWith } from './sharedLayouts';
 import { byTopic, type PartitionResponse } from './topicGroups';
 import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-/** Version 0 returns a list of segment offsets, later versions one offset. */
+/**
+ * The layout of ListOffsets. Version 0 returns a list of segment offsets per partition, and later versions one offset.
+ */
 export const LIST_OFFSETS = {
   key: 2,
   name: 'ListOffsets',
@@ -44,26 +46,28 @@ export const LIST_OFFSETS = {
 
 export interface OffsetQuery extends TopicPartition {
   /**
+   * Which offset to look up:
+   *
    * - `smallest`: the first offset in the log
    * - `largest`: the offset after the last message that can be read
-   * - `newest`: the message with the largest timestamp
-   * - `smallestLocal`: the first offset that the broker need not read from tiered storage
-   * - a timestamp: the first message that is at least as new
+   * - `newest`: the offset of the message with the largest timestamp
+   * - `smallestLocal`: the first offset that the broker can read without tiered storage
+   * - a timestamp: the offset of the first message with that timestamp or a later one
    */
   readonly time: keyof typeof TIMES | number;
-  /** The broker refuses the query if it is in another epoch. Default: not checked. */
+  /** The leader epoch that the client knows. If it is given, the broker returns an error if its own epoch differs. */
   readonly currentLeaderEpoch?: number;
 }
 
 export interface ListedOffset extends PartitionResponse {
-  /** Null if the broker returns none, as it always does with an error. Infinity above 2^53. */
+  /** The offset that was found. Null if the broker found none or returned an error, and Infinity if it exceeds 2^53. */
   readonly offset: number | null;
-  /** Of the message that a query by timestamp has found; otherwise -1. */
+  /** The timestamp of the message that a lookup by timestamp has found. For other lookups it is -1. */
   readonly timestampMs: number;
   readonly leaderEpoch: number;
 }
 
-/** Replica id of a consumer. */
+/** The replica id that identifies a request as coming from a consumer rather than a broker. */
 const CONSUMER = -1;
 const TIMES = {
   largest: { timestamp: -1, since: 0 },
@@ -71,12 +75,13 @@ const TIMES = {
   newest: { timestamp: -3, since: 7 },
   smallestLocal: { timestamp: -4, since: 8 },
 } as const;
-/** Version 0 compares a timestamp with those of the log's files. */
+/** The first ListOffsets version that searches by message timestamps. Version 0 uses the times of the segment files. */
 const FIRST_WITH_TIMESTAMPS = 1;
 
 /**
- * With read_committed, the largest offset is the start of the first open transaction. Request each partition at most once: of
- * two entries for one partition, 0.8 responds to only one, and later brokers reject both with INVALID_REQUEST.
+ * Builds a ListOffsets request. With `read_committed`, `largest` returns the start of the first open transaction.
+ * `queries` must contain each partition at most once: given a duplicate, Kafka 0.8 responds to only one of the entries,
+ * and later brokers reject both with INVALID_REQUEST.
  */
 export function listOffsetsRequest(
   queries: readonly OffsetQuery[],

@@ -14,7 +14,7 @@ import { NO_EPOCH } from './leaderEpoch';
 import { UNKNOWN_OPERATIONS } from './sharedLayouts';
 import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-/** Null asks for all topics; version 0 has no null and uses the empty list instead. */
+/** The layout of Metadata. Null in `topics` requests all topics. Version 0 uses an empty list for that instead. */
 export const METADATA = {
   key: 3,
   name: 'Metadata',
@@ -86,26 +86,29 @@ export interface BrokerAddress {
 export interface PartitionMetadata {
   readonly id: number;
   readonly errorCode: number;
-  /** Broker id, or -1 if there is no leader. */
+  /** The id of the broker that leads the partition, or -1 if there is no leader. */
   readonly leader: number;
-  /** NO_EPOCH before version 9: those brokers may report an outdated epoch during a reassignment. */
+  /**
+   * The leader epoch. It is NO_EPOCH before Metadata v9, because older brokers may report a stale epoch during a
+   * partition reassignment.
+   */
   readonly leaderEpoch: number;
-  /** Ids of the brokers that the partition is assigned to. Version 0 omits those that are down. */
+  /** The ids of the brokers that have a replica of the partition. Metadata v0 omits brokers that are down. */
   readonly replicas: readonly number[];
 }
 
 export interface TopicMetadata {
   readonly name: string;
-  /** Null before version 10, and for a topic without an id. */
+  /** The topic id. Null if the topic has no id, or if the broker does not support Metadata v10. */
   readonly id: string | null;
-  /** False before version 1. */
+  /** True for Kafka's internal topics. Always false in Metadata v0, which lacks the field. */
   readonly isInternal: boolean;
   readonly errorCode: number;
   readonly partitions: readonly PartitionMetadata[];
 }
 
 export interface ClusterMetadata {
-  /** Null before version 2. */
+  /** The cluster id. Null if the broker does not support Metadata v2. */
   readonly clusterId: string | null;
   readonly brokers: readonly BrokerAddress[];
   readonly topics: readonly TopicMetadata[];
@@ -115,7 +118,10 @@ const FIRST_WITH_NULL_FOR_ALL = 1;
 const FIRST_WITHOUT_CREATION = 4;
 const FIRST_WITH_RELIABLE_EPOCHS = 9;
 
-/** Whether a broker with automatic topic creation creates the unknown topics that a request names. */
+/**
+ * Returns true if a Metadata request to this broker could create the topics that it names. Before Metadata v4, a client
+ * cannot opt out of automatic topic creation.
+ */
 export function mayCreateTopics(versions: { of(api: Api): number | null }): boolean {
   return (versions.of(METADATA) ?? 0) < FIRST_WITHOUT_CREATION;
 }

@@ -7,7 +7,7 @@ import { NO_EPOCH } from './leaderEpoch';
 import { byTopic, type PartitionResponse } from './topicGroups';
 import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-/** Topics by name, or from version 10 on by id. */
+/** Returns the layout of the topic list in OffsetCommit. Topics are identified by name, or by id since version 10. */
 function committedTopics<F extends Fields>(partition: F) {
   return array(
     struct({
@@ -22,7 +22,7 @@ export const OFFSET_COMMIT = {
   key: 8,
   name: 'OffsetCommit',
   flexibleSince: 8,
-  // Version 0 would store the offsets in ZooKeeper.
+  // Version 0 is not used, because it stores the offsets in ZooKeeper.
   clientVersions: { min: 1, max: 10 },
   request: struct({
     groupId: field(string),
@@ -47,19 +47,27 @@ export const OFFSET_COMMIT = {
 } satisfies Api;
 
 export interface CommittedPosition extends NextOffset {
-  /** The epoch of the message before the position. Default: none. */
+  /** The leader epoch of the last consumed message, which precedes `nextOffset`. By default, no epoch is committed. */
   readonly leaderEpoch?: number;
-  /** If all positions have one, brokers with version 10 refuse the commit for a topic that was created again. */
+  /**
+   * The topic id. If every position in a commit has an id, a broker with OffsetCommit v10 rejects offsets for a topic
+   * that has since been deleted and recreated.
+   */
   readonly topicId?: string | null;
-  /** Stored with the offset, until the next commit. Default: none. */
+  /** A text that is stored with the offset until the next commit replaces it. Default: an empty string. */
   readonly metadata?: string | undefined;
 }
 
-/** For groups whose members the coordinator does not manage. */
+/**
+ * The identity for committing offsets without being a member at the coordinator, as in a group managed in ZooKeeper.
+ */
 const UNMANAGED = { generationId: -1, memberId: '', instanceId: null };
 const LAST_BY_NAME = 9;
 
-/** Commits offsets to the group's coordinator, with the broker's clock and its offsets.retention.minutes. */
+/**
+ * Commits offsets to the group's coordinator. The request sets no commit timestamp and no retention time, so the broker
+ * uses its own clock and its `offsets.retention.minutes`.
+ */
 export function offsetCommitRequest(
   group: string,
   positions: readonly CommittedPosition[],
@@ -84,7 +92,8 @@ export function offsetCommitRequest(
       partitions.map(({ partitionIndex, errorCode }) => ({
         topic: version > LAST_BY_NAME ? (names.get(topicId) ?? topicId) : name,
         partition: partitionIndex,
-        // Version 9 has a code of its own for the generation of a group that no longer exists.
+        // If the group no longer exists, version 9 returns GROUP_ID_NOT_FOUND where earlier versions return
+        // ILLEGAL_GENERATION. Callers get the same code for both.
         errorCode: errorCode === GROUP_ID_NOT_FOUND ? ILLEGAL_GENERATION : errorCode,
       })),
     ),

@@ -17,12 +17,14 @@ const storedTopics = topicsWith({
   errorCode: field(int16),
 });
 
-/** Null topics ask for everything that is stored. From version 8 on, one request asks for several groups. */
+/**
+ * The layout of OffsetFetch. Null in `topics` requests all offsets. Since version 8, a request can name several groups.
+ */
 export const OFFSET_FETCH = {
   key: 9,
   name: 'OffsetFetch',
   flexibleSince: 6,
-  // Version 0 would read from ZooKeeper.
+  // Version 0 is not used, because it reads the offsets from ZooKeeper.
   clientVersions: { min: 1, max: 7 },
   request: struct({
     groupId: field(string, { until: 7 }),
@@ -52,10 +54,10 @@ export const OFFSET_FETCH = {
 } satisfies Api;
 
 export interface StoredPartition extends PartitionResponse {
-  /** Negative if nothing is stored. Infinity above 2^53. */
+  /** The committed offset. It is negative if no offset is stored, and Infinity if it exceeds 2^53. */
   readonly offset: number;
   readonly leaderEpoch: number;
-  /** What was committed with it, if anything. */
+  /** The metadata string that was committed with the offset. Undefined if it is empty. */
   readonly metadata?: string;
 }
 
@@ -63,11 +65,11 @@ const NOTHING_STORED = { offset: -1, leaderEpoch: NO_EPOCH };
 const FIRST_WITH_ALL_TOPICS = 2;
 
 /**
- * Reads the committed offsets of a group from its coordinator. An error of the group is reported for each requested partition,
- * as in version 1. An empty list is rejected, since 0.9 takes it for "all partitions".
+ * Reads the committed offsets of a group from its coordinator. A group-level error is reported as an error of every
+ * requested partition, as in version 1. Throws if `partitions` is empty, because Kafka 0.9 would return all partitions.
  *
- * With `requireStable`, a partition whose offset is part of an open transaction has UNSTABLE_OFFSET_COMMIT (KIP-447).
- * Versions before 7 return the offset from before the transaction.
+ * With `requireStable`, a partition whose offset was committed in a transaction that is still open gets the error
+ * UNSTABLE_OFFSET_COMMIT (KIP-447). Versions before 7 return the offset from before the transaction instead.
  */
 export function offsetFetchRequest(
   group: string,

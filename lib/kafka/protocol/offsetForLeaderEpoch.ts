@@ -8,7 +8,7 @@ export const OFFSET_FOR_LEADER_EPOCH = {
   key: 23,
   name: 'OffsetForLeaderEpoch',
   flexibleSince: 4,
-  // Brokers that have only earlier versions require the permissions of a replica.
+  // Older versions are not used, because brokers without version 3 allow this request only to other brokers.
   clientVersions: { min: 3, max: 4 },
   request: struct({
     replicaId: field(int32, { since: 3, fallback: -2 }),
@@ -52,20 +52,20 @@ export const OFFSET_FOR_LEADER_EPOCH = {
 } satisfies Api;
 
 export interface EpochQuery extends TopicPartition {
-  /** The broker refuses the query if it is in another epoch. */
+  /** The leader epoch that the client knows. The broker returns an error if its own epoch differs. */
   readonly currentLeaderEpoch: number;
-  /** The epoch whose end is wanted. */
+  /** The leader epoch whose end offset is requested. */
   readonly leaderEpoch: number;
 }
 
 export interface EpochEnd extends PartitionResponse {
-  /** The latest epoch in the leader's log that is not after the requested one; -1 if it cannot tell. */
+  /** The highest epoch in the leader's log that is not greater than the requested epoch, or -1 if it is unknown. */
   readonly leaderEpoch: number;
-  /** The offset after that epoch's last message; -1 if it cannot tell. */
+  /** The offset after the last message of `leaderEpoch`, or -1 if it is unknown. */
   readonly endOffset: number;
 }
 
-/** Replica id of a consumer. */
+/** The replica id that identifies a request as coming from a consumer rather than a broker. */
 const CONSUMER = -1;
 
 /** Asks a leader where epochs end in its log, which shows whether the log was truncated (KIP-320). */

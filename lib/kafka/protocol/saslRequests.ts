@@ -2,7 +2,10 @@ import { field, struct } from './encoding/struct';
 import { array, bytes, int16, int64, lenientBytes, nullableString, string } from './encoding/types';
 import { type Api, declaredRequest, type KafkaRequest } from './wire';
 
-/** KIP-43. After version 0, the client sends raw tokens; after version 1, SaslAuthenticate requests. */
+/**
+ * The layout of SaslHandshake (KIP-43). After a handshake in version 0, the client sends its SASL tokens as raw frames.
+ * After a handshake in version 1, it sends them in SaslAuthenticate requests.
+ */
 export const SASL_HANDSHAKE = {
   key: 17,
   name: 'SaslHandshake',
@@ -12,7 +15,7 @@ export const SASL_HANDSHAKE = {
   response: struct({ errorCode: field(int16), mechanisms: field(array(string)) }),
 } satisfies Api;
 
-/** KIP-152. Version 1 (KIP-368) adds the lifetime of the login. */
+/** The layout of SaslAuthenticate (KIP-152). Version 1 adds the lifetime of the login to the response (KIP-368). */
 export const SASL_AUTHENTICATE = {
   key: 36,
   name: 'SaslAuthenticate',
@@ -37,7 +40,9 @@ export interface SaslAuthenticateResponse {
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly token: Buffer;
-  /** How long the login is valid, in the last response of a login; 0 for no limit. */
+  /**
+   * How long the login is valid, or 0 if there is no limit. The broker sets it only in the last response of a login.
+   */
   readonly lifetimeMs: number;
 }
 

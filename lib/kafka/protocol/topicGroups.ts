@@ -2,7 +2,7 @@ import { groupBy } from '../../common/groupBy';
 import type { TopicPartition } from '../../common/types';
 import { NO_UUID } from './encoding/types';
 
-/** A partition's part of a response. */
+/** The fields that a response has for each partition. */
 export interface PartitionResponse extends TopicPartition {
   readonly errorCode: number;
 }
@@ -14,8 +14,8 @@ export interface TopicGroup<F> {
 }
 
 /**
- * Groups partitions into the protocol's nested arrays. Topics keep the order of their first partition, and partitions keep
- * their order, because brokers fill a bounded response in that order (Fetch v3).
+ * Groups partitions by topic, as requests require. The order is preserved: topics are ordered by their first partition
+ * in the input. This matters because since Fetch v3, brokers fill a size-limited response in request order.
  */
 export function byTopic<P extends { readonly topic: string; readonly topicId?: string | null }, F>(
   partitions: readonly P[],

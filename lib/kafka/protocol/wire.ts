@@ -8,9 +8,12 @@ export interface VersionRange {
   readonly max: number;
 }
 
-/** One kind of request and its response, in all versions, with the names of Kafka's message definitions. */
+/**
+ * The wire format of one Kafka API's request and response in all versions. Field names follow Kafka's message
+ * definitions.
+ */
 export interface Layout {
-  /** As in Kafka's protocol: Produce is 0, Fetch is 1. */
+  /** The API key, for example 0 for Produce and 1 for Fetch. */
   readonly key: number;
   readonly name: string;
   /** First version with compact lengths and tagged fields (KIP-482). */
@@ -19,33 +22,42 @@ export interface Layout {
   readonly response: Type<unknown, never>;
 }
 
-/** A kind of request that the client sends. */
+/** A Kafka API that this client uses. */
 export interface Api extends Layout {
-  /** The versions that the client uses. The layout may have more, for the embedded broker. */
+  /**
+   * The versions that this client can send. The layout may describe more versions, which the embedded test broker
+   * serves.
+   */
   readonly clientVersions: VersionRange;
 }
 
-/** The fields of a response that has been read. */
+/** The type of the decoded response of an API. */
 export type ResponseOf<A extends Layout> = ReturnType<A['response']['read']>;
 
 /** A request, and how to read its response. It is sent in the highest version that the broker and the client share. */
 export interface KafkaRequest<T> {
   readonly api: Api;
-  /** This and the next narrow the client's versions to those that can express this request. */
+  /** `minVersion` and `maxVersion` restrict the API's versions to those that can express this particular request. */
   readonly minVersion?: number;
   readonly maxVersion?: number;
-  /** How many bytes to read of a response that exceeds the connection's limit, before the connection is closed. Default: none. */
+  /**
+   * If the response exceeds the connection's size limit, this many of its first bytes are still passed to `read` before
+   * the connection is closed. Default: 0.
+   */
   readonly headBytes?: number;
-  /** Writes the body. */
+  /** Writes the request body. */
   write(writer: ByteWriter): void;
-  /** Reads the body of the response, or the start of one that is too long. */
+  /** Reads the response body. If `reader.isCut` is true, only the beginning of an oversized response is available. */
   read(reader: ByteReader): T;
 }
 
 const API_VERSIONS_KEY = 18;
 const LENGTH_BYTES = 4;
 
-/** A request with these fields, of which each version sends those that it has. */
+/**
+ * Builds a request from an API's layout and the given field values. Fields that the chosen version lacks are not sent.
+ * `resultOf` converts the decoded response into the request's result.
+ */
 export function declaredRequest<W, R, T>(
   api: Api & { readonly request: Writable<W>; readonly response: Readable<R> },
   fields: NoInfer<W>,
@@ -59,7 +71,10 @@ export function declaredRequest<W, R, T>(
   };
 }
 
-/** ApiVersions keeps the old response header: its clients do not know yet which versions the broker supports. */
+/**
+ * Returns true if the response header has tagged fields. The header of ApiVersions never has them, because the client
+ * must be able to read that response before it knows which versions the broker supports.
+ */
 export function hasTaggedResponseHeader(
   api: Pick<Layout, 'key' | 'flexibleSince'>,
   version: number,
@@ -67,7 +82,7 @@ export function hasTaggedResponseHeader(
   return version >= api.flexibleSince && api.key !== API_VERSIONS_KEY;
 }
 
-/** The whole frame: length, header and body. */
+/** Encodes a request as a complete frame: length, header and body. */
 export function encodeRequest(
   request: KafkaRequest<unknown>,
   {
@@ -82,10 +97,10 @@ export function encodeRequest(
   writer.int16(key);
   writer.int16(version);
   writer.int32(correlationId);
-  // The client id is never compact.
+  // The client id always has an int16 length, even in flexible versions.
   writer.int16(Buffer.byteLength(clientId));
   writer.raw(Buffer.from(clientId));
-  if (writer.isFlexible) writer.unsignedVarint(0); // tagged fields
+  if (writer.isFlexible) writer.unsignedVarint(0); // The header has no tagged fields.
   request.write(writer);
   const frame = writer.toBuffer();
   frame.writeInt32BE(frame.length - LENGTH_BYTES);
@@ -93,7 +108,7 @@ export function encodeRequest(
 }
 
 /**
- * Decodes what follows the correlation id. Like Java's client, it ignores bytes after the end of the response.
+ * Decodes a response, given the bytes after its correlation id. Like Java's client, it ignores any trailing bytes.
  *
  * @throws ConnectorError BROKER_ERROR if the response is truncated or malformed
  */
@@ -112,7 +127,7 @@ export function decodeResponse<T>(
   }
 }
 
-/** Turns the RangeError of a reader into a BROKER_ERROR. Other errors stay as they are. */
+/** Converts a RangeError from a `ByteReader` into a BROKER_ERROR. Any other error is returned unchanged. */
 export function malformedResponse(
   name: string,
   error: unknown,

@@ -5,24 +5,29 @@ export interface AbortedTransaction {
   readonly firstOffset: number;
 }
 
-/** Tells which batches of a fetched set were aborted. Must be called for every batch, in order. */
+/**
+ * Tells which record batches of one fetched partition belong to aborted transactions. The caller must pass every
+ * transactional batch and every abort marker, in offset order.
+ */
 export class AbortedTransactions {
-  /** Transactions whose start has not been reached yet, the next one last. */
+  /** The aborted transactions whose first offset has not been reached yet, sorted by descending first offset. */
   readonly #ahead: AbortedTransaction[];
-  /** Producers inside an aborted transaction, until its marker is reached. */
+  /**
+   * The ids of the producers that are in an aborted transaction at the current offset. An abort marker removes the id.
+   */
   readonly #open = new Set<number>();
 
   constructor(aborted: readonly AbortedTransaction[]) {
     this.#ahead = [...aborted].sort((a, b) => b.firstOffset - a.firstOffset);
   }
 
-  /** Whether the producer's transactional batch with this last offset was aborted. */
+  /** Returns true if the producer's transactional batch that ends at `lastOffset` belongs to an aborted transaction. */
   covers(producerId: number, lastOffset: number): boolean {
     this.#reach(lastOffset);
     return this.#open.has(producerId);
   }
 
-  /** The marker at this offset ends the producer's aborted transaction. */
+  /** Records that the abort marker at `offset` ends the producer's transaction. */
   abortMarker(producerId: number, offset: number): void {
     this.#reach(offset);
     this.#open.delete(producerId);

@@ -6,24 +6,26 @@ import { ENTRY_HEADER_BYTES, readInt64, SIZE_AT, MIN_MESSAGE_BYTES, MAX_OFFSET }
 import { MessageReadError } from './MessageReadError';
 import { readMessage } from './readMessage';
 
-/** Correct producers nest sets once. Buggy ones have nested them twice. */
+/**
+ * The maximum nesting depth of compressed message sets. Correct producers use one level, but buggy ones have used two.
+ */
 const MAX_DEPTH = 3;
 
-/** Reads the messages in a compressed set of format 0 or 1. */
+/** Reads the messages inside a compressed wrapper message of format 0 or 1. */
 export class CompressedSet implements MessageRun {
   readonly #inflating: Inflating;
-  /** The decompressed set. Its entries were checked: complete, with increasing offsets. */
+  /** The decompressed message set. The constructor checks that its entries are complete and have increasing offsets. */
   readonly set: InflatedSet;
-  /** Position of the next entry. */
+  /** The byte position of the next entry in the decompressed bytes. */
   #at = 0;
-  /** Added to the inner offsets. */
+  /** The number to add to the offset of an inner message to get its offset in the partition. */
   readonly #base: number;
-  /** Of the message that contains this set. */
+  /** The timestamp of the wrapper message that contains this message set. */
   readonly #timeMs: number;
   readonly #timestampType: TimestampType | null;
-  /** Nesting depth, starting at 1. */
+  /** The nesting depth of this message set. It is 1 for a set that is not inside another compressed set. */
   readonly #depth: number;
-  /** The nested set being read, if any. */
+  /** The nested compressed set that is being read, or null if there is none. */
   #inner: CompressedSet | null = null;
 
   /** Decompresses the wrapper's value. Throws MessageReadError if that fails or if its contents are malformed. */
@@ -69,7 +71,10 @@ export class CompressedSet implements MessageRun {
     }
   }
 
-  /** In format 1, the wrapper has the timestamp type and, if the broker set it, the timestamp of all messages. */
+  /**
+   * Applies the wrapper's timestamp to an inner message. In format 1, the wrapper determines the timestamp type. If
+   * that type is log append time, the wrapper's timestamp also replaces the timestamp of the inner message.
+   */
   #setTime(into: CurrentMessage): void {
     const timestampType = this.#timestampType;
     if (timestampType === null || into.timestampType === null) return;
@@ -78,21 +83,22 @@ export class CompressedSet implements MessageRun {
   }
 }
 
-/** Thrown for a compressed set with malformed contents. The cursor adds topic, partition and offset. */
+/** Thrown if the contents of a compressed set are malformed. `MessageCursor` adds the topic, partition and offset. */
 class InnerSetError extends Error {
   override readonly name = 'InnerSetError';
 }
 
 /**
- * Returns what to add to the offsets inside a compressed set.
+ * Returns the number to add to the offsets inside a compressed message set to get offsets in the partition.
  *
- * In format 1, inner offsets start at 0 and the wrapper has the offset of the last message, also in compacted sets with gaps.
- * The base is the difference. Messages of format 0 have absolute offsets, even inside a format 1 wrapper if an old log cleaner
- * left them there; the last one then equals the wrapper's offset, and the difference is 0. Some old producers set the wrapper's
- * offset to 0; inner offsets are then absolute.
+ * In format 1, inner offsets are relative and start at 0, and the wrapper has the absolute offset of the last message,
+ * even if compaction has left gaps. The result is the wrapper's offset minus the last inner offset. Messages of format
+ * 0 have absolute offsets, even if an old log cleaner has left them inside a format 1 wrapper. The last inner offset
+ * then equals the wrapper's offset, so the result is 0. Some old producers set the wrapper's offset to 0, in which case
+ * the inner offsets are absolute too.
  *
- * This reads the whole set before its first message is delivered, because it needs the last offset. Unlike a fetched set, a
- * compressed set must be complete: its wrapper's checksum was correct, so the producer already sent it truncated or unordered.
+ * The function scans the whole set before the first message is delivered, because it needs the last inner offset. It
+ * throws if the set is truncated or out of order: the wrapper's checksum was correct, so the producer sent bad data.
  */
 function innerOffsetBase(view: DataView, wrapperMagic: number, wrapperOffset: number): number {
   const last = lastOffsetInside(view);

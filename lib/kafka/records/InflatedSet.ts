@@ -1,31 +1,49 @@
-// The global of this name is a getter, which each use would call.
+// `Buffer` is imported because the global `Buffer` is a getter, which would be called on every use.
 import { Buffer } from 'node:buffer';
 
 import type { Allocate } from '../compression/outputBuffer';
 import { inflateSet, type Inflating, type SetHeader } from './inflateSet';
 import { SetBytes } from './SetBytes';
 
-/** A set is cut into at most this many parts, because each part costs as much time as the whole set. */
+/**
+ * A decompressed set is kept in at most this many successive parts, because every part requires decompressing the whole
+ * set again.
+ */
 const MAX_PARTS = 16;
-/** A larger part would not save enough to be worth a copy. */
+/**
+ * A part is copied out of a decompressed set only if it is smaller than this fraction of the set. Copying a larger part
+ * would save too little memory.
+ */
 const LARGEST_PART = 7 / 8;
-/** Sets differ in size, so a buffer that is likely to be used again gets this much room. It is kept up to twice that. */
+/**
+ * The extra space, as a fraction of the required size, in an output buffer that is likely to be reused. It lets a
+ * slightly larger set fit later. A buffer is reused only if its unused space is at most twice this fraction.
+ */
 const SPARE_ROOM = 1 / 8;
 
 /**
- * The decompressed bytes of a set. If memory is short, only the part that is read next is kept, and the set is
- * decompressed again for the part after it. Waiting for memory would be cheaper, but would let one stream stop another.
+ * Holds the decompressed bytes of a compressed message set or record batch. If memory is short, only the part that will
+ * be read next is kept, and the data is decompressed again when the following part is needed. Waiting for free memory
+ * would cost less CPU time, but would let one stream block another.
  */
 export class InflatedSet {
-  /** The whole set, or a part. Positions count from its start. */
+  /**
+   * The decompressed bytes that are in memory: the whole set or a part of it. Byte positions are relative to `source`.
+   */
   source: SetBytes;
-  /** Whether `trim` is due. It must come before a message is read, whose views would keep the whole set in memory. */
+  /**
+   * True if `trim` has not been called since the set was decompressed. The caller must call `trim` before it reads a
+   * message, because the Buffers of that message would keep the whole set in memory.
+   */
   needsTrim = true;
-  /** Where `source` starts in the set. */
+  /** The byte position in the whole decompressed set at which `source` starts. */
   #start = 0;
-  /** Whether the set continues after `source`. */
+  /** True if `source` ends before the end of the decompressed set. */
   #hasMore = false;
-  /** The buffer that holds the whole set, unless the codec has chosen it. */
+  /**
+   * The buffer that this class allocated for the whole decompressed set. Null if the codec allocated its own buffer, or
+   * if only a part of the set was kept.
+   */
   #output: Buffer | null = null;
   #compressed: Buffer;
   readonly #inflating: Inflating;
@@ -41,22 +59,28 @@ export class InflatedSet {
     this.source = new SetBytes(inflateSet(inflating, header, compressed, allocate));
   }
 
-  /** The buffer that the next set may overwrite, because the application has no view of it. */
+  /**
+   * The output buffer, if the next set may be decompressed into it. Null if the application may have a view of the
+   * buffer, or if there is no buffer to reuse.
+   */
   get spare(): Buffer | null {
     return this.source.isShared ? null : this.#output;
   }
 
-  /** Uses a copy of its entry from now on. In all formats, the compressed bytes are the end of the entry. */
+  /**
+   * Switches to `entry`, a copy of the fetched entry that contains this set, so that the original can be released. In
+   * all message formats, the compressed bytes are at the end of the entry.
+   */
   moveTo(entry: Buffer): void {
     this.#compressed = entry.subarray(entry.length - this.#compressed.length);
   }
 
-  /** Whether reading up to this position needs `restore`. */
+  /** Returns true if position `end` is beyond the part that is in memory, so that `restore` must be called first. */
   lacks(end: number): boolean {
     return this.#hasMore && end > this.source.bytes.length;
   }
 
-  /** Decompresses the whole set again. Returns what to add to positions. */
+  /** Decompresses the whole set again. Returns the number that the caller must add to its byte positions. */
   restore(): number {
     const shift = this.#start;
     this.source = new SetBytes(inflateSet(this.#inflating, this.#header, this.#compressed));
@@ -66,7 +90,10 @@ export class InflatedSet {
     return shift;
   }
 
-  /** Keeps the message at `source[at..end)`, and as much after it as is allowed. Returns what to add to positions. */
+  /**
+   * Frees memory by keeping only the message at `source[at..end)` and as many following bytes as the memory limit
+   * allows. Returns the number that the caller must add to its byte positions.
+   */
   trim(at: number, end: number): number {
     this.needsTrim = false;
     const { memory } = this.#inflating;
@@ -75,14 +102,15 @@ export class InflatedSet {
     const setBytes = bytes.length;
     const partEnd = end + Math.ceil(Math.max(memory.allowedBytes(), setBytes / MAX_PARTS));
     if (partEnd - at < setBytes * LARGEST_PART) {
-      // V8 may keep an old message of a loop alive. A view would then keep a part that is no longer counted.
+      // Fields are copied rather than shared, because V8 may keep an old message of the application's loop alive. A
+      // view in that message would keep this part in memory after it no longer counts towards the memory limit.
       this.source = new SetBytes(Buffer.from(bytes.subarray(at, partEnd)), 'copies');
       this.#output = null;
       this.#start = at;
       this.#hasMore = partEnd < setBytes;
     }
     memory.keep((this.#output ?? this.source.bytes).length, setBytes);
-    return 0 - this.#start; // -0 would make V8 store positions as floats
+    return 0 - this.#start; // Unary minus could give -0, which would make V8 store positions as floats.
   }
 }
 

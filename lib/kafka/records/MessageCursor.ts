@@ -21,54 +21,60 @@ import { openRecordBatch, checkedLastOffset } from './recordBatch';
 import { NO_BYTES, SetBytes } from './SetBytes';
 
 export interface MessageCursorOptions {
-  /** Maximum decompressed size of one set; a larger one is MESSAGE_TOO_LARGE. Default: 128 MiB. */
+  /** The maximum decompressed size of one batch. A larger batch causes MESSAGE_TOO_LARGE. Default: 128 MiB. */
   readonly maxInflatedBytes?: number;
-  /** Default: the built-in codecs. */
+  /** The decompression functions. Default: the built-in codecs. */
   readonly codecs?: Codecs;
   /** Transactions whose records are skipped (`isolation.level` read_committed). Default: none. */
   readonly abortedTransactions?: readonly AbortedTransaction[];
-  /** Limits how much of a decompressed set is kept. Default: all of it. */
+  /** Limits how many bytes of a decompressed batch are kept in memory. By default, the whole batch is kept. */
   readonly memory?: SetMemory;
-  /** Whether the memory of the set is reused after `unpin`. Default: false. */
+  /**
+   * True if the caller will overwrite the buffer with the fetched records after it has called `unpin`. Default: false.
+   */
   readonly isBorrowed?: boolean;
 }
 
 const DEFAULT_MAX_INFLATED_BYTES = 128 * 1024 * 1024;
 
 /**
- * Reads the messages of a fetched set one by one, in any mix of formats. Each message is decoded on demand, so
- * a set that is dropped unread costs nothing. Compressed sets and record batches are expanded in
- * place, and transaction markers are skipped.
+ * Reads the fetched messages of one partition one by one, in any mix of message formats. Messages are parsed on demand,
+ * so data that is dropped unread costs nothing. Compressed sets and record batches are unpacked when they are reached,
+ * and transaction markers are skipped.
  *
- * The checksum of every delivered message is checked, and that of every compressed set or batch before it is opened. Messages
- * below `fromOffset` are skipped without a check, so that `seek` can skip a damaged message inside a set. A whole batch is only
- * skipped if its checksum or the next batch confirms its last offset. Repeated offsets are skipped as well: since 2.0, brokers
- * send the first messages twice when they convert a set that starts with a transaction marker (seen with 3.9.1).
+ * The cursor verifies the checksum of every message that it delivers, and of every compressed set or batch before
+ * opening it. Messages below `fromOffset` are skipped without verification, so that `seek` can skip a corrupt message.
+ * A whole batch is skipped only if its checksum or the next batch confirms its last offset. Repeated offsets are
+ * skipped as well: since 2.0, brokers send the first messages twice when they down-convert data that starts with a
+ * transaction marker (seen with 3.9.1).
  *
- * `advance()` throws a ConnectorError with topic, partition, offset and nextOffset. Every later call throws the same error, so
- * that damage is never mistaken for the end of the set.
+ * If a message cannot be read, `advance()` throws a ConnectorError with topic, partition, offset and nextOffset. Every
+ * later call throws the same error, so that corruption is never mistaken for the end of the data.
  */
 export class MessageCursor extends CurrentMessage {
-  /** The fetched set. */
+  /** The partition's bytes from the fetch response. */
   #set: SetBytes;
-  /** Position of the next entry. */
+  /** The byte position of the next entry (a message or a record batch). */
   #at = 0;
-  /** Position of the last entry read. */
+  /** The byte position of the entry that was read last. */
   #entryAt = 0;
-  /** The largest offset so far. A batch's first offset has no checksum, so its order is the only thing to check. */
+  /**
+   * The highest offset read so far. It is used to check that batches are in order, which is the only possible check of
+   * a batch's first offset, because the checksum does not cover that field.
+   */
   #lastOffset = -1;
-  /** The largest offset before the last entry read. */
+  /** The value that `#lastOffset` had before the current entry was read. */
   #lastOffsetBefore = -1;
-  /** The messages of that entry, if it contains several. */
+  /** The reader for the current entry if that entry is a record batch or a compressed set, and null otherwise. */
   #run: MessageRun | null = null;
-  /** The lowest offset to deliver next: after the last message, or `fromOffset`. */
+  /** The lowest offset that may be delivered next: `fromOffset` at first, then the last delivered offset plus 1. */
   #nextOffset: number;
-  /** The error that was thrown, if any. */
+  /** The error that `advance` has thrown and will throw again. Null if no error has occurred. */
   #failure: ConnectorError | null = null;
   readonly #topic: string;
   readonly #partition: number;
   readonly #inflating: Inflating;
-  /** Null if there are none. */
+  /** Tracks the aborted transactions in the fetched data. Null if the fetch response lists none. */
   readonly #aborted: AbortedTransactions | null;
 
   constructor(
@@ -92,14 +98,17 @@ export class MessageCursor extends CurrentMessage {
     this.#aborted = abortedTransactions.length === 0 ? null : new AbortedTransactions(abortedTransactions);
   }
 
-  /** Whether it no longer needs any of its set. */
+  /** True if the cursor has reached the end of the fetched bytes and has released them. */
   get isDone(): boolean {
     return this.#set === NO_BYTES;
   }
 
   /**
-   * Copies the unread bytes, if they are borrowed or a small part of the response that they keep in memory. An uncompressed entry
-   * that is being read is opened again; the messages already delivered are below the next offset. Clears the fields.
+   * Copies the unread bytes so that the buffer of the fetch response can be released. Does nothing unless that buffer
+   * will be reused, or the cursor's bytes are less than half of it.
+   *
+   * If an uncompressed batch is being read, it will be read again from its start, and the messages that were already
+   * delivered will be skipped by their offsets. The key, value and headers of the current message are cleared.
    */
   unpin(): void {
     const { bytes, sharing } = this.#set;
@@ -118,7 +127,10 @@ export class MessageCursor extends CurrentMessage {
     this.#run = null;
   }
 
-  /** Moves to the next message and fills in the fields. Returns false at the end or at a truncated last entry. */
+  /**
+   * Moves to the next message and stores its fields in this object. Returns false at the end of the data, or if only a
+   * truncated entry is left.
+   */
   advance(): boolean {
     if (this.#failure !== null) throw this.#failure;
     try {
@@ -172,21 +184,24 @@ export class MessageCursor extends CurrentMessage {
     return false;
   }
 
-  /** They would keep their entry in memory. */
+  /** Clears the key, value and headers of the current message, so that they do not keep its bytes in memory. */
   #clearFields(): void {
     this.source = NO_BYTES;
     this.keyBytes = this.valueBytes = MISSING;
     this.headers = NO_HEADERS;
   }
 
-  /** Whether an entry in format 0 or 1 is below the next offset. */
+  /** Returns true if an entry of format 0 or 1 can be skipped because all its messages are below `#nextOffset`. */
   #isOld(at: number, offset: number): boolean {
     if (offset >= this.#nextOffset) return false;
     // A compressed set has the offset of its last message, but some old producers always set it to 0.
     return offset !== 0 || (this.#set.view.getInt8(at + ATTRIBUTES_AT) & CODEC_BITS) === 0;
   }
 
-  /** Opens an entry in format 0 or 1. Returns true if it is a single message, which is then in the fields. */
+  /**
+   * Starts reading an entry of format 0 or 1. Returns true for an uncompressed message, whose fields are then stored in
+   * this object. Returns false for a compressed set, which is then read through `#run`.
+   */
   #open(at: number, offset: number): boolean {
     const codec = readMessage(this.#set, at, this.#at, offset, this);
     if (codec === 0) return true;
@@ -206,12 +221,17 @@ export class MessageCursor extends CurrentMessage {
     this.#run = openRecordBatch(this.#set, at, end, from, this.#inflating, this.#aborted);
   }
 
-  /** The error for an entry whose offset is unusable: it names the expected offset, and nextOffset is one further. */
+  /**
+   * Creates the error for an entry whose own offset cannot be trusted. The error reports the expected offset instead.
+   */
   #invalidEntry(what: string): MessageReadError {
     return new MessageReadError('MESSAGE_CORRUPT', `found ${what}`, this.#nextOffset, this.#nextOffset);
   }
 
-  /** Never names an offset below the next one, because a seek there would lead back to the damage. */
+  /**
+   * Converts a read error into the ConnectorError for the application, and stores it for later calls. The reported
+   * offsets are never below `#nextOffset`, because seeking to a lower offset would lead to the same corrupt data again.
+   */
   #fail(error: MessageReadError): ConnectorError {
     const topic = this.#topic;
     const partition = this.#partition;

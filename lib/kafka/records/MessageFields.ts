@@ -4,14 +4,14 @@ import { NO_BYTES } from './SetBytes';
 /** The fields of one message. */
 export interface MessageFields {
   readonly offset: number;
-  /** Null differs from empty. */
+  /** The message key. Null means that the message has no key, which is different from an empty key. */
   readonly key: Buffer | null;
   readonly value: Buffer | null;
-  /** Milliseconds; null in format 0 and if the producer set none. */
+  /** The timestamp in milliseconds since the epoch. Null in message format 0, or if the producer set no timestamp. */
   readonly timestamp: number | null;
-  /** Whether the producer or the broker set the timestamp; null in format 0. */
+  /** `create` if the producer set the timestamp, `append` if the broker did. Null in message format 0. */
   readonly timestampType: TimestampType | null;
-  /** Empty before format 2. */
+  /** The record headers. The array is empty for message formats 0 and 1, which have no headers. */
   readonly headers: readonly MessageHeader[];
 }
 
@@ -22,20 +22,25 @@ export interface MessageHeader {
   readonly value: Buffer | null;
 }
 
-/** Shared by all messages without headers. */
+/** The empty array that all messages without headers share. */
 export const NO_HEADERS: readonly MessageHeader[] = Object.freeze([]);
 
-/** Kafka's value for a null field's size, and for a missing timestamp. */
+/** The value that Kafka writes as the length of a null field, and in place of a missing timestamp. */
 export const MISSING = -1;
 
-/** The message that a reader is at. Readers reuse this object, and Buffers are only made for the fields that are read. */
+/**
+ * The message at a reader's current position. Readers reuse this object for every message, and a Buffer for the key or
+ * value is created only when that property is read.
+ */
 export class CurrentMessage implements MessageFields {
   offset = -1;
-  /** Never null, so that V8 can update it without an allocation. */
+  /**
+   * The timestamp, or `MISSING` if there is none. Null is avoided so that V8 can update the field without allocating.
+   */
   timeMs = MISSING;
   timestampType: TimestampType | null = null;
   headers = NO_HEADERS;
-  /** Contains the key and the value. */
+  /** The bytes that contain the key and the value. `keyAt` and `valueAt` are positions in these bytes. */
   source = NO_BYTES;
   keyAt = 0;
   keyBytes = MISSING;
@@ -50,7 +55,10 @@ export class CurrentMessage implements MessageFields {
     return this.valueBytes === MISSING ? null : this.source.share(this.valueAt, this.valueBytes);
   }
 
-  /** This and the next may change after the next message, so they are only for a decoder that keeps no view. */
+  /**
+   * `lentKey` and `lentValue` return views whose bytes may be overwritten once the reader moves to the next message.
+   * Pass them only to a decoder that keeps no reference to its input.
+   */
   get lentKey(): Buffer | null {
     return this.keyBytes === MISSING ? null : this.source.lend(this.keyAt, this.keyBytes);
   }
@@ -59,7 +67,10 @@ export class CurrentMessage implements MessageFields {
     return this.valueBytes === MISSING ? null : this.source.lend(this.valueAt, this.valueBytes);
   }
 
-  /** This and the next never change, but are only for a decoder that keeps no view. */
+  /**
+   * `keptKey` and `keptValue` return bytes that never change, so they can be decoded later. Pass them only to a decoder
+   * whose result keeps no reference to its input.
+   */
   get keptKey(): Buffer | null {
     return this.keyBytes === MISSING ? null : this.source.keep(this.keyAt, this.keyBytes);
   }
@@ -72,19 +83,19 @@ export class CurrentMessage implements MessageFields {
     return this.timeMs === MISSING ? null : this.timeMs;
   }
 
-  /** Of the key and the value. */
+  /** The size of the key plus the size of the value. */
   get sizeBytes(): number {
     return Math.max(0, this.keyBytes) + Math.max(0, this.valueBytes);
   }
 }
 
-/** The messages in one entry of a fetched set: a compressed set or a record batch. */
+/** A reader for the messages inside one compressed message set or record batch. */
 export interface MessageRun {
-  /** Null if the entry is not compressed. */
+  /** The decompressed bytes that are being read. Null for an uncompressed record batch. */
   readonly set: InflatedSet | null;
   /**
-   * Fills in the next message at or after offset `from`. Returns false after the last one.
-   * Messages below `from` are skipped without a check. Throws {@link MessageReadError}.
+   * Stores the next message whose offset is at least `from` in `into`. Returns false if no message is left. Messages
+   * below `from` are skipped without validation. Throws {@link MessageReadError} for a message that cannot be read.
    */
   next(into: CurrentMessage, from: number): boolean;
 }

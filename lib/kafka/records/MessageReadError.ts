@@ -1,12 +1,14 @@
 import type { ConnectorErrorCode } from '../../common/errors';
 
-/** Why messages cannot be read. The cursor adds the topic and partition. */
+/** Thrown if a range of messages cannot be read. `MessageCursor` adds the topic and partition. */
 export class MessageReadError extends Error {
   override readonly name = 'MessageReadError';
   readonly code: ConnectorErrorCode;
-  /** Offset of the last lost message; reading can continue after it. */
+  /** The offset of the last unreadable message. Reading can continue after this offset. */
   readonly lastOffset: number;
-  /** Offset of the first lost message, or null if it is unknown; it is then the next expected offset. */
+  /**
+   * The offset of the first unreadable message. Null if it is unknown; the cursor then reports the offset it expected.
+   */
   readonly firstOffset: number | null;
 
   constructor(

@@ -15,11 +15,11 @@ export interface RecordBase {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly timestamp: number;
-  /** The broker's timestamp for all records; null if each record has its own. */
+  /** The log append time, which applies to all records of the batch. Null if each record has its own timestamp. */
   readonly appendTimestamp: number | null;
 }
 
-/** One byte each for the key length and the value length. */
+/** The minimum size of a record header: one byte each for the key length and the value length. */
 const MIN_HEADER_BYTES = 2;
 const SEVEN_BITS = 0x7f;
 const MORE_BIT = 0x80;
@@ -29,7 +29,10 @@ const LAST_SHIFT_32 = 28;
 const LAST_BITS_32 = 0x0f;
 const LAST_POWER_64 = 63;
 const LAST_BITS_64 = 1;
-/** From `shortVarint`: the number has more than two bytes. No size is negative, and no offset goes back. */
+/**
+ * The value that `shortVarint` returns for a varint of more than two bytes. It is so far below zero that the checks for
+ * negative sizes and decreasing offsets reject it.
+ */
 const LONG = -(2 ** 29);
 
 /**
@@ -39,19 +42,25 @@ const LONG = -(2 ** 29);
 export class RecordReader implements MessageRun {
   #source: SetBytes;
   #bytes: Buffer;
-  /** Where the bytes come from, if the batch is compressed. They may then end before the records do. */
+  /**
+   * The decompressed data if the batch is compressed, and null otherwise. To save memory, it may hold only a part of
+   * the records at a time.
+   */
   readonly set: InflatedSet | null;
   readonly #base: RecordBase;
-  /** Position of the next byte, and the end of the records. */
+  /** `#at` is the position of the next byte to read, and `#end` is the position at which the records end. */
   #at: number;
   #end: number;
-  /** Number of records left. */
+  /** The number of records that have not been read yet. */
   #left: number;
-  /** Offset of the last record read, including skipped ones. */
+  /** The offset of the last record that was read or skipped. */
   #offset: number;
-  /** True inside a record whose offset and end are known, so that later records can be read even if this one is malformed. */
+  /**
+   * True while the fields of a record are being read, after its offset and length were found valid. An error at that
+   * point affects only this record, not the rest of the batch.
+   */
   #isInside = false;
-  /** Whether `#source` has all records and will not be replaced. */
+  /** True if `#source` contains all records of the batch and will not be replaced. The fast path requires this. */
   #isSettled: boolean;
 
   constructor(
@@ -76,14 +85,14 @@ export class RecordReader implements MessageRun {
     }
   }
 
-  /** Fills in the next record at or after offset `from`. Returns false after the last one. */
+  /** Stores the next record whose offset is at least `from` in `into`. Returns false if no record is left. */
   next(into: CurrentMessage, from: number): boolean {
     return this.#left > 0 && (this.#readUsual(into, from) || this.#readAny(into, from));
   }
 
   /**
-   * The fast path, for a well-formed record whose numbers have at most two bytes. For any other
-   * record, it changes nothing and returns false.
+   * The fast path of `next`: reads a well-formed record whose varints have at most two bytes. For any other record, it
+   * changes nothing and returns false.
    */
   #readUsual(into: CurrentMessage, from: number): boolean {
     if (!this.#isSettled) return false;
@@ -92,7 +101,7 @@ export class RecordReader implements MessageRun {
     const lengthBytes = shortVarint(bytes, at);
     at = afterShortVarint(bytes, at);
     const end = at + lengthBytes;
-    at += 1; // attributes
+    at += 1; // Skip the unused attributes byte.
     const timestampDelta = shortVarint(bytes, at);
     at = afterShortVarint(bytes, at);
     const offset = this.#base.firstOffset + shortVarint(bytes, at);
@@ -131,7 +140,7 @@ export class RecordReader implements MessageRun {
           `a record claims ${lengthBytes} bytes, but ${this.#end - this.#at} bytes are left for ${this.#left} records`,
         );
       }
-      this.#at += 1; // attributes
+      this.#at += 1; // Skip the unused attributes byte.
       const timestampDelta = this.#varlong(end);
       const offset = this.#base.firstOffset + this.#varint(end);
       if (offset <= this.#offset || offset > this.#base.lastOffset) {
@@ -153,7 +162,10 @@ export class RecordReader implements MessageRun {
     return false;
   }
 
-  /** Continues in the new bytes of the set. Returns the shift. */
+  /**
+   * Switches to the bytes that the decompressed set holds after `trim` or `restore`, and moves the read positions by
+   * `shift`. Returns `shift`.
+   */
   #follow({ source, needsTrim }: InflatedSet, shift: number): number {
     this.#source = source;
     this.#bytes = source.bytes;
@@ -171,13 +183,13 @@ export class RecordReader implements MessageRun {
     into.valueAt = this.#at - into.valueBytes;
   }
 
-  /** Continues after the value. */
+  /** Finishes a record whose key and value have been read: sets its offset and timestamp, and reads its headers. */
   #complete(into: CurrentMessage, end: number, timestampDelta: number): void {
     const { timestamp, appendTimestamp } = this.#base;
     into.offset = this.#offset;
-    // Storing a young object in an old one is slow, even if it is there already.
+    // Assign only on a change, because V8's write barrier makes it slow to store a new object in a long-lived one.
     if (into.source !== this.#source) into.source = this.#source;
-    // With `??`, V8 may allocate a number for the sum.
+    // This uses if/else because with `??`, V8 may allocate a heap number for the sum.
     if (appendTimestamp === null) into.timeMs = timestamp + timestampDelta;
     else into.timeMs = appendTimestamp;
     into.timestampType = appendTimestamp === null ? 'create' : 'append';
@@ -186,7 +198,7 @@ export class RecordReader implements MessageRun {
     this.#isInside = false;
   }
 
-  /** Moves past length-prefixed bytes. Returns their size, or `MISSING` for null. */
+  /** Skips a field that is prefixed with its length. Returns the length, or `MISSING` if the field is null. */
   #skipField(end: number): number {
     const sizeBytes = this.#varint(end);
     if (sizeBytes === MISSING) return MISSING;
@@ -239,7 +251,7 @@ export class RecordReader implements MessageRun {
   #varlong(end: number): number {
     const bytes = this.#bytes;
     let at = this.#at;
-    // The sum may round the lowest bit away.
+    // Read the sign from the first byte, because rounding may lose the lowest bit of a large value.
     const isNegative = ((bytes[at] ?? 0) & 1) === 1;
     let value = 0;
     let power = 1;
@@ -261,18 +273,18 @@ export class RecordReader implements MessageRun {
     return this.#isInside ? this.#brokenRecord(why) : this.#brokenBatch(why);
   }
 
-  /** Only this record is lost. */
+  /** Creates an error that reports only the current record as unreadable. */
   #brokenRecord(why: string): MessageReadError {
     return new MessageReadError('MESSAGE_CORRUPT', why, this.#offset, this.#offset);
   }
 
-  /** This record and all later ones are lost. */
+  /** Creates an error that reports all remaining records of the batch as unreadable. */
   #brokenBatch(why: string): MessageReadError {
     return new MessageReadError('MESSAGE_CORRUPT', why, this.#offset + 1, this.#base.lastOffset);
   }
 }
 
-/** Reads a varint of one or two bytes. Returns `LONG` for any other, and beyond the end. */
+/** Reads a varint of one or two bytes. Returns `LONG` if the varint is longer, or extends beyond the end of `bytes`. */
 function shortVarint(bytes: Buffer, at: number): number {
   let value = bytes[at] ?? MORE_BIT;
   if (value >= MORE_BIT) {

@@ -1,43 +1,53 @@
-// The global of this name is a getter, which each use would call.
+// `Buffer` is imported because the global `Buffer` is a getter, which would be called on every use.
 import { Buffer } from 'node:buffer';
 
 import { bufferOver } from '../compression/bufferOver';
 
 /**
- * What the application gets of the bytes:
+ * How keys, values and headers are handed to the application:
  *
- * - `views`: they never change, so it gets views of them.
- * - `windows`: their memory will be reused, so they are copied a window at a time, and it gets views of the copies.
- * - `copies`: a view would keep memory that is no longer counted, so each field is copied on its own.
+ * - `views`: as views of the original bytes, which never change.
+ * - `windows`: as views of copies that are made in blocks ("windows"), because the original buffer will be reused.
+ * - `copies`: as one copy per field, because a view would retain memory that the memory limit no longer counts.
  */
 export type Sharing = 'views' | 'windows' | 'copies';
 
-/** Each ArrayBuffer costs time when it is made and collected. Larger ones would come from mmap, with a page fault per 4 KiB. */
+/**
+ * The size of the blocks ("windows") in which fetched bytes are copied for the application. Smaller blocks would need
+ * more ArrayBuffers, each of which takes time to create and collect. Larger blocks would be allocated with mmap, which
+ * causes a page fault for every 4 KiB.
+ */
 const WINDOW_BYTES = 64 * 1024;
-/** The field at the end of a window is copied twice, so larger ones are copied on their own. */
+/**
+ * A field larger than this gets its own copy instead of starting a new window. The limit exists because a field that
+ * crosses the end of a window is copied twice.
+ */
 const MAX_FIELD_IN_WINDOW = WINDOW_BYTES / 8;
-/** Up to this size, a loop is faster than making the view that a native copy needs. */
+/** Fields up to this size are copied byte by byte, which is faster than creating the view that a native copy needs. */
 const MAX_LOOP_BYTES = 40;
 
 /**
- * The bytes of a fetched or decompressed set. Every Buffer that the application may keep comes from `share`,
- * `shareSmall` or `keep`, and never changes.
+ * Wraps the fetched or decompressed bytes of a message set, and creates the Buffers for keys, values and headers. Every
+ * Buffer that the application may keep comes from `share`, `shareSmall` or `keep`, and its contents never change.
  */
 export class SetBytes {
   readonly bytes: Buffer;
   readonly sharing: Sharing;
-  /** The entries that were last checked together, and whether all of them were valid. */
+  /** The byte range of the entries whose checksums were last verified in one pass, and whether all were valid. */
   readonly checked = { from: 0, to: 0, isValid: false };
   #view: DataView | null = null;
-  /* The getters of a Buffer are slow. */
+  /* `bytes.buffer` and `bytes.byteOffset` are cached here, because these getters are slow. */
   readonly #buffer: ArrayBufferLike;
   readonly #byteOffset: number;
-  /** Views of `bytes[#sharedFrom..#sharedTo)` may be shared. They are in this buffer, moved by `#shift`. */
+  /**
+   * The memory of which the application may get views. It holds the contents of `bytes[#sharedFrom..#sharedTo)`. Adding
+   * `#shift` to a position in `bytes` gives the position in this memory.
+   */
   #shared: ArrayBufferLike;
   #sharedFrom = 0;
   #sharedTo = -1;
   #shift: number;
-  /** Whether the application gets views of the values. */
+  /** True once `share` has been called, which means that the application gets message values as Buffers. */
   #sharesValues = false;
 
   constructor(bytes: Buffer, sharing: Sharing = 'views') {
@@ -47,42 +57,59 @@ export class SetBytes {
     this.#shift = this.#byteOffset = bytes.byteOffset;
   }
 
-  /** The fastest way to read integers. It is slow to create, and the records of a batch need none. */
+  /**
+   * A DataView of the bytes, which is the fastest way to read integers. It is created on first use, because creating it
+   * is slow and the records inside a batch are read without it.
+   */
   get view(): DataView {
     return (this.#view ??= new DataView(this.#buffer, this.#byteOffset, this.bytes.length));
   }
 
-  /** Whether the application may have a view of these bytes. */
+  /** True if the application may hold a view of the original bytes, which must then not be overwritten. */
   get isShared(): boolean {
     return this.sharing === 'views' && this.#sharedTo >= 0;
   }
 
-  /** A view for immediate use. Its bytes may change later. */
+  /**
+   * Returns a view for immediate use. The caller must not keep the view, because its bytes may be overwritten later.
+   */
   lend(at: number, sizeBytes: number): Buffer {
     return bufferOver(this.#buffer, this.#byteOffset + at, sizeBytes);
   }
 
-  /** For values, which make up most of the bytes. */
+  /**
+   * Returns a message value as a Buffer that the application may keep. Values are shared as views where possible,
+   * because they make up most of the bytes.
+   */
   share(at: number, sizeBytes: number): Buffer {
     this.#sharesValues = true;
     return this.keep(at, sizeBytes);
   }
 
-  /** For fields that wait for their decoder. The message that the application gets has no view of them. */
+  /**
+   * Returns a field as a Buffer whose contents never change, so that it can be decoded later. Unlike `share`, this
+   * method does not assume that the application will keep the Buffer.
+   */
   keep(at: number, sizeBytes: number): Buffer {
     if ((at + sizeBytes > this.#sharedTo || at < this.#sharedFrom) && !this.#shareFrom(at, sizeBytes))
       return this.#copy(at, sizeBytes);
     return bufferOver(this.#shared, this.#shift + at, sizeBytes);
   }
 
-  /** For keys and headers. They are copied unless the values around them are shared anyway. */
+  /**
+   * Returns a key or a header value as a Buffer that the application may keep. The result is a copy, unless the
+   * application already gets views of the surrounding bytes through message values.
+   */
   shareSmall(at: number, sizeBytes: number): Buffer {
     if (!this.#sharesValues || at + sizeBytes > this.#sharedTo || at < this.#sharedFrom)
       return this.#copy(at, sizeBytes);
     return bufferOver(this.#shared, this.#shift + at, sizeBytes);
   }
 
-  /** Returns false if this field must be copied on its own. */
+  /**
+   * Makes the bytes from position `at` available for views, by copying a window if necessary. Returns false if the
+   * field must get its own copy instead.
+   */
   #shareFrom(at: number, sizeBytes: number): boolean {
     if (this.sharing === 'views') {
       this.#sharedTo = this.bytes.length;

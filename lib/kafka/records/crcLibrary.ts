@@ -1,22 +1,25 @@
 import { Library } from '../compression/Library';
 
-/** Both return an unsigned number. */
+/** The functions of `@node-rs/crc32` that are used here. Each returns its checksum as an unsigned number. */
 interface CrcPackage {
   crc32(bytes: Uint8Array): number;
   crc32c(bytes: Uint8Array): number;
 }
 
-/** A call of the library costs about 130 ns before the first byte. In that time, our tables do about 200 bytes. */
+/**
+ * The native CRC library is used only for inputs of at least this size. Each call has an overhead of about 130 ns, in
+ * which the JavaScript implementation processes about 200 bytes.
+ */
 export const LIBRARY_FROM_BYTES = 256;
 
-/** Uses the processor's instructions for both checksums. */
+/** The optional native library that computes CRC-32 and CRC-32C with special CPU instructions. */
 export const crcLibrary = new Library(
   '@node-rs/crc32',
   'checking checksums',
   (require) => require('@node-rs/crc32') as CrcPackage,
 );
 
-/** `view[start..end)`, as the library takes it. */
+/** Returns `view[start..end)` as a Uint8Array, which is the input type of the CRC library. Nothing is copied. */
 export function bytesOf(view: DataView, start: number, end: number): Uint8Array {
   return new Uint8Array(view.buffer, view.byteOffset + start, end - start);
 }

@@ -2,8 +2,8 @@ const SLICES = 16;
 const ENTRIES = 256;
 
 /**
- * The table for a reversed polynomial: entry `256 * n + b` is what byte `b` contributes to the checksum when `n` more bytes
- * follow it in the same step of {@link crcBySlices}.
+ * Builds the lookup table for a bit-reversed CRC polynomial. Entry `256 * n + b` is the contribution of byte `b` to the
+ * checksum when `n` more bytes follow it in the same step of {@link crcBySlices}.
  */
 export function crcTable(polynomial: number): Int32Array {
   const table = new Int32Array(SLICES * ENTRIES);
@@ -19,9 +19,12 @@ export function crcTable(polynomial: number): Int32Array {
   return table;
 }
 
-/* The table has an entry for every index that occurs below. */
+/* The non-null assertions below are safe, because every index is within the table. */
 /* eslint-disable @typescript-eslint/no-non-null-assertion */
-/** Checksum of `view[start..end)` as a signed int32, so that it compares with `getInt32`. Reads 16 bytes per step. */
+/**
+ * Returns the CRC of `view[start..end)`, using the table `t` from `crcTable` and reading 16 bytes per step. The result
+ * is a signed int32, so that it can be compared with a checksum read by `getInt32`.
+ */
 export function crcBySlices(t: Int32Array, view: DataView, start: number, end: number): number {
   let crc = -1;
   let at = start;

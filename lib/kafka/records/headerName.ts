@@ -1,17 +1,20 @@
 const SLOTS = 512;
-/** Comparing a longer name would take as long as decoding it. */
+/** Longer header names are not cached, because comparing them with the cached name is as slow as decoding them. */
 const MAX_NAME_BYTES = 64;
 
 const recent = new Array<string>(SLOTS).fill('');
 
-/** Decodes the name in `bytes[start..end)`. Most messages repeat a few names, and comparing one is faster than decoding it. */
+/**
+ * Decodes the header name in `bytes[start..end)`. Recent names are cached, because most messages repeat a few names,
+ * and comparing bytes with a cached name is faster than decoding them.
+ */
 export function headerName(bytes: Buffer, start: number, end: number): string {
   const sizeBytes = end - start;
   const slot = (sizeBytes * 61 + (bytes[start + (sizeBytes >> 1)] ?? 0) * 17 + (bytes[end - 1] ?? 0)) % SLOTS;
   const known = recent[slot] ?? '';
   if (known.length === sizeBytes && isAt(known, bytes, start)) return known;
   const name = bytes.toString('utf8', start, end);
-  // A character of several bytes could be mistaken for the single byte with its code.
+  // Do not cache names with multi-byte characters, because `isAt` compares each character code with a single byte.
   if (name.length === sizeBytes && sizeBytes <= MAX_NAME_BYTES) recent[slot] = name;
   return name;
 }

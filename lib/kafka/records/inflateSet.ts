@@ -4,14 +4,16 @@ import { CustomCodecError } from '../compression/customCodec';
 import type { Allocate } from '../compression/outputBuffer';
 import { MessageReadError } from './MessageReadError';
 
-/** The memory for the set that one cursor is reading. */
+/** The memory accounting for the decompressed batch that a cursor is reading. */
 export interface SetMemory {
-  /** How many bytes the cursor may keep, in place of those that it has now. */
+  /** Returns how many decompressed bytes the cursor may keep in total. They replace the bytes that it keeps now. */
   allowedBytes(): number;
   keep(bytes: number, setBytes: number): void;
 }
 
-/** What the entry of a compressed set says about it. */
+/**
+ * The header fields of a compressed message set or record batch that are needed to decompress it and to report errors.
+ */
 export interface SetHeader {
   readonly codec: number;
   readonly magic: 0 | 1 | 2;
@@ -19,18 +21,21 @@ export interface SetHeader {
   readonly lastOffset: number;
 }
 
-/** How to decompress sets. */
+/** The settings and the reusable buffer with which a cursor decompresses message sets and record batches. */
 export interface Inflating {
   readonly codecs: Codecs;
-  /** Maximum decompressed size of one set. */
+  /** The maximum decompressed size of one message set or record batch. */
   readonly maxBytes: number;
-  /** Without it, sets are kept whole. */
+  /** Limits how many decompressed bytes are kept. If it is undefined, every decompressed set is kept in full. */
   readonly memory?: SetMemory | undefined;
-  /** The buffer of the last set, if the next one may overwrite it. */
+  /** The output buffer of the previous decompression, if it may be reused. Otherwise null. */
   spare: Buffer | null;
 }
 
-/** Decompresses a set. If that fails, the messages from `firstOffset` to `lastOffset` are lost. */
+/**
+ * Decompresses a message set or the records of a batch. On failure, it throws a MessageReadError that reports all
+ * offsets in `header` as unreadable.
+ */
 export function inflateSet(
   { codecs, maxBytes }: Inflating,
   header: SetHeader,

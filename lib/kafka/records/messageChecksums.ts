@@ -5,7 +5,10 @@ import { SetBytes } from './SetBytes';
 
 const CRC_BYTES = 4;
 
-/** Each entry has a checksum of all that follows it. */
+/**
+ * Describes the checksum of one message format: its position in an entry, and the function that computes it. The
+ * checksum covers all bytes of the entry after the checksum field.
+ */
 interface Checksum {
   readonly crcAt: number;
   readonly of: (source: SetBytes, start: number, end: number) => number;
@@ -17,17 +20,17 @@ const OF_MESSAGES: Checksum = {
 };
 const OF_BATCHES: Checksum = { crcAt: 17, of: ({ view }, start, end) => crc32c(view, start, end) };
 
-/** Entries are checked together up to this size, which stays in the processor's cache. */
+/** The buffer into which small entries are copied to verify their checksums in one pass. It fits into the CPU cache. */
 const scratch = new SetBytes(Buffer.allocUnsafeSlow(32 * 1024));
-/** Copying a larger entry costs more than a call of its own. */
+/** An entry larger than this is verified on its own, because copying it would cost more than a separate CRC call. */
 const MAX_JOINED_BYTES = 4096;
 
-/** Whether the message of format 0 or 1 in the entry at `source[at..end)` has the right checksum. */
+/** Returns true if the message of format 0 or 1 at `source[at..end)` has a correct checksum. */
 export function hasValidCrc(source: SetBytes, at: number, end: number): boolean {
   return isValid(OF_MESSAGES, source, at, end);
 }
 
-/** The same for a record batch. */
+/** Returns true if the record batch at `source[at..end)` has a correct checksum. */
 export function hasValidBatchCrc(source: SetBytes, at: number, end: number): boolean {
   return isValid(OF_BATCHES, source, at, end);
 }
@@ -43,7 +46,10 @@ function isValid(checksum: Checksum, source: SetBytes, at: number, end: number):
   return checked.isValid || checksum.of(source, crcAt + CRC_BYTES, end) === view.getInt32(crcAt);
 }
 
-/** The end of the small, complete entries from `from` on that have this kind of checksum and fit into the scratch buffer. */
+/**
+ * Returns the end position of the consecutive entries, starting at `from`, that can be verified in one pass. They must
+ * be small and complete, use the given kind of checksum, and together fit into the scratch buffer.
+ */
 function endOfRun(checksum: Checksum, { bytes, view }: SetBytes, from: number): number {
   const limit = Math.min(bytes.length, from + scratch.bytes.length);
   let at = from;
@@ -63,13 +69,15 @@ function endOfRun(checksum: Checksum, { bytes, view }: SetBytes, from: number): 
 }
 
 /**
- * Checks many entries with one checksum, because a call of the library costs more than a small entry does.
+ * Returns true if all entries in `bytes[from..to)` have correct checksums. It computes a single CRC for all of them,
+ * because for a small entry, the overhead of calling the CRC library exceeds the work itself.
  *
- * A CRC keeps a 32-bit state, XORs the next four bytes into it, and returns its inverse. After a valid entry, the state is the
- * inverse of the stored checksum. A copy of the entries has that value in place of the next entry's header, followed by zeros.
- * That clears the state, and inverting the next four bytes stands in for the initial state of all ones. So each entry starts
- * afresh, and the result is the checksum of the last one. After a damaged entry the state is not cleared, and the difference
- * carries through to the result.
+ * A CRC keeps a 32-bit state, XORs the next four input bytes into the state, and finally returns the inverted state.
+ * After a valid entry, the state is therefore the inverse of the stored checksum. In a copy of the entries, this
+ * function overwrites the next entry's header with that value, followed by zeros, which resets the state to zero. It
+ * also inverts the next four bytes, which has the same effect as the initial state of all ones. So if all entries are
+ * valid, the result equals the checksum of the last entry. After a corrupt entry the state is not reset, and the
+ * difference carries through to the result.
  */
 function areAllValid({ crcAt, of }: Checksum, { bytes, view }: SetBytes, from: number, to: number): boolean {
   const sizeBytes = bytes.copy(scratch.bytes, 0, from, to);

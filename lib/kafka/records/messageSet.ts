@@ -13,7 +13,9 @@ import {
 import { LEADER_EPOCH_AT, nextEntryOffset, lastOffsetOfBatch, RECORDS_AT } from './recordBatch';
 import { SetBytes } from './SetBytes';
 
-/** Consecutive entries that one leader has written. Formats 0 and 1 have `NO_EPOCH`. */
+/**
+ * A range of offsets that were written in the same leader epoch. For message formats 0 and 1, `epoch` is `NO_EPOCH`.
+ */
 export interface EpochRange {
   readonly epoch: number;
   readonly firstOffset: number;
@@ -22,34 +24,35 @@ export interface EpochRange {
 
 /** The result of scanning the entries of a message set without reading the messages. */
 export interface MessageSetScan {
-  /** Size of the complete entries at the start. */
+  /** The total size of the complete, valid entries at the start of the data. */
   readonly validBytes: number;
   /** The offset after the complete entries, where the next fetch starts; -1 if there is no complete entry. */
   readonly nextOffset: number;
-  /** True if another entry follows that is truncated by the fetch size. */
+  /** True if the data ends with an entry that the broker truncated because of the fetch size limit. */
   readonly partial: boolean;
-  /** The fetch size needed for the first entry if that one is truncated; 0 if it is complete or its size is unknown. */
+  /** The full size of the first entry if that entry is truncated. 0 if the entry is complete or its size is unknown. */
   readonly needsBytes: number;
   /** True if the scan stopped at an invalid entry. */
   readonly damaged: boolean;
-  /** Of the complete entries. */
+  /** The leader epochs of the complete entries, in offset order. */
   readonly epochs: readonly EpochRange[];
 }
 
 /**
- * Scans the entries of a set by their offsets and sizes only. Never throws.
+ * Scans fetched data by reading only the offset and size of each entry. Never throws.
  *
- * An entry is `damaged` if its size is impossible, if its offset is negative or beyond 2^53-2, or if it is a batch that starts
- * before the previous entry ends. Such an entry is never skipped silently: `nextOffset` stays before it. Always pass all of
- * `records` to the cursor; it delivers the messages before the damage and then throws MESSAGE_CORRUPT. Until the application
- * seeks past the damage, a fetch at `nextOffset` returns the same damaged entry.
+ * The result is `damaged` if an entry has an impossible size, has an offset that is negative or beyond 2^53-2, or is a
+ * batch that starts before the previous entry ends. A damaged entry is never skipped silently: `nextOffset` stays
+ * before it. Always pass all of `records` to `MessageCursor`, which delivers the messages before the damaged entry and
+ * then throws MESSAGE_CORRUPT. Until the application seeks past that entry, a fetch at `nextOffset` returns it again.
  *
- * The cursor checks checksums. The one exception is a batch whose header claims an impossible last offset, because the next fetch
- * would start at a wrong offset.
+ * Checksums are normally left to the cursor. The scan verifies a checksum only if a batch header has an implausible
+ * last offset, because the next fetch would otherwise start at a wrong offset.
  *
- * Since 2.0, brokers pad a converted set with a truncated entry of offset -1, which is neither `partial` nor `damaged`. If that is
- * the only entry, the broker had nothing to convert, for example only transaction markers. Treat it like an empty response: it
- * may arrive immediately and repeatedly, so back off.
+ * Since 2.0, brokers pad down-converted data with a truncated entry of offset -1, which counts as neither `partial` nor
+ * `damaged`. If the padding is the only entry, the broker had nothing to convert, for example because it found only
+ * transaction markers. The broker may return this result immediately and repeatedly, so the caller must back off as it
+ * does after an empty response.
  */
 export function scanMessageSet(records: Buffer, highWatermark = Infinity): MessageSetScan {
   const source = new SetBytes(records);
@@ -79,7 +82,7 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
       damaged = true;
       break;
     }
-    // Some brokers repeat the first entries when they convert, see MessageCursor.
+    // Offsets can go backwards here, because some brokers repeat the first entries when they down-convert messages.
     if (last > lastOffset) lastOffset = last;
     const epoch = isBatch ? Math.max(NO_EPOCH, view.getInt32(at + LEADER_EPOCH_AT)) : NO_EPOCH;
     if (range?.epoch === epoch) range.nextOffset = lastOffset + 1;
@@ -99,8 +102,9 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
 }
 
 /**
- * Returns the last offset of a batch, or -1 if it is damaged. A last offset beyond the high watermark or the next batch is only
- * trusted if the checksum is correct. Otherwise the batch ends before the next one, since the cursor may skip it entirely.
+ * Returns the last offset of a record batch, or -1 if it cannot be determined. If the offset in the header is invalid
+ * or reaches the high watermark or the next batch, it is trusted only if the checksum is correct. With a wrong
+ * checksum, the batch is assumed to end just before the next batch, because the cursor may skip it entirely.
  */
 function lastOffsetOf(source: SetBytes, at: number, end: number, highWatermark: number): number {
   const last = lastOffsetOfBatch(source.view, at);
@@ -110,12 +114,12 @@ function lastOffsetOf(source: SetBytes, at: number, end: number, highWatermark: 
   return next === Infinity ? -1 : next - 1;
 }
 
-/** Last offset of a truncated entry, or -1 if it is unknown. */
+/** Returns the last offset of a truncated entry, or -1 if the available bytes do not show it. */
 export function lastOffsetOfCut(cut: Buffer): number {
   if (cut.length < ENTRY_HEADER_BYTES) return -1;
   const view = viewOf(cut);
   const isBatch = cut.length >= RECORDS_AT && view.getInt8(MAGIC_AT) === RECORD_BATCH;
-  // In formats 0 and 1, a compressed set has the offset of its last message. A batch has that of its first.
+  // The offset field of a record batch is its first offset. In formats 0 and 1, the field is the last offset.
   const offset = isBatch ? lastOffsetOfBatch(view, 0) : readInt64(view, 0);
   return offset <= MAX_OFFSET ? offset : -1;
 }

@@ -4,13 +4,13 @@ import { APPEND_TIME_BIT, ATTRIBUTES_AT, CODEC_BITS, MAGIC_AT, readInt64 } from 
 import { MessageReadError } from './MessageReadError';
 import type { SetBytes } from './SetBytes';
 
-/* Positions inside an entry. */
+/* The position in an entry of the first field after the attributes: the timestamp, or the key length in format 0. */
 const BODY_AT = 18;
 const TIMESTAMP_BYTES = 8;
 
 /**
- * Checks and fills in the message of the entry at `source[at..end)`, in format 0 or 1. Returns its codec. If that is not 0, the
- * value is a compressed set that replaces this message.
+ * Validates the message of format 0 or 1 at `source[at..end)`, and stores its fields in `into`. Returns the id of its
+ * compression codec. If the id is not 0, the message is a wrapper whose value is a compressed message set.
  */
 export function readMessage(
   source: SetBytes,
@@ -22,7 +22,7 @@ export function readMessage(
   const { view } = source;
   const attributes = view.getInt8(at + ATTRIBUTES_AT);
   const codec = attributes & CODEC_BITS;
-  // For a compressed set, only the last offset is known.
+  // The first offset of a compressed set is unknown here, because the wrapper has only the last offset.
   const firstOffset = codec === 0 ? offset : null;
   if (!hasValidCrc(source, at, end)) {
     throw new MessageReadError('MESSAGE_CORRUPT', 'its checksum is wrong', firstOffset, offset);

@@ -16,12 +16,13 @@ import { RecordReader } from './RecordReader';
 import type { SetBytes } from './SetBytes';
 
 /*
- * A record batch (format 2, KIP-98) is an entry that has the offset of its first record:
- * offset, size, leader epoch (int32), magic (int8), CRC-32C (int32) of everything after it, attributes (int16), last offset delta
- * (int32), base and max timestamp (int64), producer id (int64) and epoch (int16), base sequence (int32), count (int32), records.
+ * The byte positions of the fields of a record batch (format 2, KIP-98). The layout is: first offset (int64), size
+ * (int32), leader epoch (int32), magic (int8), CRC-32C of all following bytes (int32), attributes (int16), last offset
+ * delta (int32), base and max timestamp (int64), producer id (int64), producer epoch (int16), base sequence (int32),
+ * record count (int32), records.
  */
 export const LEADER_EPOCH_AT = 12;
-/** Their low byte. */
+/** The position of the low byte of the batch's 16-bit attributes field. */
 const BATCH_ATTRIBUTES_AT = 22;
 const LAST_OFFSET_DELTA_AT = 23;
 const BASE_TIMESTAMP_AT = 27;
@@ -33,10 +34,10 @@ export const RECORDS_AT = 61;
 const TRANSACTIONAL_BIT = 0x10;
 const CONTROL_BIT = 0x20;
 
-/** The size field of a batch without records. */
+/** The value of the size field in a batch that has no records. */
 const MIN_SIZE_BYTES = RECORDS_AT - ENTRY_HEADER_BYTES;
 
-/** Last offset of the record batch in the complete entry at `at`, or -1 if its header is malformed. */
+/** Returns the last offset of the record batch at position `at`, or -1 if the batch header is malformed. */
 export function lastOffsetOfBatch(view: DataView, at: number): number {
   if (view.getInt32(at + SIZE_AT) < MIN_SIZE_BYTES) return -1;
   const delta = view.getInt32(at + LAST_OFFSET_DELTA_AT);
@@ -46,16 +47,16 @@ export function lastOffsetOfBatch(view: DataView, at: number): number {
 
 const OFFSET_BYTES = 8;
 
-/** Offset of the entry at `at`, or Infinity if no entry fits there. */
+/** Returns the offset field of the entry at position `at`, or Infinity if no entry with a valid offset starts there. */
 export function nextEntryOffset({ bytes, view }: SetBytes, at: number): number {
   const offset = at + OFFSET_BYTES <= bytes.length ? readInt64(view, at) : -1;
   return offset > 0 && offset <= MAX_OFFSET ? offset : Infinity;
 }
 
 /**
- * Returns the last offset of the record batch in the complete entry at `source[at..end)` after checking its checksum. Throws
- * MessageReadError for a damaged batch. Returns null if the whole batch is below `from`; for a damaged batch the next
- * entry must confirm that, because its own header may be wrong.
+ * Verifies the checksum of the record batch at `source[at..end)`, and returns its last offset. For a corrupt batch, it
+ * returns null if the next entry shows that the whole batch is below offset `from`, and throws MessageReadError
+ * otherwise. The next entry decides because the header of a corrupt batch may be wrong.
  */
 export function checkedLastOffset(source: SetBytes, at: number, end: number, from: number): number | null {
   const { view } = source;
@@ -72,8 +73,9 @@ export function checkedLastOffset(source: SetBytes, at: number, end: number, fro
 }
 
 /**
- * Returns the last offset that is lost with a damaged batch. The last offset in its header is only trusted up to the start of the
- * next batch and up to its number of records, unless `from` shows that its offsets have gaps (compaction).
+ * Estimates the last offset of a corrupt batch. The last offset in the batch header is capped so that it is below the
+ * next batch. It is also capped by the record count, unless `from` is beyond that count, which shows that compaction
+ * has left gaps in the offsets.
  */
 function lastOffsetOfDamaged(source: SetBytes, at: number, end: number, from: number): number {
   const { view } = source;
@@ -90,8 +92,9 @@ const MARKER_TYPE_AT = 2;
 const ABORT = 0;
 
 /**
- * Returns a reader for the records of the batch in the entry at `source[at..end)`, whose checksum is correct. Returns null if none
- * of them is delivered: they are transaction markers, aborted, removed by compaction, or below `from`.
+ * Returns a reader for the records of the batch at `source[at..end)`. The caller must have verified the checksum.
+ * Returns null if the batch has nothing to deliver: it is a transaction marker, was aborted, was emptied by compaction,
+ * or ends below offset `from`.
  */
 export function openRecordBatch(
   source: SetBytes,
@@ -106,7 +109,7 @@ export function openRecordBatch(
   const lastOffset = lastOffsetOfBatch(view, at);
   const attributes = view.getUint8(at + BATCH_ATTRIBUTES_AT);
   if ((attributes & CONTROL_BIT) !== 0) {
-    // This also applies below `from`; otherwise later batches would count as part of its transaction.
+    // Process abort markers even below `from`. Otherwise the producer's later batches would be treated as aborted.
     if (aborted !== null && isAbortMarker(readerOf(source, at, end, lastOffset, inflating)))
       aborted.abortMarker(readInt64(view, at + PRODUCER_ID_AT), lastOffset);
     return null;
@@ -143,7 +146,7 @@ function readerOf(
   return new RecordReader(set.source, 0, set.source.bytes.length, count, header, set);
 }
 
-/** Whether a control batch marks its producer's transaction as aborted. */
+/** Returns true if a control batch is an abort marker, which ends its producer's transaction by aborting it. */
 function isAbortMarker(marker: RecordReader): boolean {
   const into = new CurrentMessage();
   if (!marker.next(into, 0) || into.keyBytes < MARKER_KEY_BYTES) return false;

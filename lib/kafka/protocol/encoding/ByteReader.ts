@@ -13,14 +13,14 @@ const EMPTY = Buffer.alloc(0);
  */
 export class ByteReader {
   readonly #bytes: Buffer;
-  /** Reads numbers faster than the buffer does. */
+  /** A view of `#bytes`, used because a DataView reads numbers faster than a Buffer does. */
   readonly #view: DataView;
   readonly version: number;
-  /** True for versions with compact lengths and tagged fields (KIP-482). */
+  /** True if the version being read is a flexible version, with compact lengths and tagged fields (KIP-482). */
   readonly isFlexible: boolean;
-  /** True if this is only the start of the message. */
+  /** True if the bytes are only the beginning of a response that exceeded the connection's size limit. */
   readonly isCut: boolean;
-  /** Offset of the next read. */
+  /** The byte position of the next read. */
   #at = 0;
 
   constructor(bytes: Buffer, version = 0, isFlexible = false, isCut = false) {
@@ -35,7 +35,7 @@ export class ByteReader {
     return this.#bytes.length - this.#at;
   }
 
-  /** The error for a problem at the current position. */
+  /** Creates the error for malformed data, with the current byte position in its message. */
   malformed(why: string): RangeError {
     return new RangeError(`${why} at byte ${this.#at} of ${this.#bytes.length}`);
   }
@@ -52,7 +52,10 @@ export class ByteReader {
     return this.#view.getInt32(this.#take(4));
   }
 
-  /** Infinity or -Infinity if a number cannot hold the value exactly, so that nobody takes it for a neighbouring one. */
+  /**
+   * Reads an int64. Returns Infinity or -Infinity if a JavaScript number cannot hold the value exactly, so that a
+   * rounded value is never mistaken for the real one.
+   */
   int64(): number {
     const value = this.roundedInt64();
     return Number.isSafeInteger(value) ? value : value * Infinity;
@@ -72,7 +75,7 @@ export class ByteReader {
     throw this.malformed('a varint with too many bytes');
   }
 
-  /** In base64url, as Kafka prints it. */
+  /** Reads a UUID and returns it in base64url, the form in which Kafka prints UUIDs. */
   uuid(): string {
     const at = this.#take(UUID_BYTES);
     return this.#bytes.toString('base64url', at, at + UUID_BYTES);
@@ -92,7 +95,7 @@ export class ByteReader {
     return this.#bytes.toString('utf8', at, at + sizeBytes);
   }
 
-  /** A view of the message; empty for null. */
+  /** Reads a length-prefixed byte field without copying it. A null field is returned as an empty Buffer. */
   bytes(): Buffer {
     return this.nullableBytes() ?? EMPTY;
   }
@@ -103,7 +106,7 @@ export class ByteReader {
     return this.raw(this.isCut ? Math.min(sizeBytes, this.remainingBytes) : sizeBytes);
   }
 
-  /** A view of the next bytes. */
+  /** Reads the next `sizeBytes` bytes without copying them. */
   raw(sizeBytes: number): Buffer {
     if (sizeBytes < 0) throw this.malformed(`length ${sizeBytes}`);
     if (sizeBytes === 0) return EMPTY;
@@ -111,7 +114,10 @@ export class ByteReader {
     return this.#bytes.subarray(at, at + sizeBytes);
   }
 
-  /** Checks the count against the remaining bytes before it allocates anything. */
+  /**
+   * Reads an array. Before allocating anything, it checks that the remaining bytes can hold the stated number of
+   * entries.
+   */
   array<T>(minEntryBytes: number, readEntry: (reader: this) => T): T[] {
     return this.#entries(this.#length(), minEntryBytes, readEntry);
   }

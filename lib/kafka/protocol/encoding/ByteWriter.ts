@@ -2,9 +2,9 @@ const WORD = 0x1_0000_0000;
 const NULL = -1;
 const MAX_INT64 = 2n ** 63n - 1n;
 const FIRST_CAPACITY_BYTES = 512;
-/** Buffers of this size or more are copied only once, by toBuffer(). */
+/** A Buffer of at least this size is not copied when it is written, but only once, by `toBuffer()`. */
 const LARGE_BYTES = 4096;
-/** The longest string, whose length is an int16. */
+/** The maximum size of a string, because Kafka encodes the length as an int16. */
 const MAX_STRING_BYTES = 0x7fff;
 
 /** Writes a request or a response. A value that does not fit its type throws a RangeError. */
@@ -12,9 +12,9 @@ export class ByteWriter {
   readonly version: number;
   /** True for versions with compact lengths and tagged fields (KIP-482). */
   readonly isFlexible: boolean;
-  /** What was written before #bytes. */
+  /** The finished parts of the output, which precede the contents of `#bytes`. */
   readonly #parts: Buffer[] = [];
-  /** Only the first #length bytes are in use. */
+  /** The buffer that is being written to. Only its first `#length` bytes are in use. */
   #bytes = Buffer.allocUnsafe(FIRST_CAPACITY_BYTES);
   #length = 0;
 
@@ -24,7 +24,7 @@ export class ByteWriter {
   }
 
   int8(value: number): void {
-    const at = this.#reserve(1); // may replace the buffer
+    const at = this.#reserve(1); // Call this first, because it may replace `#bytes`.
     this.#bytes.writeInt8(value, at);
   }
 
@@ -38,7 +38,7 @@ export class ByteWriter {
     this.#bytes.writeInt32BE(value, at);
   }
 
-  /** Infinity and -Infinity are written as the extreme values. */
+  /** Writes an int64. Infinity and -Infinity are written as the largest and the smallest int64. */
   int64(value: number): void {
     const at = this.#reserve(8);
     if (Number.isSafeInteger(value)) {
@@ -55,7 +55,7 @@ export class ByteWriter {
     this.int8(rest);
   }
 
-  /** The length prefix counts UTF-8 bytes, not characters. */
+  /** Writes a string in UTF-8, prefixed with its length in bytes. */
   string(value: string | null): void {
     const sizeBytes = value === null ? NULL : Buffer.byteLength(value, 'utf8');
     if (sizeBytes > MAX_STRING_BYTES) {
@@ -73,14 +73,17 @@ export class ByteWriter {
     if (value !== null) this.raw(value);
   }
 
-  /** The prefix of bytes or of an array. */
+  /** Writes the length prefix of a byte field or an array. */
   lengthOf(value: { readonly length: number } | null): void {
     const length = value?.length ?? NULL;
     if (this.isFlexible) this.unsignedVarint(length + 1);
     else this.int32(length);
   }
 
-  /** Large buffers are not copied before toBuffer(): do not change them until then. */
+  /**
+   * Writes bytes without a length prefix. The caller must not modify them until `toBuffer()` has been called, because a
+   * large Buffer is not copied before then.
+   */
   raw(bytes: Buffer): void {
     if (bytes.length >= LARGE_BYTES) {
       this.#parts.push(this.#bytes.subarray(0, this.#length), bytes);
@@ -92,7 +95,7 @@ export class ByteWriter {
     bytes.copy(this.#bytes, at);
   }
 
-  /** Everything that was written. Write nothing more afterwards. */
+  /** Returns everything that was written. The writer must not be used afterwards. */
   toBuffer(): Buffer {
     const written = this.#bytes.subarray(0, this.#length);
     return this.#parts.length === 0 ? written : Buffer.concat([...this.#parts, written]);

@@ -3,18 +3,23 @@ import { ByteWriter } from './ByteWriter';
 import type { Encoding, Type } from './types';
 
 export interface FieldTraits<T> {
-  /** First version that has it; default 0. */
+  /** The first version that has the field. Default: 0. */
   readonly since?: number;
-  /** Last version that has it. */
+  /** The last version that has the field. By default, all later versions have it. */
   readonly until?: number;
   /**
-   * First version that allows null; default 0. In earlier versions, null is written as the fallback, and
-   * refused when it is read.
+   * The first version in which the field may be null. Default: 0. In earlier versions, writing null writes the
+   * `fallback` value instead, and reading null is an error.
    */
   readonly nullableSince?: number;
-  /** Makes it a tagged field with this number, which is written only if it differs from its fallback. */
+  /**
+   * If this is set, the field is a tagged field with this tag. It is written only if its value differs from `fallback`.
+   */
   readonly tag?: number;
-  /** Read in versions without the field, and written if a message leaves it out. Default: that of the type. */
+  /**
+   * The default value of the field. It is returned when reading a version that lacks the field, and written when the
+   * caller omits the field. If it is not given, the default value of the field's type applies.
+   */
   readonly fallback?: T;
 }
 
@@ -24,23 +29,25 @@ export interface Field<T, W = T> extends FieldTraits<T> {
   readonly fallback: T;
 }
 
-/** Fields by their names. */
+/** The field definitions of a struct, by field name. */
 export type Fields = Readonly<Record<string, Field<never, never> | Field<unknown, never>>>;
 type ReadOf<F> = F extends { readonly type: { read(reader: ByteReader): infer T } } ? T : never;
 type WriteOf<F> = F extends { readonly type: { write(writer: ByteWriter, value: infer W): void } }
   ? W
   : never;
 
-/** What is read: all fields, in every version. */
+/** The result of reading a struct. It has all fields: those that the version lacks have their default value. */
 export type Read<F> = { readonly [K in keyof F]: ReadOf<F[K]> };
-/** What can be written: fields that are left out get their fallback. */
+/** The input for writing a struct. Every field is optional, and an omitted field is written with its default value. */
 export type Write<F> = { readonly [K in keyof F]?: WriteOf<F[K]> };
 
 export function field<T, W>(type: Type<T, W>, traits: FieldTraits<T> = {}): Field<T, W> {
   return { type, fallback: type.fallback, ...traits };
 }
 
-/** A type made of fields. They are public so that specs can compare the layout with Kafka's. */
+/**
+ * A protocol type that consists of named fields. `fields` is exposed so that specs can compare it with Kafka's layout.
+ */
 export interface Struct<F> extends Type<Read<F>, Write<F>> {
   readonly fields: F;
 }
@@ -50,22 +57,24 @@ interface NamedField extends Required<Pick<Field<unknown>, 'type' | 'fallback' |
   readonly isNullable: boolean;
 }
 
-/** The fields of one version. */
+/** The fields that a struct has in one protocol version. */
 interface VersionFields {
   readonly plain: readonly NamedField[];
-  /** Ordered by their tags. */
+  /** The tagged fields, sorted by tag. */
   readonly tagged: readonly NamedField[];
   readonly minPlainBytes: number;
 }
 
 const NO_TAG = -1;
 
-/** Fields in the order in which they are sent. Each version has only some of them. */
+/**
+ * Defines a struct from its fields, which must be listed in wire order. Each version uses only the fields that it has.
+ */
 export function struct<F extends Fields>(fields: F): Struct<F> {
   const entries = Object.entries(fields) as unknown as [string, Field<unknown>][];
   const fallbacks = Object.fromEntries(entries.map(([name, { fallback }]) => [name, fallback]));
   const known: VersionFields[] = [];
-  // Structs are shared between requests, which become flexible in different versions.
+  // The cache key includes `isFlexible`, because requests that share a struct become flexible in different versions.
   const fieldsIn = (encoding: Encoding): VersionFields =>
     (known[encoding.version * 2 + Number(encoding.isFlexible)] ??= select(entries, encoding));
   return {
@@ -89,12 +98,12 @@ export function struct<F extends Fields>(fields: F): Struct<F> {
   };
 }
 
-/** The type of a struct that may be missing. */
+/** The protocol type of a struct that may be null. */
 export interface NullableStruct<F> extends Type<Read<F> | null, Write<F> | null> {
   readonly present: Struct<F>;
 }
 
-/** A byte before the fields is negative for null. */
+/** Defines a struct that may be null. It is encoded with a leading byte, which is negative for null. */
 export function nullableStruct<F extends Fields>(fields: F): NullableStruct<F> {
   const present = struct(fields);
   return {
@@ -150,7 +159,7 @@ function writeTagged(
   for (const one of tagged) {
     if (value[one.name] === undefined) continue;
     const bytes = bytesOf(writer, one, value[one.name]);
-    // Compared as bytes, because an empty array that equals the fallback is a different object.
+    // Compare the encoded bytes, because `===` would treat an empty array as different from an empty default.
     if (!bytes.equals(bytesOf(writer, one, one.fallback))) present.push([one.tag, bytes]);
   }
   writer.unsignedVarint(present.length);

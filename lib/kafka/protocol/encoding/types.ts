@@ -1,7 +1,7 @@
 import type { ByteReader } from './ByteReader';
 import type { ByteWriter } from './ByteWriter';
 
-/** The version of a message, as a reader and a writer know it. */
+/** The protocol version that is being read or written. Both `ByteReader` and `ByteWriter` provide these properties. */
 export interface Encoding {
   readonly version: number;
   readonly isFlexible: boolean;
@@ -15,15 +15,15 @@ export interface Writable<W> {
   write(writer: ByteWriter, value: W): void;
 }
 
-/** How a value is read and written. */
+/** A data type of the Kafka protocol, with the functions that read and write its values. */
 export interface Type<T, W = T> extends Readable<T>, Writable<W> {
-  /** Read in versions without the field, and written for a field that is left out. */
+  /** The default value for fields of this type. It is used when a version lacks the field, or the writer omits it. */
   readonly fallback: T;
-  /** The size of the shortest value, which limits how many entries an array can have. */
+  /** Returns the smallest encoded size of a value. Readers use it to reject an array length that cannot be correct. */
   minBytes(encoding: Encoding): number;
 }
 
-/** The id of something that has none: all bytes are zero. */
+/** The all-zero UUID in base64url, which Kafka uses to mean "no id". */
 export const NO_UUID = 'A'.repeat(22);
 
 const compactOr =
@@ -52,7 +52,7 @@ export const int32: Type<number> = {
   write: (writer, value) => writer.int32(value),
 };
 
-/** Offsets, times and producer ids. Beyond 2^53 they are read as Infinity. */
+/** The int64 type, used for offsets, timestamps and producer ids. Values beyond 2^53 are read as Infinity. */
 export const int64: Type<number> = {
   fallback: 0,
   minBytes: () => 8,
@@ -67,7 +67,7 @@ export const bool: Type<boolean> = {
   write: (writer, value) => writer.int8(value ? 1 : 0),
 };
 
-/** 16 bytes in base64url, as Kafka prints them. */
+/** The UUID type. Its 16 bytes are represented in base64url, the form in which Kafka prints UUIDs. */
 export const uuid: Type<string> = {
   fallback: NO_UUID,
   minBytes: () => 16,
@@ -84,7 +84,7 @@ export const nullableString: Type<string | null> = {
 
 export const string: Type<string> = { ...nullableString, fallback: '', read: (reader) => reader.string() };
 
-/** Bytes, or records. */
+/** The type of byte fields that may be null. It is also used for the records in a fetch response. */
 export const nullableBytes: Type<Buffer | null> = {
   fallback: null,
   minBytes: compactOr(4),
@@ -102,7 +102,10 @@ export const bytes: Type<Buffer> = {
   },
 };
 
-/* For fields of responses that must not be null, but are with some servers: null is read as empty. */
+/*
+ * These two types read null as an empty value. They are used for response fields that the protocol declares as
+ * non-null, but in which some servers send null.
+ */
 export const lenientString: Type<string> = { ...string, read: (reader) => reader.nullableString() ?? '' };
 export const lenientBytes: Type<Buffer> = { ...bytes, read: (reader) => reader.bytes() };
 
