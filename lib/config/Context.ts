@@ -2,11 +2,13 @@ import type { Events } from '../common/events';
 import type { Logger } from '../common/logger';
 import type { ResolvedConfig } from './configTable';
 
-/** What the parts of one connector share. A part with a shorter life passes on a copy with its own signal. */
+/**
+ * The objects that all components of a connector share. A shorter-lived component passes on a copy with its own signal.
+ */
 export interface Context {
   readonly config: ResolvedConfig;
   readonly logger: Logger;
   readonly events: Events;
-  /** Aborted when the owner of this context ends. */
+  /** Aborted when the connector or component that created this context shuts down. */
   readonly signal: AbortSignal;
 }

@@ -5,18 +5,18 @@ import { hostProblem, portProblem } from '../common/hosts';
 import { refuseText } from '../common/parseProblem';
 
 export interface BootstrapServer {
-  /** An IPv6 address has no brackets here. */
+  /** A host name or IP address. IPv6 addresses are stored without brackets. */
   readonly host: string;
   readonly port: number;
 }
 
 /**
- * Reads `host1:port1,[::1]:port2`. As in the Java clients, there is no default port, and superfluous commas and the protocol in
- * `SASL_SSL://host:port` have no effect.
+ * Parses `host1:port1,[::1]:port2`. As in the Java clients, the port is required, and extra commas and a protocol
+ * prefix such as `SASL_SSL://` are ignored.
  */
 export function parseBootstrapServers(text: string): BootstrapServer[] {
   if (text.trim() === '') refuse('it is empty');
-  // Checked first, because the other messages show parts of the text.
+  // Check for credentials first, because the other error messages quote parts of the text.
   if (text.includes('@')) {
     refuse('it contains a user name before an "@" (hidden); put the login into sasl.jaas.config');
   }

@@ -9,13 +9,15 @@ const PROVIDERS = 'config.providers';
 const KAFKA_PACKAGE = 'org.apache.kafka.common.config.provider';
 const MAX_FILE_BYTES = 1 << 20;
 
-/** Why a placeholder has no value, in words that can follow a colon. */
+/**
+ * Thrown if a placeholder cannot be resolved. Its message is the reason, written to follow a colon in a longer message.
+ */
 export class PlaceholderError extends Error {}
 
 /** Returns the value for `${provider:path:key}`, or throws a PlaceholderError. */
 export type ConfigProvider = (path: string, key: string) => string;
 
-/** The value of `config.providers.NAME.param.*`. */
+/** Returns the value of `config.providers.NAME.param.<name>` for one provider, or undefined if it is not set. */
 type Parameter = (name: string) => string | undefined;
 
 const CLASSES: ReadonlyMap<string, (parameter: Parameter) => ConfigProvider> = new Map([
@@ -24,7 +26,10 @@ const CLASSES: ReadonlyMap<string, (parameter: Parameter) => ConfigProvider> = n
   [`${KAFKA_PACKAGE}.DirectoryConfigProvider`, directoryProvider],
 ]);
 
-/** The providers in `config.providers` (KIP-297, KIP-421), by name. One that is not supported fails only if it is used. */
+/**
+ * Returns the providers listed in `config.providers` (KIP-297, KIP-421), keyed by name. An unsupported provider causes
+ * an error only when a placeholder uses it.
+ */
 export function configProviders(properties: ReadonlyMap<string, unknown>): Map<string, ConfigProvider> {
   const textOf = (name: string): string | undefined => {
     const value = properties.get(name);
@@ -68,7 +73,7 @@ function matchesAll(pattern: string, text: string): boolean {
 function fileProvider(parameter: Parameter): ConfigProvider {
   const propertiesAt = oncePerFile((path) => {
     try {
-      // Unlike a file of settings, it is UTF-8 in Java.
+      // Java's FileConfigProvider reads its file as UTF-8, whereas the main properties file is ISO-8859-1.
       return parsePropertiesText(textAt(path).replace(/^\ufeff/, '')).properties;
     } catch (error) {
       if (error instanceof PropertiesSyntaxError) fail(`the file cannot be used: ${error.message}`);
@@ -98,7 +103,10 @@ function allowedPath(given: string, parameter: Parameter): string {
   return isAllowed ? path : fail("the path is not below an absolute path in the provider's allowed.paths");
 }
 
-/** Settings from the same file must belong together, even if it is being replaced. */
+/**
+ * Caches the result of `read` for each path, so that settings from one file are consistent even if the file is being
+ * replaced.
+ */
 function oncePerFile<T>(read: (path: string) => T): (path: string) => T {
   const contents = new Map<string, T>();
   return (path) => {
@@ -110,7 +118,7 @@ function oncePerFile<T>(read: (path: string) => T): (path: string) => T {
 
 function textAt(path: string): string {
   try {
-    // Checked before opening it, because opening a pipe would wait until somebody writes to it.
+    // Check the file type first, because opening a named pipe would block until something writes to it.
     const stats = statSync(path);
     if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return readFileSync(path, 'utf8');
   } catch (error) {

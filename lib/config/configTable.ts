@@ -8,7 +8,7 @@ import { TLS_SETTINGS } from './settings/tlsSettings';
 import { ZOOKEEPER_SETTINGS } from './settings/zookeeperSettings';
 import type { Setting, Settings, ValueOf } from './settingTypes';
 
-/** The settings by subject, in the order of the documentation. */
+/** The settings grouped by subject, in the order in which the documentation lists them. */
 export const CONFIG_SUBJECTS: readonly { readonly title: string; readonly settings: Settings }[] = [
   { title: 'Group', settings: GROUP_SETTINGS },
   { title: 'ZooKeeper', settings: ZOOKEEPER_SETTINGS },
@@ -18,7 +18,10 @@ export const CONFIG_SUBJECTS: readonly { readonly title: string; readonly settin
   { title: 'Security of broker connections', settings: { ...TLS_SETTINGS, ...SASL_SETTINGS } },
 ];
 
-/** All settings in the same order. A setting that another one takes its default from comes before it. */
+/**
+ * The definitions of all settings. Order matters: a setting must come after any setting that its default is derived
+ * from.
+ */
 export const CONFIG_TABLE = {
   ...GROUP_SETTINGS,
   ...ZOOKEEPER_SETTINGS,
@@ -34,13 +37,18 @@ type Table = typeof CONFIG_TABLE;
 /** The name of a setting. */
 export type ConfigKey = keyof Table;
 
-/** All settings with their checked values or defaults. */
+/** The validated value, or else the default, of every setting. */
 export type ResolvedConfig = { readonly [K in ConfigKey]: ValueOf<Table[K]> } & {
-  /** The settings that the user has set. Some defaults grow for a backlog, but a value that is given stays the limit. */
+  /**
+   * The names of the settings that the user set explicitly. Some size limits grow automatically during a backlog, but
+   * only if the user did not set them.
+   */
   readonly given: ReadonlySet<ConfigKey>;
 };
 
-/** With a wider type than the table has, so that one loop can handle all types of settings. */
+/**
+ * Setting definitions by name. The type is wider than that of `CONFIG_TABLE`, so that one loop can handle all of them.
+ */
 export type SettingsByName = ReadonlyMap<string, Setting>;
 
 /** The settings that have no effect with `group.membership=none`. */
@@ -48,41 +56,51 @@ export const ONLY_FOR_MEMBERS: readonly string[] = Object.entries<Setting>(CONFI
   .filter(([, { kinds }]) => kinds?.some(hasNoGroup) === false)
   .map(([name]) => name);
 
-/** The defaults of a connector that has neither a group nor a `group.id`. */
+/** The defaults that apply with `group.membership=none` when no `group.id` is set. */
 const DEFAULTS_WITHOUT_ID: ReadonlyMap<string, Setting['default']> = new Map<ConfigKey, Setting['default']>([
   ['group.id', { text: '' }],
   ['client.id', { text: 'zookeeper-consumer-connector' }],
   ['auto.commit.enable', false],
 ]);
 
-/** @param kind - undefined if `group.membership` is wrong */
+/**
+ * True if the setting has an effect for this kind of member.
+ *
+ * @param kind - undefined if `group.membership` is invalid
+ */
 export function appliesTo(kind: MemberKind | undefined, { kinds }: Setting): boolean {
   return kinds?.some((one) => one === kind) ?? true;
 }
 
-/** The table, with the rules and defaults for this kind of member. */
+/** Returns the definitions of all settings, with the validation rules and defaults for this kind of member. */
 export function settingsFor(kind: MemberKind | undefined, hasGroupId = true): SettingsByName {
   return new Map(
     Object.entries<Setting>(CONFIG_TABLE).map(([name, general]) => {
-      // A migrating member keeps the rules that it had in ZooKeeper, but also needs the addresses of the brokers.
+      // A migrating member keeps the rules of a ZooKeeper group, except that `bootstrap.servers` is required.
       const isLikeJava = hasJavaRules(kind) || (kind === 'migrating' && name === 'bootstrap.servers');
       const setting = { ...general, ...(isLikeJava && general.inCoordinatorGroups) };
       const withoutId = hasNoGroup(kind) && !hasGroupId ? DEFAULTS_WITHOUT_ID.get(name) : undefined;
-      // These rules and defaults have the type of their setting.
+      // The cast is safe, because each override has the same type as its setting.
       return [name, { ...setting, default: withoutId ?? setting.default } as Setting];
     }),
   );
 }
 
-/** Whether the client finds its cluster through ZooKeeper. Otherwise `zookeeper.connect` is ignored. */
+/**
+ * True if the client finds its cluster through ZooKeeper. If not, any `zookeeper.connect` that the user gave is
+ * ignored.
+ */
 export function usesZookeeper(config: ResolvedConfig): boolean {
   return config['zookeeper.connect'] !== '';
 }
 
-/** Whether a member goes on reading the partitions that stay with it while its group rebalances, unless it uses KIP-848. */
+/**
+ * True if the member rebalances cooperatively: it keeps reading the partitions that stay assigned to it. This function
+ * does not consider KIP-848.
+ */
 export function isCooperative(config: ResolvedConfig): boolean {
   if (['zookeeper', 'migrating'].includes(config['group.membership']))
     return config['rebalance.protocol'] === 'cooperative';
-  // A member learns the group's strategy only after it has joined, so any eager one in its list makes it eager.
+  // A member learns the group's strategy only after joining, so it must be eager if any strategy in its list is eager.
   return config['partition.assignment.strategy'].every((name) => name === 'cooperative-sticky');
 }

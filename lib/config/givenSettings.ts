@@ -5,22 +5,28 @@ import { noEffectText } from './settingText';
 import type { Setting } from './settingTypes';
 import { readSettingValue } from './settingValue';
 
-/** The application's settings, sorted for its kind of member. */
+/** The user's settings, split into those that apply to this kind of member and those that do not. */
 export interface GivenSettings {
-  /** Undefined if `group.membership` is wrong. */
+  /** The kind of member, or undefined if `group.membership` is invalid. */
   readonly kind: MemberKind | undefined;
-  /** With the rules and defaults of that kind. */
+  /** The definitions of all settings, with the validation rules and defaults for this kind of member. */
   readonly settings: SettingsByName;
-  /** Settings under their names in the table, whichever of their names was used, and all properties that are not settings. */
+  /** The user's values. Aliases are replaced by the names in `CONFIG_TABLE`. Unknown properties are included. */
   readonly given: ReadonlyMap<string, unknown>;
-  /** Settings for other kinds of member. They have no effect. */
+  /** The user's values for settings that apply only to other kinds of member, and so have no effect. */
   readonly ignored: ReadonlyMap<string, unknown>;
-  /** The name for messages: the one that was used, or the usual one in this kind of group. */
+  /**
+   * Returns the name of a setting to show in messages: the alias that the user wrote, or the usual name in this kind of
+   * group.
+   */
   readonly nameOf: (name: string) => string;
   readonly warnings: readonly string[];
 }
 
-/** Recognises settings by all of their names, and sets aside those for other kinds of member. */
+/**
+ * Resolves the Java and librdkafka aliases of settings, and separates the settings that do not apply to this kind of
+ * member.
+ */
 export function givenSettings(properties: ReadonlyMap<string, unknown>): GivenSettings {
   const kind = kindIn(properties);
   const settings = settingsFor(kind, properties.has('group.id'));
@@ -64,7 +70,10 @@ function kindIn(properties: ReadonlyMap<string, unknown>): MemberKind | undefine
   return membership === 'none' && properties.has('zookeeper.connect') ? 'none with ZooKeeper' : membership;
 }
 
-/** Whether it is needed, but not given. In the file of a ZooKeeper group, `metadata.broker.list` is meant for Scala's producer. */
+/**
+ * True if the setting is needed but not set. Only then is its librdkafka alias accepted, because in a ZooKeeper group's
+ * properties file, `metadata.broker.list` is meant for the Scala producer.
+ */
 function isMissing(name: string, setting: Setting, given: ReadonlyMap<string, unknown>): boolean {
   if (given.has(name)) return false;
   return name.startsWith('sasl.')
@@ -76,7 +85,10 @@ function isBlank(value: unknown): boolean {
   return value === null || (typeof value === 'string' && value.trim() === '');
 }
 
-/** Removes the settings that need a switch which is off, and returns a warning for each such switch. */
+/**
+ * Removes the settings that depend on a boolean setting that is false. Returns one warning for each such boolean
+ * setting.
+ */
 function dropSwitchedOff(given: Map<string, unknown>): string[] {
   const settings = Object.entries<Setting>(CONFIG_TABLE);
   return settings.flatMap(([switchName, setting]) => {
@@ -91,7 +103,7 @@ function dropSwitchedOff(given: Map<string, unknown>): string[] {
   });
 }
 
-/** Whether both names were given, with values that do not mean the same. */
+/** True if a setting was given under both of its names, with different values. */
 function differ(
   setting: Setting,
   properties: ReadonlyMap<string, unknown>,

@@ -4,8 +4,8 @@ const DURATION = new RegExp(`^([+-]?)P(?=.)(?:${NUMBER}D)?${TIME}$`, 'i');
 const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1_000];
 
 /**
- * The milliseconds of an ISO 8601 duration, as Java's `Duration.parse` reads it: days, hours, minutes and seconds, each with
- * an optional sign. Null for any other text.
+ * Converts an ISO 8601 duration to milliseconds. Like Java's `Duration.parse`, it accepts days, hours, minutes and
+ * seconds, each with an optional sign. Returns null for any other text.
  */
 export function isoDurationMs(text: string): number | null {
   const [, sign, ...parts] = DURATION.exec(text) ?? [];

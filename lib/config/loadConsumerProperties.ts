@@ -29,7 +29,7 @@ const MISREAD_PREFIX = 'misread: ';
  * but the backslash that continues it.
  */
 export async function loadConsumerProperties(file: string): Promise<ConnectorConfig> {
-  // JavaScript callers can pass anything.
+  // Check the type at runtime, because JavaScript callers can pass anything.
   const given: unknown = file;
   if (typeof given !== 'string' || given === '') {
     throw invalid(
@@ -62,8 +62,8 @@ function withoutSecrets(settings: object, strays: ReadonlySet<string>): object {
 }
 
 /**
- * Attaches a note to settings, for the connector that will be created with them. The note is the name
- * of a symbol, so it cannot collide with a setting, and is also in a copy by `{ ...settings }`.
+ * Attaches a note to a settings object, for the connector's constructor to read later. The note is stored as the
+ * description of a symbol key, so it cannot collide with a setting, and it survives a `{ ...settings }` copy.
  */
 function addNote(settings: object, prefix: string, text: string): void {
   Object.assign(settings, { [Symbol(prefix + text)]: undefined });
@@ -74,12 +74,18 @@ export function readingWarnings(settings: object): string[] {
   return notesOf(settings, WARNING_PREFIX);
 }
 
-/** The names that may be secrets, judging by the file that the settings were read from. */
+/**
+ * Returns the property names that {@link loadConsumerProperties} suspects of being secrets, such as a password on a
+ * line of its own.
+ */
 export function strayNames(settings: object): ReadonlySet<string> {
   return new Set(notesOf(settings, STRAY_PREFIX));
 }
 
-/** Advice by name, for values that were probably meant differently in the file that the settings were read from. */
+/**
+ * Returns advice for the values that {@link loadConsumerProperties} probably did not read as intended, keyed by
+ * property name.
+ */
 export function misreadValues(settings: object): ReadonlyMap<string, string> {
   return new Map(notesOf(settings, MISREAD_PREFIX).map((note) => JSON.parse(note) as [string, string]));
 }
@@ -94,7 +100,7 @@ function notesOf(settings: object, prefix: string): string[] {
 async function contentOf(file: string): Promise<string> {
   const subject = subjectOf(file);
   try {
-    // Checked before opening it, because opening a pipe would wait until somebody writes to it.
+    // Check the file type first, because opening a named pipe would block until something writes to it.
     const problem = fileProblem(await stat(file));
     if (problem !== undefined) throw invalid(subject, problem);
     const text = decodePropertiesFile(await readFile(file));

@@ -6,44 +6,57 @@ import { wholeText } from '../common/shownValue';
 import { nearestName } from '../common/unknownNames';
 import type { Setting } from './settingTypes';
 
-// A password can end up in any setting, or on a line of its own. These rules decide what a message may quote.
+// A password can end up in any setting by mistake, or on a line of its own. The heuristics in this file decide which
+// names and values are safe to quote in error messages.
 
-/** Parts of a login, of `zookeeper.auth`, of a private key, of a JSON Web Token and of a connection string. */
+/**
+ * Matches text that suggests a secret: parts of a JAAS login, of `zookeeper.auth`, of a private key, of a JSON Web
+ * Token or of a connection string.
+ */
 const SECRET_SYNTAX =
   /(password|passphrase|secret|token|passwd|pwd|signature|(access|account|api|secret)[_-]?key)\W{0,3}=|[?&;]\s?(sig|key|pass|auth)=|(password|passphrase|secret|token)":|LoginModule\s|digest:[^:,]*:|PRIVATE KEY|\beyJ[\w-]{10}/i;
 const SECRET_NAME =
   /passw|passphrase|pwd|secret|token|credential|jaas|(api|access)_?key|connection[._]?string|user\.info|\.auth$|\.key(\.pem)?$/i;
 const SECURITY_NAME = /(^|\.)(security|ssl|sasl)\./;
 
-/** What the values of security settings are made of, including common wrong ones. */
+/**
+ * Matches the words that make up the values of security settings, including common invalid values. They are safe to
+ * show.
+ */
 const SECURITY_WORD =
   /^(\d?|256|512|(TLS|SSL)(v\d)?|SASL|PLAIN(TEXT)?|SCRAM|SHA\d{0,3}|GSSAPI|KERBEROS|OAUTH(BEARER)?|AWS|MSK|IAM|JKS|JCEKS|BCFKS|PKCS1[12]|P12|PEM|HTTPS?|LDAPS|NONE|TRUE|FALSE|YES|NO|ON|OFF)$/i;
 const CIPHER_SUITE = /^(TLS|SSL|ECDHE?|DHE|AES\d+)[_-][A-Z\d_-]+$/;
 const NUMBER_WITH_UNIT = /^[-+\d.,_ *]+[a-z]{0,3}$/i;
 const DOTTED_NAME = /^[a-z]+(\.[a-z]+)+$/;
 const CLASS_NAME = /^([a-z]+\.){2,}[A-Z]\w+$/;
-/** keytool accepts no shorter one. */
+/** The shortest password that Java's keytool accepts. */
 const MIN_PASSWORD_LENGTH = 6;
 
-/** Whether a property is secret, judging by its name or by the syntax of its value. It need not be a setting. */
+/**
+ * True if a property looks secret, judging by its name or the syntax of its value. It also works for unknown
+ * properties.
+ */
 export function isSecretProperty(name: string, value: unknown): boolean {
   const text = wholeText(value);
   return SECRET_NAME.test(name) || SECRET_SYNTAX.test(text) || hasLogin(text);
 }
 
-/** `user:password@host` or `https://token@host`. A password may contain any character, so this is generous. */
+/**
+ * True if the text looks like `user:password@host` or `https://token@host`. The check is loose on purpose, because a
+ * password may contain any character.
+ */
 function hasLogin(text: string): boolean {
   return /[:/]/.test(text.slice(0, text.lastIndexOf('@') + 1));
 }
 
-/** Whether the value of a setting must be hidden if it is refused. */
+/** True if the value of a setting may be a secret, and so must not appear in the error message if it is invalid. */
 export function mayBeSecret(name: string, setting: Setting, given: ReadonlyMap<string, unknown>): boolean {
   const value = given.get(name);
   const text = wholeText(value).trim();
   if (SECRET_SYNTAX.test(text) || hasLogin(text) || isPasswordIn(given, text)) return true;
-  // These stand next to the passwords, so they are the most likely to get one.
+  // Security settings are the most likely to get a password by mistake, so show only values made of known terms.
   if (SECURITY_NAME.test(name)) return typeof value !== 'string' || !text.split(',').every(isSecurityTerm);
-  // Names and addresses are free text, which cannot be told from a password.
+  // Free-text values such as names and addresses are shown, because there is no way to tell them from a password.
   if (typeof value !== 'string' || setting.type === 'string') return false;
   return (
     text.length >= MIN_PASSWORD_LENGTH &&
@@ -74,7 +87,10 @@ function resemblesValue(word: string, setting: Setting): boolean {
   return /^by_duration:/i.test(word) || CLASS_NAME.test(word) || nearestName(word, known) !== undefined;
 }
 
-/** Whether the location of a file that cannot be read may be shown. Base64 contains slashes, too. */
+/**
+ * True if the text looks like a file path rather than a secret, so that an error may show it. A slash is not enough,
+ * because Base64 also contains slashes.
+ */
 export function looksLikePath(text: string): boolean {
   if (SECRET_SYNTAX.test(text) || (text.includes('://') && hasLogin(text))) return false;
   if (/\.(jks|p12|pfx|pkcs12|pem|crt|cer|key|keystore|truststore|keytab|conf)["']?$/i.test(text)) return true;
@@ -82,13 +98,16 @@ export function looksLikePath(text: string): boolean {
   return /^(\.{0,2}|~)\/[a-z\d._/-]+$/.test(text) || (/\w/.test(folder) && existsSync(folder));
 }
 
-/** A password or a part of a key on a line of its own is a name without a value. With a mistyped "=", it ends a name. */
+/**
+ * True if a property's name may be a secret. A password or part of a key on a line of its own is parsed as a name
+ * without a value. If the "=" is mistyped, the password becomes the end of the name.
+ */
 export function looksStray(name: string, value: unknown): boolean {
   if (SECRET_SYNTAX.test(name) || /\.password.|\.auth.?digest/.test(name)) return true;
   return (value === '' || value === '=') && (!DOTTED_NAME.test(name) || /password./.test(name));
 }
 
-/** The name of a property for a message. */
+/** Formats the name of a property for a message. If `isStray` is true, the name may be a secret and is hidden. */
 export function shownName(name: string, isStray: boolean): string {
   return isStray ? `"…" (${name.length} characters, hidden)` : excerpt(name);
 }

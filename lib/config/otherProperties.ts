@@ -1,6 +1,6 @@
 /**
- * Properties of Java's ConsumerConfig (Kafka 0.9 to 4.4) that this client does not need, each with the reason. They get
- * no warning. A name that ends in `*` stands for all names that start like it.
+ * Properties of Java's ConsumerConfig (Kafka 0.9 to 4.4) that this client does not need, each with the reason. They
+ * cause no warning. A trailing `*` matches any suffix.
  */
 export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['key.deserializer', 'Pass a `keyDecoder` to `createMessageStreams`.'],

@@ -4,15 +4,21 @@ import { isSecretProperty } from './misplacedSecrets';
 import { isSecretSetting, isSettingName } from './propertyNames';
 
 const PLACEHOLDER = /\$\{([^{}]+)\}/g;
-/** Enough for the largest store as PEM text. */
+/**
+ * The limit on the text that placeholders may insert into one value. It is enough for the largest key or trust store in
+ * PEM.
+ */
 const MAX_INSERTED_CHARACTERS = 4 << 20;
 
 export const PLACEHOLDER_ADVICE =
   'only placeholders such as ${env:NAME}, with a provider in config.providers, are replaced';
 
-/** What has become of the placeholders of one setting. */
+/** The result of replacing the placeholders in one setting. */
 export interface PlaceholderOutcome {
-  /** The value is from a provider, so it may be a secret, whatever the setting is. */
+  /**
+   * True if a provider supplied part of the value. The value is then treated as a possible secret, whichever setting it
+   * is.
+   */
   readonly isReplaced: boolean;
   readonly problem?: string;
   readonly warning?: string;
@@ -20,13 +26,17 @@ export interface PlaceholderOutcome {
 
 export interface ReplacedProperties {
   readonly properties: ReadonlyMap<string, unknown>;
-  /** By the name that was given. An outcome matters only if its setting has an effect. */
+  /**
+   * The outcome for each setting, keyed by the name that the user wrote. Outcomes of settings without effect are not
+   * reported.
+   */
   readonly outcomes: ReadonlyMap<string, PlaceholderOutcome>;
 }
 
 /**
- * Replaces `${provider:key}` and `${provider:path:key}` in the values of settings. Java keeps a placeholder without a value
- * as it is. Here it is a problem, because applications would share a group of that very name.
+ * Replaces `${provider:key}` and `${provider:path:key}` in the values of settings. Java leaves an unresolved
+ * placeholder in the value. Here it is an error, because unrelated applications could otherwise join one group that is
+ * named after the placeholder.
  */
 export function replacePlaceholders(given: ReadonlyMap<string, unknown>): ReplacedProperties {
   const providers = configProviders(given);
@@ -51,7 +61,7 @@ function replaced(
   value: string,
   providers: ReadonlyMap<string, ConfigProvider>,
 ): PlaceholderOutcome & { readonly text: string } {
-  // A password may contain anything, also what looks like a placeholder.
+  // A password may contain text that only looks like a placeholder, so secrets are neither rejected for it nor quoted.
   const isSecret = isSecretSetting(name) || isSecretProperty(name, value);
   let inserted = 0;
   let kept: string | undefined;
@@ -71,7 +81,7 @@ function replaced(
       return found;
     } catch (error) {
       if (!(error instanceof PlaceholderError)) throw error;
-      // What follows the name of a variable is meant as a default, such as a password.
+      // In a secret, show only the provider's name. The user may have put a default password after the variable's name.
       const shown = isSecret ? `\${${providerName}:…}` : placeholder;
       throw new PlaceholderError(`cannot replace ${excerpt(shown)}: ${error.message}`);
     }

@@ -11,7 +11,7 @@ const UTF16_MARKS = [Buffer.from([0xff, 0xfe]), Buffer.from([0xfe, 0xff])];
 
 const MALFORMED_ESCAPE = '"\\u" must be followed by four hexadecimal digits; write "\\\\" for a backslash';
 
-/** What is wrong in the text of a properties file. The reason shows none of the text, which may contain passwords. */
+/** A syntax error in a properties file. The message never quotes the file, which may contain passwords. */
 export class PropertiesSyntaxError extends Error {
   constructor(lineNumber: number, reason: string) {
     super(`line ${lineNumber}: ${reason}`);
@@ -20,29 +20,29 @@ export class PropertiesSyntaxError extends Error {
 
 export interface PropertiesText {
   readonly properties: ReadonlyMap<string, string>;
-  /** Names that may be secrets, or parts of them. */
+  /** Property names that may really be secrets or parts of secrets, such as a password on a line of its own. */
   readonly strays: ReadonlySet<string>;
-  /** Advice by name, for values that were probably not read as they were meant. */
+  /** Advice for values that were probably not read as intended, keyed by property name. */
   readonly misread: ReadonlyMap<string, string>;
-  /** About probable mistakes; without values, which may be passwords. */
+  /** Warnings about probable mistakes. They never quote values, which may be passwords. */
   readonly warnings: readonly string[];
 }
 
-/** The text of a properties file; undefined if it is UTF-16, which some Windows programs write. */
+/** Decodes a properties file. Returns undefined if it is in UTF-16, which some Windows programs write. */
 export function decodePropertiesFile(bytes: Buffer): string | undefined {
   if (UTF16_MARKS.some((mark) => bytes.subarray(0, 2).equals(mark)) || isUtf16(bytes)) return undefined;
-  // Java reads this mark as part of the first name. Programs that write it write the rest in UTF-8.
+  // A UTF-8 byte order mark means that the file is in UTF-8. (Java would read the mark as part of the first name.)
   if (bytes.subarray(0, 3).equals(UTF8_MARK)) return bytes.toString('utf8', 3);
   return bytes.toString('latin1');
 }
 
-/** Recognises UTF-16 without a mark: every other byte of the first letters is zero. */
+/** Detects UTF-16 without a byte order mark: every other byte of the first two characters is zero. */
 function isUtf16(bytes: Buffer): boolean {
   const [a, b, c, d] = bytes;
   return (a === 0) !== (b === 0) && (a === 0) === (c === 0) && (b === 0) === (d === 0);
 }
 
-/** Names and values as java.util.Properties reads them: of two equal names, the last one wins. */
+/** Parses names and values as java.util.Properties does. If a name occurs twice, the last value wins. */
 export function parsePropertiesText(text: string): PropertiesText {
   const zero = text.indexOf('\0');
   if (zero !== -1) {
@@ -55,7 +55,8 @@ export function parsePropertiesText(text: string): PropertiesText {
   const misread = new Map<string, string>();
   let expectsSecret = false;
   for (const { key, value, rawLines, startingLineNumber } of parseOrThrow(text)) {
-    // The parser differs from Java here: in Java, a "#" at the start of the next line begins a comment.
+    // Reject a line with only a continuation backslash, because our parser would differ from Java's: Java treats a "#"
+    // at the start of the next line as a comment.
     if (/^[ \t\f]*\\$/.test(rawLines[0] ?? '')) {
       throw new PropertiesSyntaxError(startingLineNumber, 'there is nothing before the "\\" at its end');
     }
@@ -80,14 +81,20 @@ export function parsePropertiesText(text: string): PropertiesText {
   return { properties, strays, misread, warnings: warnings.slice(0, MAX_WARNINGS) };
 }
 
-/** Nobody escapes an ordinary letter on purpose, or means a tab or a line break in a path. */
+/**
+ * True if the raw text has a backslash that was probably not meant as an escape: before an ordinary letter, or as `\t`,
+ * `\n` and the like in a path.
+ */
 function losesBackslash(name: string, rawText: string): boolean {
   const single = rawText.replaceAll('\\\\', '/');
   const isPath = /\.(location|login\.config)$/.test(name) || /\b[a-z]\\?:\\/i.test(single);
   return (isPath ? /\\[^u\W]/ : /\\[^utnrf\W]/).test(single);
 }
 
-/** Java reads the UTF-8 bytes of "é" as "Ã©" without any warning. */
+/**
+ * Returns advice if the text looks like UTF-8 that was read as ISO-8859-1. Java silently reads "é" as "Ã©" in that
+ * case.
+ */
 function encodingAdvice(rawText: string): string | undefined {
   const isLatin1 = /[\x80-\xff]/.test(rawText) && !/[^\0-\xff]/.test(rawText);
   if (!isLatin1 || !isUtf8(Buffer.from(rawText, 'latin1'))) return undefined;
@@ -107,10 +114,11 @@ function parseOrThrow(text: string): ReturnType<typeof propertiesOf> {
   }
 }
 
-/** The parser does not report where it failed. */
+/** Finds the line with a malformed `\u` escape, because the parser does not report where it failed. */
 function lineWithMalformedEscape(text: string): number | undefined {
   const lines = linesOf(text);
-  // Without the "u" of its escapes, the text always parses, and has its properties in the same lines.
+  // Disable the `\u` escapes so that the text parses, which gives the line range of each property. Then parse each
+  // property's original lines separately to find the one that fails.
   const wrong = propertiesOf(text.replaceAll('\\u', '\\-')).find(({ startingLineNumber, endingLineNumber }) =>
     isRefused(lines.slice(startingLineNumber - 1, endingLineNumber).join('\n')),
   );

@@ -6,7 +6,7 @@ import { NOT_NEEDED, NOT_SUPPORTED } from './otherProperties';
 import { expectedText } from './settingText';
 import type { Setting } from './settingTypes';
 
-/** The settings by all of their names. */
+/** Maps every name of a setting, including its Java and librdkafka aliases, to its name in `CONFIG_TABLE`. */
 const SETTINGS_BY_NAME: ReadonlyMap<string, ConfigKey> = new Map(
   Object.entries<Setting>(CONFIG_TABLE).flatMap(([name, { javaName = name, librdkafkaName = name }]) => [
     [name, name as ConfigKey],
@@ -15,7 +15,10 @@ const SETTINGS_BY_NAME: ReadonlyMap<string, ConfigKey> = new Map(
   ]),
 );
 
-/** Never one of librdkafka's names, because they do not count everywhere. */
+/**
+ * Finds the setting whose name is closest to a misspelled one. It never suggests librdkafka's aliases, because they are
+ * accepted only in some cases.
+ */
 const nearestSetting = nameMatcher(
   Object.entries<Setting>(CONFIG_TABLE).flatMap(([name, { javaName }]) =>
     javaName === undefined ? name : [name, javaName],
@@ -26,7 +29,7 @@ const NOT_NEEDED_PREFIXES = [...NOT_NEEDED.keys()].flatMap((key) =>
   key.endsWith('*') ? key.slice(0, -1) : [],
 );
 
-/** What these classes do in Java is built in. */
+/** Matches Java's OAuth callback handler classes. Their behavior is built into this client, so they need no warning. */
 const BUILT_IN_HANDLER =
   /^org\.apache\.kafka\.common\.security\.oauthbearer\.(secured\.)?OAuthBearerLoginCallbackHandler$/;
 
@@ -69,7 +72,9 @@ const TLS_ADVICE =
   'With SSL or SASL_SSL in security.protocol, certificates are always checked. Trust your own with ssl.truststore.location; ' +
   'an empty ssl.endpoint.identification.algorithm accepts any host name.';
 
-/** Options that are not settings, our own and those of the consumers of kafka-node and kafkajs, and what to do instead. */
+/**
+ * Advice for names that users may mistake for settings: this package's options, and those of kafka-node and kafkajs.
+ */
 const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ['encoding', 'Pass { valueDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
   ['keyEncoding', 'Pass { keyDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
@@ -106,12 +111,15 @@ function adviceToPass(options: readonly string[], receiver: string): [string, st
   return options.map((name) => [name, `Pass { ${name} } as the second argument of ${receiver}.`]);
 }
 
-/** As in the JVM connector, names of this kind belong to the application and get no warning. */
+/**
+ * True if the name starts with `external`. As in the JVM connector, such properties belong to the application and cause
+ * no warning.
+ */
 export function isExternalName(name: string): boolean {
   return name.startsWith('external');
 }
 
-/** Whether it is any name of a setting. */
+/** True if the name is that of a setting or one of its aliases. */
 export function isSettingName(name: string): boolean {
   return SETTINGS_BY_NAME.has(name);
 }
@@ -136,7 +144,7 @@ export function isKnownName(name: string): boolean {
   );
 }
 
-/** More warnings about names would only hide the other warnings. */
+/** The maximum number of warnings about property names. Any more would bury the other warnings. */
 export const MAX_WARNINGS = 100;
 
 /** Warnings about properties that have no effect. */
@@ -174,7 +182,10 @@ function isNotNeeded(name: string): boolean {
   return NOT_NEEDED.has(name) || NOT_NEEDED_PREFIXES.some((prefix) => name.startsWith(prefix));
 }
 
-/** Not an error, because properties files are shared with other clients. The JVM connector only warns, too. */
+/**
+ * Builds the warning about an unknown property. As in the JVM connector, such a property is not an error, because
+ * properties files are often shared with other clients.
+ */
 function unknownNameWarning(name: string, isStray: boolean, settings: SettingsByName): string {
   const consequence = NOT_SUPPORTED.get(name);
   if (consequence !== undefined) {

@@ -7,7 +7,7 @@ const READ_PROBLEMS: ReadonlyMap<unknown, string> = new Map([
   ['EACCES', 'permission denied'],
 ]);
 
-/** Why a file cannot be read, in words that can follow "cannot read …:". */
+/** Describes why a file cannot be read, in words that can follow "cannot read …:". */
 export function readProblem(error: unknown): string {
   return READ_PROBLEMS.get(errorCode(error)) ?? errorText(error);
 }

@@ -38,23 +38,23 @@ export interface ConfigResult {
   readonly config: ResolvedConfig;
   /** How to connect to brokers, with the certificates and keys from the files in the settings. */
   readonly security: BrokerSecurity;
-  /** The same for ZooKeeper. */
+  /** How to connect to ZooKeeper, with the certificates, keys and login from the settings. */
   readonly zookeeper: ZookeeperSecurity;
-  /** Sentences for the log, mostly about settings that have no effect. */
+  /** Warnings to log, mostly about settings that have no effect. */
   readonly warnings: string[];
 }
 
 const MISPLACED_LOGIN =
   'sasl: is an option, not a setting; pass { sasl } as the second argument of the constructor';
 
-/** Checked values and defaults. Refused values are missing. */
+/** The validated value or default of each setting. Settings with invalid values have no entry. */
 type Values = Map<string, ConfigValue | undefined>;
 
 /**
- * Checks the settings of a connector, adds the defaults and reads the files of certificates and keys. If anything is wrong,
- * it throws CONFIG_INVALID with all problems.
+ * Validates the settings of a connector, applies the defaults, and reads the certificate and key files. If anything is
+ * wrong, it throws one CONFIG_INVALID that lists all problems.
  *
- * @param warnLater - gets the warnings that arise after this call, about files that have changed
+ * @param warnLater - receives warnings that arise after this call, when a changed certificate or key file is reloaded
  */
 export function resolveConfig(
   input: unknown,
@@ -86,11 +86,11 @@ export function resolveConfig(
   const zookeeper = zookeeperSecurity(checked);
   const unknownValues = new Map(unknown.map((name) => [name, given.get(name)]));
   problems.push(...insecureIgnoredSettings(checked, unknownValues, security, zookeeper));
-  // The other problems may only follow from this one.
+  // If the `sasl` option was passed as a setting, report that first, because it may be the cause of the other problems.
   if (problems.length > 0 && isLogin(given.get('sasl'))) problems.unshift(MISPLACED_LOGIN);
   if (problems.length > 0) throw configError(withFileAdvice(problems, misreadValues(input as object)));
   const givenKeys = new Set([...settings.keys()].filter((name) => given.has(name)));
-  // The loops have set a checked value for each name in the table.
+  // The cast is safe, because `readValues` and `fillDefaults` have stored a valid value for every setting.
   const config = Object.freeze({
     ...Object.fromEntries(values),
     given: givenKeys,
@@ -104,7 +104,8 @@ export function configAtCoordinator(config: ResolvedConfig): ResolvedConfig {
   const kept = [...config.given].filter((name) => appliesTo('coordinator', CONFIG_TABLE[name]));
   const values: Values = new Map(kept.map((name) => [name, config[name]]));
   fillDefaults(settings, new Map(values), values);
-  // Eager and cooperative members can share a ZooKeeper group, so they need a common strategy.
+  // A ZooKeeper group can mix eager and cooperative members. All of them therefore offer cooperative-sticky, so that
+  // they have a strategy in common at the coordinator.
   const eager = isCooperative(config) ? [] : config['partition.assignment.strategy'];
   return Object.freeze({
     ...config,
@@ -114,7 +115,7 @@ export function configAtCoordinator(config: ResolvedConfig): ResolvedConfig {
   });
 }
 
-/** Checks the given settings, and reports the others to `onMissing`. */
+/** Validates the settings that the user gave, and calls `onMissing` for each setting that was not given. */
 function readValues(
   parts: {
     readonly givenParts: GivenSettings;
@@ -135,7 +136,8 @@ function readValues(
     }
     const { isReplaced = false, problem, warning } = outcomes.get(nameOf(name)) ?? {};
     const raw = given.get(name);
-    // A template has these lines also where they are not needed, and nothing fills them in there.
+    // Skip an unused security setting that is blank or has an unresolved placeholder. Templates often contain such
+    // lines, and leave them unfilled in environments that do not need them.
     const isUnfilled = problem !== undefined || (typeof raw === 'string' && raw.trim() === '');
     if (isUnfilled && unused.includes(name)) continue;
     if (warning !== undefined) warnings.push(warning);
@@ -174,7 +176,10 @@ function securityInput(
   };
 }
 
-/** A renewed store may come with a new password, in a file that a provider reads. */
+/**
+ * Resolves the placeholders in passwords again, because a renewed key store may come with a new password in a
+ * provider's file.
+ */
 function withCurrentPasswords(values: Values, original: ReadonlyMap<string, unknown>): Values {
   const { properties, outcomes } = replacePlaceholders(original);
   const current = new Map(values);
@@ -184,7 +189,10 @@ function withCurrentPasswords(values: Values, original: ReadonlyMap<string, unkn
   return current;
 }
 
-/** The warnings of a file are not logged if its settings are refused, so the problem itself must explain. */
+/**
+ * Appends advice about misread values (encoding, backslashes) to the matching problems. The properties file's warnings
+ * are not logged when the settings are invalid, so the error itself must carry the advice.
+ */
 function withFileAdvice(problems: readonly string[], misread: ReadonlyMap<string, string>): string[] {
   return problems.map((problem) => {
     const advice = misread.get(problem.slice(0, problem.indexOf(':')));
@@ -201,7 +209,10 @@ function configError(problems: readonly string[]): ConnectorError {
   return new ConnectorError('CONFIG_INVALID', lines.join('\n'), { faults: problems });
 }
 
-/** The object's own properties. Those that are undefined count as not given, which helps with environment variables. */
+/**
+ * Returns the object's own properties. Undefined values count as not set, which is convenient with environment
+ * variables.
+ */
 function givenProperties(input: unknown): Map<string, unknown> {
   try {
     if (isPlainObject(input)) {
@@ -211,12 +222,15 @@ function givenProperties(input: unknown): Map<string, unknown> {
     // A getter or a proxy threw an error.
     throw configError([`The settings cannot be read: ${String(error)}`]);
   }
-  // Not shown, because it may contain passwords.
+  // Describe the value without quoting it, because it may contain passwords.
   const got = types.isPromise(input) ? 'a promise (await it first)' : hiddenValue(input);
   throw configError([`The settings: got ${got}; expected a plain object such as { 'group.id': 'billing' }`]);
 }
 
-/** Also true for an object from another realm, which has another prototype. */
+/**
+ * True for a plain object, including one from another realm (such as a `vm` context) with a different
+ * `Object.prototype`.
+ */
 function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
   const prototype: unknown = Object.getPrototypeOf(value);
@@ -265,7 +279,7 @@ function fillDefaults(settings: SettingsByName, given: ReadonlyMap<string, unkno
     } else {
       const { from, dividedBy = 1, atLeast = 0, atMost = MAX_INT } = setting.default;
       const value = values.get(from);
-      // The other value was refused, which has been reported.
+      // The setting that this default depends on is invalid, and that has already been reported.
       if (value === undefined) continue;
       const part = (whole: number): number =>
         Math.min(Math.max(Math.floor(whole / dividedBy), atLeast), atMost);
@@ -285,7 +299,10 @@ function lowerOthers(settings: SettingsByName, values: Values): void {
   }
 }
 
-/** The function points to an unknown property that is probably the missing setting. */
+/**
+ * Returns a function that gives a hint for a missing setting, if one of the unknown properties looks like a misspelling
+ * of it.
+ */
 function misspellingHints(unknown: readonly string[]): (name: string) => string {
   const found = new Map<string | undefined, string>(
     unknown.toReversed().map((other) => [similarName(other), other]),
@@ -324,7 +341,7 @@ function combinationProblems(
   return problems;
 }
 
-/** The limit, set by another setting, that a number violates. */
+/** Checks a number against the limits that other settings impose on it. Returns the violated limit, or undefined. */
 function violatedLimit(
   { notBelow, below }: IntSetting,
   value: number,
@@ -344,7 +361,8 @@ function violatedLimit(
 /** Warnings about settings that have no effect because of another one. */
 function combinationWarnings({ given, ignored }: GivenSettings, config: ResolvedConfig): readonly string[] {
   const membership = config['group.membership'];
-  // Settings for ZooKeeper are left in many files, and do no harm.
+  // A connector without ZooKeeper does not warn about ZooKeeper settings, because many files still have them and they
+  // are harmless.
   const unused = [...ignored.keys()].filter(
     (name) => usesZookeeper(config) || (membership === 'none' && ONLY_FOR_MEMBERS.includes(name)),
   );
@@ -389,7 +407,7 @@ function protocolWarnings(config: ResolvedConfig): string[] {
 
 const OFFSET_STORAGE = ['offsets.storage', 'dual.commit.enabled'] as const;
 
-/** Whether an ignored setting differs from the value in effect. */
+/** True if the user gave an ignored setting a value that differs from the one in effect. */
 function isOverridden(
   ignored: ReadonlyMap<string, unknown>,
   config: ResolvedConfig,

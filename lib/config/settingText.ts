@@ -2,7 +2,7 @@ import { MAX_INT } from '../common/delay';
 import { excerpt } from '../common/excerpt';
 import type { ChoiceSetting, Setting } from './settingTypes';
 
-/** What a value must be, in words that can follow "expected". */
+/** Describes the valid values of a setting, in words that can follow "expected". */
 export function expectedText(setting: Setting): string {
   switch (setting.type) {
     case 'int': {
@@ -25,7 +25,10 @@ export function expectedText(setting: Setting): string {
   }
 }
 
-/** The same for documentation, which also names the setting that limits a number. */
+/**
+ * Describes the valid values of a setting for the documentation. Unlike `expectedText`, it includes limits that other
+ * settings impose.
+ */
 export function allowedText(setting: Setting): string {
   const expected = expectedText(setting);
   if (setting.type !== 'int') return expected;
@@ -34,7 +37,7 @@ export function allowedText(setting: Setting): string {
   return `${expected}, at least the value of \`${setting.notBelow}\``;
 }
 
-/** The value if none is given; names of other settings are in backticks. */
+/** Describes the default of a setting for the documentation, with the names of other settings in backticks. */
 export function defaultText(setting: Setting): string {
   const value: Setting['default'] = setting.default;
   if (value === 'required') return 'none, this setting is required';
@@ -54,7 +57,7 @@ function withSynonyms({ choices, synonyms = {} }: ChoiceSetting): string {
   return others.length === 0 ? alternatives(choices) : `${alternatives(choices)} (also ${others.join(', ')})`;
 }
 
-/** `"a", "b" or "c"`. */
+/** Joins words in the form `"a", "b" or "c"`. */
 function alternatives(words: readonly string[]): string {
   const quoted = words.map((word) => excerpt(word));
   return [quoted.slice(0, -1).join(', '), ...quoted.slice(-1)].filter((part) => part !== '').join(' or ');
@@ -72,7 +75,7 @@ export function syntaxAdvice(value: string): string | undefined {
   return undefined;
 }
 
-/** For a value from a properties file that contained a single backslash. */
+/** The advice for a value in a properties file that lost a backslash because it was not doubled. */
 export const BACKSLASH_ADVICE = String.raw`as in Java, a backslash in a properties file starts an escape and is removed ("\k" is "k", and "\t" is a tab); write "\\" for each, or "/" in a path`;
 
 /** The warning about settings that have no effect. */

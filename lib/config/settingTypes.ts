@@ -14,19 +14,31 @@ interface SettingBase {
     | 'org.apache.kafka.common.config.SslConfigs'
     | 'org.apache.zookeeper.client.ZKClientConfig'
     | 'this package';
-  /** The name of the same setting in the Java consumer. Both names work in all groups. */
+  /** The name of the same setting in the Java consumer. Both names work in every kind of group. */
   readonly javaName?: string;
-  /** Its name in librdkafka, which counts only where the setting is needed and missing. */
+  /**
+   * The name of the same setting in librdkafka. It is used only if the setting is needed and not given under its own
+   * name.
+   */
   readonly librdkafkaName?: string;
-  /** The kinds of member that it applies to. In others, its value is not even checked. Default: all. */
+  /**
+   * The kinds of member that the setting applies to. For other kinds, its value is ignored and not validated. Default:
+   * all kinds.
+   */
   readonly kinds?: readonly MemberKind[];
-  /** A boolean setting. Unless it is true, this one has no effect and is not checked. Null counts as not given. */
+  /**
+   * The name of a boolean setting that enables this one. While that setting is false, this one is ignored and not
+   * validated. A null value of this setting counts as not set.
+   */
   readonly needs?: string;
-  /** A blank text or null counts as not given. */
+  /** If true, a blank string or null counts as not set. */
   readonly emptyIsUnset?: true;
 }
 
-/** The default is a part of another setting's value, or all of it, within these limits. */
+/**
+ * A default that is derived from another setting: the value of `from`, divided by `dividedBy`, and clamped to `atLeast`
+ * and `atMost`.
+ */
 export interface DefaultFrom {
   readonly from: string;
   readonly dividedBy?: number;
@@ -34,7 +46,7 @@ export interface DefaultFrom {
   readonly atMost?: number;
 }
 
-/** The default is this text. */
+/** A literal default for a string setting. The wrapper distinguishes it from keywords such as `'none'`. */
 export interface DefaultText {
   readonly text: string;
 }
@@ -42,15 +54,20 @@ export interface DefaultText {
 interface IntRules {
   readonly min: number;
   readonly default: number | DefaultFrom;
-  /** Another setting, which must not be greater than this one. */
+  /** The name of another setting whose value is the minimum for this one. */
   readonly notBelow?: string;
-  /** If that setting is greater, it is lowered to this one instead of being an error. */
+  /**
+   * If true, and the `notBelow` setting is greater than this one, it is lowered to this value instead of causing an
+   * error.
+   */
   readonly lowersOther?: true;
-  /** Another setting, which must be greater than this one. */
+  /** The name of another setting whose value must be greater than this one. */
   readonly below?: string;
-  /** Smaller values are accepted, but count as this one. */
+  /** Valid values below this number are raised to it. */
   readonly raisedTo?: number;
-  /** Java reads it as a long. Values beyond an int are accepted, but count as the largest int. */
+  /**
+   * True if Java reads the setting as a long. Values above the largest 32-bit integer are accepted, and capped at it.
+   */
   readonly isLong?: true;
 }
 
@@ -60,7 +77,7 @@ export interface IntSetting extends SettingBase, IntRules {
   readonly inCoordinatorGroups?: Partial<IntRules>;
 }
 
-/** The default is whether another setting has this value. */
+/** A default that is true if the setting named in `trueIf` has the value `is`, and false otherwise. */
 export interface DefaultTrueIf {
   readonly trueIf: string;
   readonly is: string;
@@ -76,56 +93,67 @@ export interface BooleanSetting extends SettingBase, BooleanRules {
 }
 
 interface StringRules {
-  /** `required`: there is no default; `generated`: a new value for each connector; `none`: no value. */
+  /**
+   * The default. `required` means that the user must set a value, `generated` that each connector creates its own, and
+   * `none` that the setting stays unset.
+   */
   readonly default: 'required' | 'generated' | 'none' | DefaultFrom | DefaultText;
   /** Describes valid values, for messages and documentation. */
   readonly expected: string;
-  /** What is wrong with the text; undefined if it is valid. */
+  /** Returns what is wrong with a value, or undefined if it is valid. */
   readonly problem: (text: string) => string | undefined;
 }
 
 export interface StringSetting extends SettingBase, StringRules {
   readonly type: 'string';
-  /** No message may show any part of the value, so `problem` must not quote it. */
+  /** True if the value is a secret. No message may show any part of it, so `problem` must not quote it. */
   readonly secret?: true;
-  /** The value is a secret if it contains an "@", because some users write `user:password@` as in a URL. */
+  /**
+   * True to treat the value as a secret if it contains an "@", because some users write `user:password@` as in a URL.
+   */
   readonly secretWithAt?: true;
-  /** The text is a list with commas, so programs may also give an array of strings. */
+  /** True if the value is a comma-separated list, which programs may also pass as an array of strings. */
   readonly takesArray?: true;
   readonly inCoordinatorGroups?: Partial<StringRules>;
 }
 
 interface ChoiceRules {
   readonly choices: readonly string[];
-  /** One of the choices, or `none` for no value. */
+  /** The default: one of the choices, or `none` to leave the setting unset. */
   readonly default: string;
 }
 
 interface ChoiceWords {
-  /** Other words for the choices. */
+  /** Maps alternative spellings to the choices that they stand for. */
   readonly synonyms?: Readonly<Record<string, string>>;
-  /** What to say about common wrong values, in upper or lower case. Of a value with a colon, the part before it counts. */
+  /**
+   * Hints for common invalid values, matched case-insensitively. If a value contains a colon, only the part before it
+   * is matched.
+   */
   readonly hints?: Readonly<Record<string, string>>;
 }
 
 export interface ChoiceSetting extends SettingBase, ChoiceRules, ChoiceWords {
   readonly type: 'choice';
   readonly ignoreCase?: true;
-  /** One more choice, which is a fixed prefix with an argument after it. */
+  /** An additional choice that consists of a fixed prefix and an argument, such as `by_duration:PT1H`. */
   readonly prefixed?: {
     readonly prefix: string;
     /** Describes valid arguments, for messages and documentation. */
     readonly expected: string;
-    /** What is wrong with the argument; undefined if it is valid. */
+    /** Returns what is wrong with the argument, or undefined if it is valid. */
     readonly problem: (argument: string) => string | undefined;
   };
   readonly inCoordinatorGroups?: Pick<ChoiceRules, 'default'>;
 }
 
-/** An ordered list of choices, separated by commas. Words that are no choice are dropped if others are left. */
+/**
+ * A setting whose value is an ordered, comma-separated list of choices. Unsupported items are dropped, as long as a
+ * supported one remains.
+ */
 export interface ListSetting extends SettingBase, ChoiceRules, ChoiceWords {
   readonly type: 'list';
-  /** The list must have exactly one element. */
+  /** True if the list must have exactly one element. */
   readonly isSingle: boolean;
   readonly inCoordinatorGroups?: Pick<ListSetting, 'isSingle' | 'choices'> & ChoiceWords;
 }
@@ -135,7 +163,7 @@ export type Setting = IntSetting | BooleanSetting | StringSetting | ChoiceSettin
 /** Settings by name. */
 export type Settings = Readonly<Record<string, Setting>>;
 
-/** The type of a checked value. */
+/** The type of a setting's value after validation. */
 export type ValueOf<S extends Setting> = S extends { default: 'generated' | 'none' }
   ? GivenValueOf<S> | undefined
   : GivenValueOf<S>;

@@ -15,14 +15,17 @@ interface ValidValue {
 /** A checked value, or what is wrong with the given one. */
 export type ReadValue = ValidValue | { readonly problem: string };
 
-/** A checked value, or why it is wrong, if there is more to say than what is expected. */
+/**
+ * A valid value, or the reason why the value is invalid. `why` is undefined if there is nothing to add to the list of
+ * valid values.
+ */
 type Checked = ValidValue | { readonly why: string | undefined };
 
 const INVALID: Checked = { why: undefined };
 
 /**
- * Checks one value, which can be typed or the text from a properties file. Spaces around a text are ignored, as in JVM
- * connectors from 0.9 on, but not around a secret.
+ * Validates one value, which can be typed or be text from a properties file. As in JVM connectors since 0.9,
+ * surrounding spaces are trimmed. Secrets are not trimmed.
  */
 export function readSettingValue(
   setting: Setting,
@@ -80,7 +83,7 @@ function checkChoice(setting: ChoiceSetting, given: unknown): Checked {
   return choice === undefined ? { why: hintAbout(setting, given) } : { value: choice };
 }
 
-/** Java takes a list as text with commas, and programs may also give an array. */
+/** Validates a list, given either as comma-separated text (as in Java) or as an array. */
 function checkList(setting: ListSetting, given: unknown): Checked {
   const words: unknown = typeof given === 'string' ? given.split(',').map(javaTrim) : given;
   if (!isListOfWords(words)) return INVALID;
@@ -90,7 +93,7 @@ function checkList(setting: ListSetting, given: unknown): Checked {
   if (first === -1 || (setting.isSingle && words.length > 1)) {
     return { why: unsupported.map((word) => hintAbout(setting, word)).find((hint) => hint !== undefined) };
   }
-  // Known alternatives that are less preferred need no warning.
+  // An unsupported item causes no warning if it is a known value and is listed after a supported one.
   const preferred = new Set(words.slice(0, first));
   const dropped = unsupported.filter((word) => preferred.has(word) || hintAbout(setting, word) === undefined);
   const value = [...new Set(choices)].filter((choice) => choice !== undefined);
@@ -133,7 +136,8 @@ function checkString(setting: StringSetting, given: unknown): Checked {
 }
 
 function problemText(setting: Setting, raw: unknown, why: string | undefined, mayBeSecret: boolean): string {
-  // Only the checks of free text quote parts of it, and not if they know that it is secret.
+  // If the value may be a secret, drop a reason that quotes it. Only the validators of string settings quote their
+  // input, and those of known secrets never do.
   const revealsValue =
     mayBeSecret && setting.type === 'string' && !isSecret(setting, raw) && why?.includes('"');
   const reason = why === undefined || revealsValue ? '' : `: ${why}`;

@@ -1,7 +1,10 @@
 import { refuseText } from '../common/parseProblem';
 import type { Credentials } from '../zookeeper/sessionTypes';
 
-/** Reads `digest:user:password`. Messages show no part of the text: if the scheme is missing, it starts with the user. */
+/**
+ * Parses `digest:user:password`. Error messages never quote the text, not even the scheme, because if the scheme is
+ * missing, the first part is the user name.
+ */
 export function parseZookeeperAuth(text: string): Credentials {
   const [scheme, user, ...password] = text.split(':');
   if (text === '') refuse('it is empty');

@@ -10,7 +10,7 @@ import { addProblem, isRefused, warnNoEffect, type SecurityInput } from './secur
 const SERVICE_NAME = 'sasl.kerberos.service.name';
 const USER = ['sasl.username', 'sasl.password'] as const;
 
-/** The login for a protocol with SASL. If it reports problems, its result must not be used. */
+/** Builds the SASL login for brokers. If it adds to `input.problems`, the result must not be used. */
 export function brokerLogin(input: SecurityInput, custom: SaslLogin | undefined): SaslSettings | undefined {
   const user = USER.filter((name) => input.valueOf(name) !== undefined);
   const whyUnused = custom === undefined ? whyNoUser(input) : 'the option sasl replaces it';
@@ -29,7 +29,7 @@ export function brokerLogin(input: SecurityInput, custom: SaslLogin | undefined)
   return mechanism === 'GSSAPI' ? withKerberos(input, entry) : passwordSettings(input, mechanism, entry);
 }
 
-/** Why `sasl.username` would not be used; null if it would. */
+/** Returns the reason why `sasl.username` would be ignored, or null if it would be used. */
 function whyNoUser(input: SecurityInput): string | null {
   if (input.isGiven('sasl.jaas.config')) return 'sasl.jaas.config is set';
   const mechanism = input.valueOf('sasl.mechanism') ?? (input.isGiven(SERVICE_NAME) ? 'GSSAPI' : null);
@@ -76,7 +76,7 @@ function customLogin(input: SecurityInput, custom: SaslLogin): DescribedLogin {
   };
 }
 
-/** Without an entry, the tickets are those that the Kerberos library finds by itself. */
+/** Builds a Kerberos login. If there is no JAAS entry, the Kerberos library uses its default ticket cache. */
 function withKerberos(input: SecurityInput, entry?: BrokerEntry): DescribedLogin | undefined {
   const credentials = entry ? kerberosCredentials(input, entry.setting, entry.options) : {};
   const serviceName = serviceNameOf(input, entry?.options.get('serviceName'));

@@ -10,7 +10,9 @@ import { addProblem, warnNoEffect, type SecurityInput } from './securityInput';
 import { tlsSettings } from './tlsContext';
 
 const TLS_KEYS = keysOf(TLS_SETTINGS).filter((name) => name !== 'security.protocol');
-/** The JAAS file may be meant for ZooKeeper. */
+/**
+ * The SASL settings that apply only to brokers. The JAAS file is excluded, because it may also be meant for ZooKeeper.
+ */
 const SASL_KEYS = keysOf(SASL_SETTINGS).filter((name) => name !== JAAS_FILE);
 
 /** The settings that have no effect with this value of `security.protocol`. */
@@ -22,10 +24,13 @@ export function unusedSettings(given: unknown): readonly string[] {
   return [...(protocol.endsWith('SSL') ? [] : TLS_KEYS), ...(protocol.startsWith('SASL') ? [] : SASL_KEYS)];
 }
 
-/** How to connect to brokers. Reads the store files. If it reports problems, its result must not be used. */
+/**
+ * Builds the TLS and SASL settings for brokers, and reads the key and trust stores. If it adds to `input.problems`, the
+ * result must not be used.
+ */
 export function brokerSecurity(input: SecurityInput, logins: LoginOptions): BrokerSecurity {
   const protocol = input.valueOf('security.protocol');
-  // The value was refused, so it is not known which of the other settings matter.
+  // `security.protocol` is invalid, which has been reported. Skip the other checks, which depend on it.
   if (protocol === undefined) return PLAINTEXT;
   const hasTls = protocol === 'SSL' || protocol === 'SASL_SSL';
   const hasSasl = protocol === 'SASL_PLAINTEXT' || protocol === 'SASL_SSL';

@@ -24,11 +24,11 @@ type Situation = keyof typeof CONSEQUENCES;
 /** An unsupported property that would make a connection more secure, so ignoring it is unsafe. */
 interface InsecureSetting {
   readonly about: Situation;
-  /** Values that are safe to ignore, besides empty and false ones. */
+  /** Matches values that are safe to ignore. Empty and false values are always safe. */
   readonly harmless?: RegExp | undefined;
-  /** If the value is an object with options of Node's TLS: those that must not be ignored. */
+  /** For a property whose value is an object of Node's TLS options: the option names that make it unsafe to ignore. */
   readonly options?: readonly string[];
-  /** Supported settings with the same effect. One of them is enough. */
+  /** Supported settings with the same effect. If any of them is set, the property is safe to ignore. */
   readonly replacedBy?: readonly ConfigKey[];
   readonly expected: string;
 }
@@ -53,10 +53,13 @@ const SUITES: InsecureSetting = {
 
 const TLS_OPTIONS = /^(ssl|tls)(Options)?$/;
 
-/** What Kafka Connect, Spark and Spring put before the settings of a consumer. */
+/** Matches the prefixes that Kafka Connect, Spark and Spring put before the names of consumer settings. */
 const PREFIX = /^(spring[._])?(kafka[._])?(consumer[._])?(override[._]|properties[._])?/i;
 
-/** Properties of the Java clients of Kafka and ZooKeeper, of kafka-node, librdkafka and kafka-python, and likely guesses. */
+/**
+ * Security properties of other clients (Java's Kafka and ZooKeeper clients, kafka-node, librdkafka, kafka-python), and
+ * names that users are likely to guess.
+ */
 const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
   [
     /^(ssl|tls)(Options|\.enabled?)?$/,
@@ -70,7 +73,8 @@ const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
         'SASL_SSL or SASL_PLAINTEXT in security.protocol, and a login such as sasl.mechanism, sasl.username and sasl.password',
     },
   ],
-  // These two match only after a prefix.
+  // `security.protocol` itself is supported. The next two rules catch it when it has a prefix, as in
+  // `consumer.security.protocol`.
   [
     /^security\.protocol$/,
     {
@@ -119,7 +123,7 @@ const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
       expected: 'the trusted certificates in zookeeper.ssl.truststore.location',
     },
   ],
-  // Unlike ssl.protocol for brokers, it is also the default of the enabled versions.
+  // Unlike `ssl.protocol` for brokers, this property also determines ZooKeeper's default for the enabled TLS versions.
   [
     /^zookeeper\.ssl\.protocol$/,
     {
@@ -131,7 +135,10 @@ const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
   ],
 ];
 
-/** Settings that must not be ignored if they are misspelt. Those that are required in their situation need no entry. */
+/**
+ * This package's security settings, for which a misspelled name is an error. Required settings need no entry here,
+ * because they are reported as missing anyway.
+ */
 const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: RegExp])[] = [
   ['security.protocol', 'brokers without TLS', /^(SASL_)?PLAINTEXT$/i],
   ['security.protocol', 'brokers without SASL', /^PLAINTEXT$/i],
@@ -146,7 +153,8 @@ const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: Reg
   ['java.security.auth.login.config', 'brokers with SASL'],
   ['java.security.auth.login.config', 'zookeeper without SASL'],
   ['zookeeper.sasl.clientconfig', 'zookeeper without SASL'],
-  // Names such as zookeeper.path are similar, too.
+  // Require a value that starts with "digest:", because harmless names such as zookeeper.path also resemble
+  // zookeeper.auth.
   ['zookeeper.auth', 'zookeeper without SASL', /^(?!digest:)/i],
   ['zookeeper.set.acl', 'zookeeper'],
   ['zookeeper.ssl.client.enable', 'zookeeper without TLS'],
@@ -176,7 +184,7 @@ export function insecureIgnoredSettings(
         (options ? hasOption(value, options) : isEnabled(value, harmless)) &&
         !replacedBy.some((other) => input.isGiven(other)),
     );
-    // The message about a missing setting may already point to this name.
+    // Do not report the property again if the error about a missing setting already names it.
     if (!rule || input.problems.some((problem) => problem.includes(`(found ${excerpt(name)}`))) return [];
     const subject = foreign.length > 0 ? `${name}: it is not supported` : `${excerpt(name)}: it is unknown`;
     return [`${subject}, so ${CONSEQUENCES[rule.about]}; expected ${rule.expected}`];

@@ -7,7 +7,7 @@ import { addProblem, type SecurityInput } from './securityInput';
 
 const SCRAM_LOGIN_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 
-/** The login modules that this package replaces, by mechanism. */
+/** The Java login module that a JAAS entry must name for each SASL mechanism. */
 const MODULES = {
   GSSAPI: KERBEROS_LOGIN_MODULE,
   OAUTHBEARER: 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule',
@@ -23,8 +23,8 @@ export interface BrokerEntry extends JaasEntry {
 }
 
 /**
- * The JAAS entry for brokers: `sasl.jaas.config`, or else from the section KafkaClient of the JAAS file. Undefined if a
- * problem was reported, here or before.
+ * Returns the JAAS entry for brokers, from `sasl.jaas.config` or else from the KafkaClient section of the JAAS file.
+ * Returns undefined if a problem was reported, by this call or an earlier one.
  */
 export function brokerEntry(input: SecurityInput, mechanism: keyof typeof MODULES): BrokerEntry | undefined {
   const expectedModule = MODULES[mechanism];
@@ -39,7 +39,7 @@ export function brokerEntry(input: SecurityInput, mechanism: keyof typeof MODULE
   if (entries === undefined) return undefined;
   const entry =
     entries.find(({ module }) => module === expectedModule) ??
-    // Java's PLAIN takes the name and the password from this module, too.
+    // As in Java, the PLAIN mechanism also accepts a user name and password from ScramLoginModule.
     entries.find(({ module }) => mechanism === 'PLAIN' && module === SCRAM_LOGIN_MODULE);
   if (entry !== undefined) return { ...entry, setting };
   const [other] = entries;
@@ -48,7 +48,10 @@ export function brokerEntry(input: SecurityInput, mechanism: keyof typeof MODULE
   return undefined;
 }
 
-/** Without sasl.mechanism, the module is more likely to be right than the default. */
+/**
+ * Suggests the `sasl.mechanism` that matches the entry's login module, if the user set none. In that case the module is
+ * more likely to be right than the default mechanism.
+ */
 function expectedInstead(input: SecurityInput, entry: JaasEntry | undefined): string | undefined {
   const fitting = Object.entries(MODULES).filter(([, module]) => module === entry?.module);
   if (input.isGiven('sasl.mechanism') || fitting.length === 0) return undefined;
@@ -67,12 +70,15 @@ function wrongModule(input: SecurityInput, module: string): string {
       input.valueOf('sasl.mechanism') ?? `missing${input.hintFor('sasl.mechanism')}, which means GSSAPI`;
     return `the login module is ${module}, but sasl.mechanism is ${mechanism}`;
   }
-  // Anything else may be a password in the wrong place.
+  // Show the name only if it looks like a login module, because other text may be a misplaced password.
   const shown = /^[\w.$]+LoginModule$/.test(module) ? ` ${excerpt(module)}` : '';
   return `the login module${shown} is not supported, but the option sasl can replace it`;
 }
 
-/** Reads an entry of PlainLoginModule or ScramLoginModule. If it reports problems, its result must not be used. */
+/**
+ * Reads the credentials from an entry of PlainLoginModule or ScramLoginModule. If it adds to `input.problems`, the
+ * result must not be used.
+ */
 export function passwordSettings(
   input: SecurityInput,
   mechanism: SaslMechanism,

@@ -16,7 +16,10 @@ export type JaasKey = typeof JAAS_FILE | 'sasl.jaas.config';
 
 const MAX_BYTES = 1024 * 1024;
 
-/** Java replaces `${name}` in a file's values with a system property. These have a meaning without a JVM. */
+/**
+ * Java replaces `${name}` in the values of a JAAS file with a system property. These are the properties that can be
+ * emulated in Node.
+ */
 const SYSTEM_PROPERTIES: ReadonlyMap<string, () => string> = new Map([
   ['user.home', homedir],
   ['user.name', () => userInfo().username],
@@ -25,7 +28,10 @@ const SYSTEM_PROPERTIES: ReadonlyMap<string, () => string> = new Map([
   ['/', () => sep],
 ]);
 
-/** The entries of a section of the JAAS file, or none. Undefined if no file is given, or if a problem was reported. */
+/**
+ * Returns the entries in a section of the JAAS file, or an empty list if there is no such section. Returns undefined if
+ * no file is configured, or if a problem was reported.
+ */
 export function jaasSection(
   input: SecurityInput,
   section: string,
@@ -33,17 +39,18 @@ export function jaasSection(
 ): readonly JaasEntry[] | undefined {
   const location = input.valueOf(JAAS_FILE);
   if (location === undefined) return undefined;
-  // In Java, a second "=" means that no other JAAS files are read.
+  // Strip a leading "=". In Java, `java.security.auth.login.config==path` means that no other JAAS files are read.
   const path = location.replace(/^=/, '');
   try {
     return (parseJaasFile(textAt(path)).get(section) ?? []).map(expanded);
   } catch (error) {
-    // Neither the path nor the system's message is shown: the value may be a login that belongs in sasl.jaas.config.
+    // Show neither the path nor the system's error message, because the "path" may be a login that was meant for
+    // sasl.jaas.config.
     const wrong = ConnectorError.is(error)
       ? error.context.faults?.[0]
       : `cannot read the file (${String(errorCode(error))})`;
     const problem = `${JAAS_FILE}: ${String(wrong)}; expected the path of a JAAS file with sections such as KafkaClient { … };`;
-    // Brokers and ZooKeeper use the same file.
+    // The file is read for both the brokers and ZooKeeper, so avoid reporting the same problem twice.
     if (!input.problems.includes(problem)) input.problems.push(problem + alternative);
     return undefined;
   }

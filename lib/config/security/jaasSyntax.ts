@@ -8,7 +8,7 @@ export interface JaasEntry {
   readonly repeated: ReadonlySet<string>;
 }
 
-/** With a single login module they all mean the same, and the Kafka clients accept all of them. */
+/** The JAAS control flags. The Kafka clients accept all of them, and with a single login module they are equivalent. */
 const CONTROL_FLAGS = ['REQUIRED', 'REQUISITE', 'SUFFICIENT', 'OPTIONAL'];
 
 /** Reads exactly one `<module> <flag> <name>=<value> … ;` as the Kafka clients do. */
@@ -69,7 +69,10 @@ function readEntry(tokens: JaasTokens, where = (): string => ''): JaasEntry {
   return { module, options, repeated };
 }
 
-/** Reasons do not quote the text: after a wrong quote or space, any part of it may belong to a password. */
+/**
+ * Throws a JAAS syntax error. `reason` must not quote the input, because after a misplaced quote or space, any part of
+ * it may belong to a password.
+ */
 function refuse(reason: string): never {
   refuseText('a JAAS login', reason);
 }
@@ -82,7 +85,7 @@ class JaasTokens {
     this.#tokens = tokens;
   }
 
-  /** The line of the last token that was taken, after which something else was expected. */
+  /** Returns the line number of the last consumed token, for error messages. */
   line(): number {
     return this.#tokens[Math.max(this.#at - 1, 0)]?.line ?? 1;
   }
@@ -91,7 +94,7 @@ class JaasTokens {
     return this.#at === this.#tokens.length;
   }
 
-  /** Moves on if the next token is this character. */
+  /** Consumes the next token if it is the given character, and returns true if it did. */
   take(character: string): boolean {
     const token = this.#tokens[this.#at];
     if (token?.kind !== 'character' || token.character !== character) return false;
@@ -99,7 +102,7 @@ class JaasTokens {
     return true;
   }
 
-  /** Moves on if the next token is a text. */
+  /** Consumes and returns the next token if it is a word or quoted string. Otherwise returns undefined. */
   takeText(): string | undefined {
     const token = this.#tokens[this.#at];
     if (token?.kind !== 'text') return undefined;
@@ -114,7 +117,7 @@ type JaasToken = { readonly line: number } & (
   | { readonly kind: 'character'; readonly character: string }
 );
 
-/** Escapes besides the octal ones. After a backslash, any other character means itself. */
+/** The backslash escapes other than octal ones. Any other character after a backslash stands for itself. */
 const ESCAPES: Readonly<Record<string, string>> = {
   a: '\u0007',
   b: '\b',
@@ -126,22 +129,25 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Everything except spaces, quotes, "/", ";", "=" and U+0081 to U+009F. Java's tokenizer has no class for the last ones,
- * so each of them is a token.
+ * Matches an unquoted word: any characters except spaces, quotes, "/", ";", "=" and U+0081 to U+009F. Java's tokenizer
+ * assigns no class to U+0081 to U+009F, so each of those is a token by itself.
  */
 const WORD = /[!#-&(-.0-:<>-\u0080\u00a0-\uffff]+/y;
-/** The same without braces. */
+/** Matches an unquoted word in a JAAS file. It is the same as `WORD`, except that braces also end a word. */
 const WORD_IN_FILE = /[!#-&(-.0-:<>-z|~-\u0080\u00a0-\uffff]+/y;
-/** As in Java, including control characters. */
+/** Matches white space. As in Java, control characters count as white space. */
 const BLANKS = /[^!-\uffff]+/y;
-/** A single slash also starts a comment. If a line break follows directly, the comment includes it. */
+/**
+ * Matches a comment. As in Java's tokenizer, a single slash also starts a line comment, and a line break directly after
+ * that slash does not end it.
+ */
 const COMMENT = /\/\*[^]*?(?:\*\/|$)|\/[^]?[^\n\r]*/y;
-/** Also ends at the end of the line or of the text. */
+/** Matches a quoted string. If the closing quote is missing, the string ends at the end of the line or of the input. */
 const QUOTED = /(["'])((?:\\[^]|(?!\1)[^\\\n\r])*)\\?(?:\1|(?=[\n\r])|$)/y;
 
 /**
- * The tokens that the Kafka clients get from Java's StreamTokenizer, so that a text means the same here, even a strange
- * one.
+ * Splits the text into the same tokens as Java's StreamTokenizer does in the Kafka clients, so that even unusual input
+ * has the same meaning here.
  */
 function jaasTokens(text: string, wordPattern: RegExp): JaasToken[] {
   const tokens: JaasToken[] = [];

@@ -13,7 +13,7 @@ const EXPECTED = 'useKeyTab=true with keyTab="…" and principal="…", or useTi
 const KEYTAB_VARIABLE = 'KRB5_CLIENT_KTNAME';
 const FILE_PREFIX = /^(wr)?file:/i;
 
-/** Reads the options of a Krb5LoginModule. If it reports problems, its result must not be used. */
+/** Reads the options of a Krb5LoginModule. If it adds to `input.problems`, the result must not be used. */
 export function kerberosCredentials(
   input: SecurityInput,
   setting: JaasKey,
@@ -31,7 +31,10 @@ export function kerberosCredentials(
   return { principal, ticketCache: options.get('ticketCache') };
 }
 
-/** For a login from a ticket cache, which the Kerberos library renews only if the environment names a keytab. */
+/**
+ * Warns that a login from a ticket cache will expire. There is no warning if `KRB5_CLIENT_KTNAME` names a usable
+ * keytab, because the Kerberos library then renews the ticket.
+ */
 export function warnNoRenewal({ warnings }: SecurityInput, problemInEntry?: string): void {
   const fallback = process.env[KEYTAB_VARIABLE]?.replace(FILE_PREFIX, '');
   const fallbackProblem = fallback ? keytabProblem(fallback, KEYTAB_VARIABLE) : undefined;
@@ -49,7 +52,7 @@ export function warnNoRenewal({ warnings }: SecurityInput, problemInEntry?: stri
 
 function keytabProblem(path: string | undefined, source: string): string | undefined {
   if (path === undefined) return 'keyTab is missing';
-  // It would log in as the user of the process instead.
+  // On Windows, the keytab would be ignored, and the client would log in as the user who runs the process.
   if (process.platform === 'win32') return 'Windows cannot use a keytab';
   try {
     accessSync(path, constants.R_OK);

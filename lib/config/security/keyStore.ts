@@ -9,12 +9,15 @@ import { certificatesOf, opensslReason, pemParts, shownSubject, whyMissing, type
 import { addProblem, isForBrokers, isRefused, warnNoEffect, type SecurityInput } from './securityInput';
 import { readStoreFile, type KeyPair, addFileProblem, type StoreFile, STORE_ROLES } from './storeFile';
 
-/** Each key that is rejected costs a connection. */
+/** The maximum number of keys to try from one key store. Each key that a server rejects costs a connection attempt. */
 const MAX_KEYS = 8;
 
-/** The client's keys with their certificates, in the order in which to try them; none if a problem was reported. */
+/**
+ * Returns the client's keys with their certificates, in the order in which to try them. The list is empty if there is
+ * no key store, or if a problem was reported.
+ */
 export function keyPairs(input: SecurityInput): readonly KeyPair[] {
-  // The store has another type, so it is already known to be unusable.
+  // An unsupported `ssl.keystore.type` has already been reported, so do not try to read the store.
   if (isRefused(input, 'ssl.keystore.type')) return [];
   const type = input.valueOf('ssl.keystore.type');
   const before = input.problems.length;
@@ -32,7 +35,7 @@ export function keyPairs(input: SecurityInput): readonly KeyPair[] {
   return pair ? [pair] : [];
 }
 
-/** Refuses the same combinations as the Kafka clients. */
+/** Reports the same invalid combinations of key store settings as the Java clients do. */
 function checkCombination(input: SecurityInput, type = 'PEM'): void {
   const has = (name: ConfigKey): boolean => input.isGiven(name);
   const location = has('ssl.keystore.location');
@@ -66,7 +69,7 @@ function checkCombination(input: SecurityInput, type = 'PEM'): void {
 
 const CLIENT_AUTHENTICATION = '1.3.6.1.5.5.7.3.2';
 
-/** Keys and certificates from a JKS or PKCS12 file; none if a problem was reported. */
+/** Reads keys and certificates from a JKS or PKCS12 file. Returns an empty list if a problem was reported. */
 function javaKeyPairs(input: SecurityInput, file: StoreFile): KeyPair[] {
   const store = openStore(input, file);
   if (!store || isRefused(input, 'ssl.key.password')) return [];
@@ -78,7 +81,7 @@ function javaKeyPairs(input: SecurityInput, file: StoreFile): KeyPair[] {
   }
   const first = openKey(input, file, store, stored);
   if (!first) return [];
-  // Another key may have another password, and is then not meant for this client.
+  // Silently skip additional keys that cannot be opened. A key with a different password is not meant for this client.
   const more = spare.flatMap(
     (key) => openKey({ ...input, problems: [], warnings: [] }, file, store, key) ?? [],
   );
@@ -110,7 +113,8 @@ function openKey(
   const name = 'ssl.key.password';
   const keyPassword = input.valueOf(name);
   const own = passwordVariants(keyPassword);
-  // keytool ignores -keypass for PKCS12, so settings often contain a key password that was never applied.
+  // For PKCS12, also try the store's password. keytool ignores -keypass for that format, so `ssl.key.password` often
+  // holds a password that was never applied to the key.
   const mayShare = keyPassword === undefined || file.kind === 'PKCS12';
   const shared = mayShare ? passwordVariants(input.valueOf('ssl.keystore.password') ?? '') : [];
   const opened = tryPasswords(input, file, new Set([...own, ...shared]), (password) => ({
@@ -145,13 +149,14 @@ function openKey(
 interface Source {
   readonly name: ConfigKey;
   readonly text: string;
-  /** How a message about the text starts. */
+  /** The start of an error message about this text. */
   readonly subject: string;
   readonly expected: string;
 }
 
 /**
- * Key and certificate from PEM, in one file or in two texts; undefined if there are none, or if a problem was reported.
+ * Reads a key and its certificate chain from a PEM file, or from the two inline PEM settings. Returns undefined if
+ * neither is configured, or if a problem was reported.
  */
 function pemKeyPair(input: SecurityInput, file: StoreFile | undefined): KeyPair | undefined {
   const sources = file ? sourcesInFile(file) : sourcesInText(input);
@@ -249,7 +254,7 @@ const OUTDATED_CIPHER =
   '; if it is encrypted with DES, RC2 or RC4, which Node no longer has, convert it with ' +
   '"openssl pkcs8 -topk8 -v2 aes256 -provider legacy -provider default -in old.pem -out new.pem"';
 
-/** Tries the password as it is, and then as Java reads it. */
+/** Decrypts a private key. It tries the exact password first, and then the password trimmed as Java trims it. */
 function decryptedKey({ text: key }: PemBlock, password: string): KeyObject {
   try {
     return createPrivateKey({ key, passphrase: password });

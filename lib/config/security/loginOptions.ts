@@ -5,10 +5,16 @@ export interface LoginOptions {
   readonly sasl?: SaslLogin;
 }
 
-/** RFC 4422 allows only 20 characters in upper case, but Kafka does not enforce that. */
+/**
+ * Matches the name of a SASL mechanism. RFC 4422 allows at most 20 characters and no lower case, but Kafka does not
+ * enforce that.
+ */
 const MECHANISM_NAME = /^[\w-]{1,100}$/;
 
-/** The value is not shown, because other clients take a user name and password in an option of this name. */
+/**
+ * Validates the `sasl` option. The message does not show its value, because other clients take a user name and password
+ * in an option of this name.
+ */
 export function loginProblems(sasl: unknown): string[] {
   if (sasl === undefined) return [];
   const { mechanism, exchange } = (sasl ?? {}) as Partial<Record<keyof SaslLogin, unknown>>;

@@ -19,7 +19,10 @@ const ENDPOINT = 'sasl.oauthbearer.token.endpoint.url';
 const EXTENSION = 'extension_';
 const MAX_TOKEN_BYTES = 1 << 20;
 
-/** Options of the login module, and the settings of newer Java clients that take precedence. */
+/**
+ * Maps options of the OAuth login module to the equivalent settings of newer Java clients. The settings take
+ * precedence.
+ */
 const CREDENTIALS = {
   clientId: 'sasl.oauthbearer.client.credentials.client.id',
   clientSecret: 'sasl.oauthbearer.client.credentials.client.secret',
@@ -28,7 +31,9 @@ const CREDENTIALS = {
 
 type Entry = Pick<BrokerEntry, 'setting' | 'options'>;
 
-/** OAUTHBEARER as the settings describe it (KIP-768). If it reports problems, its result must not be used. */
+/**
+ * Builds an OAUTHBEARER login from the settings (KIP-768). If it adds to `input.problems`, the result must not be used.
+ */
 export function oauthLogin(input: SecurityInput): DescribedLogin | undefined {
   const url = endpointUrl(input);
   if (url === undefined) return undefined;
@@ -45,7 +50,7 @@ export function oauthLogin(input: SecurityInput): DescribedLogin | undefined {
   return login && { ...login, who: 'the token', source: `${ENDPOINT} and ${entry.setting}` };
 }
 
-/** No message shows the value, which may contain a password. */
+/** Validates the URL of the token endpoint. Error messages never show the URL, because it may contain a password. */
 function endpointUrl(input: SecurityInput): URL | undefined {
   if (isRefused(input, ENDPOINT)) return undefined;
   const text = input.valueOf(ENDPOINT);
@@ -117,7 +122,10 @@ function clientLogin(
   return tokenEndpointLogin({ url, tls, clientId, clientSecret, scope, encodesCredentials, extensions });
 }
 
-/** As in Java, TLS to the endpoint takes its `ssl.*` from the options of the login module, not from the settings. */
+/**
+ * Builds the TLS settings for the token endpoint. As in Java, the `ssl.*` values come from the options of the login
+ * module, not from the connector's settings.
+ */
 function endpointTls(input: SecurityInput, { setting, options }: Entry): TlsSettings | undefined {
   const values = new Map<string, ConfigValue>([
     ['ssl.enabled.protocols', TLS_SETTINGS['ssl.enabled.protocols'].default.text],

@@ -11,7 +11,8 @@ export function openStore(input: SecurityInput, file: StoreFile): JavaStore | un
   if (isRefused(input, name)) return undefined;
   const password = input.valueOf(name);
   const hint = input.hintFor(name);
-  // With its password under a misspelt name, the file must not be read unverified.
+  // Try opening the file without a password only if no property looks like a misspelled password setting. Otherwise a
+  // typo would silently skip the integrity check.
   const passwords = password === undefined && hint === '' ? [undefined] : passwordVariants(password);
   const read = file.kind === 'JKS' ? readJks : readPkcs12;
   const store = tryPasswords(input, file, passwords, (one) => read(file.content, one));
@@ -27,12 +28,18 @@ export function openStore(input: SecurityInput, file: StoreFile): JavaStore | un
   return undefined;
 }
 
-/** A password as it is, and without spaces around it, which is how the Java clients read it. */
+/**
+ * Returns the passwords to try: the exact text, and the text without surrounding spaces, which is what the Java clients
+ * use.
+ */
 export function passwordVariants(password: string | undefined): string[] {
   return password === undefined ? [] : [...new Set([password, javaTrim(password)])];
 }
 
-/** The result of the first password that works; undefined if a problem with the file was reported. */
+/**
+ * Returns the result of `open` for the first password that works, or `'locked'` if none does. Returns undefined if a
+ * problem with the file itself was reported.
+ */
 export function tryPasswords<P, T extends object>(
   input: SecurityInput,
   file: StoreFile,

@@ -11,16 +11,16 @@ export interface PemBlock {
   readonly label: string;
   /** The whole block, in lines of the length that OpenSSL requires. */
   readonly text: string;
-  /** Whether a password is needed to read it. */
+  /** True if the block is encrypted, and so needs a password. */
   readonly isEncrypted: boolean;
 }
 
-/** A BEGIN line without its END line, or the other way round: the text has been cut off. */
+/** An incomplete PEM block: a BEGIN line without its END line, or the reverse. */
 export interface PemFragment {
   readonly isComplete: false;
-  /** Can be cut off, too. Never show it: it may contain a part of a key. */
+  /** The label, which may be truncated. Never show it, because it may contain part of a key. */
   readonly label: string;
-  /** For messages. */
+  /** A description of what is missing, for error messages. */
   readonly wrong: string;
 }
 
@@ -31,14 +31,14 @@ export interface Certificates {
   readonly texts: readonly string[];
 }
 
-/** A block, or a BEGIN or END line that belongs to none. */
+/** Matches a complete PEM block, or an unmatched BEGIN or END line. */
 const PART =
   /-----BEGIN ([A-Z0-9 ]+)-----([^\\-]*(?:-(?!----)[^\\-]*)*)-----END \1-----|-----(BEGIN|END)(?: ([A-Z0-9 ]*))?/g;
 const LINE_LENGTH = /.{1,64}/g;
 
 /**
- * The parts of a PEM text; anything between them is ignored. Like the Kafka clients, this accepts spaces instead of line
- * breaks, because in a properties file a block is a single line.
+ * Splits PEM text into blocks and fragments, and ignores anything between them. Like the Java clients, it accepts
+ * spaces instead of line breaks, because in a properties file a block is a single line.
  */
 export function pemParts(text: string): PemPart[] {
   const hasEscapes = text.includes('\\n');
@@ -64,7 +64,7 @@ export function certificatesOf(text: string): Certificates | { readonly wrong: s
   const parts = pemParts(text);
   const found = parts.filter(isCertificate);
   if (found.length === 0) return { wrong: whyMissing(parts.length, 'certificate') };
-  // The time that OpenSSL takes to add a certificate grows with the number of those before it.
+  // Limit the count, because OpenSSL gets slower with each certificate that is added to a store.
   if (found.length > MAX_ENTRIES) return { wrong: `it exceeds the limit of ${MAX_ENTRIES} certificates` };
   const certificates: X509Certificate[] = [];
   const texts: string[] = [];
@@ -86,19 +86,25 @@ export function shownSubject(certificate: X509Certificate): string {
   return excerpt(((certificate.subject as string | undefined) ?? '').replaceAll('\n', ', '));
 }
 
-/** Why a PEM text does not contain what is needed, without showing the text. */
+/** Explains why PEM text lacks the certificate or key, without quoting the text. */
 export function whyMissing(partCount: number, what: 'certificate' | 'private key'): string {
   if (partCount > 0) return `it contains no ${what}`;
   return `it is not PEM: there is no line -----BEGIN ${what.toUpperCase()}-----`;
 }
 
-/** The last part of `error:1C800064:Provider routines::bad decrypt`. OpenSSL does not quote what it reads. */
+/**
+ * Extracts the reason from an OpenSSL error, such as "bad decrypt" from `error:1C800064:Provider routines::bad
+ * decrypt`. It is safe to show, because OpenSSL does not quote its input.
+ */
 export function opensslReason(error: unknown): string {
   const message = errorText(error);
   return message.slice(message.lastIndexOf('::') + 1).replace(/^:/, '');
 }
 
-/** A line that was cut off may contain only the start of the label. */
+/**
+ * True if the part is a certificate. For a fragment, the start of the label is enough, because its line may be
+ * truncated.
+ */
 function isCertificate({ isComplete, label }: PemPart): boolean {
   return label.endsWith('CERTIFICATE') || (!isComplete && 'CERTIFICATE'.startsWith(label));
 }
@@ -111,7 +117,8 @@ function whatIsMissing(hasEscapes: boolean, hasBegin: boolean): string {
 }
 
 function linesOf(whole: string, label: string, body: string): string {
-  // Keys in the older encrypted format have header lines, whose ends could not be restored.
+  // Do not rewrap keys in the older encrypted format, because the line breaks after their header lines could not be
+  // restored.
   if (body.includes(':')) return `${whole}\n`;
   const lines = body.replace(/\s+/g, '').match(LINE_LENGTH) ?? [];
   return [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ''].join('\n');

@@ -2,21 +2,33 @@ import type { ConfigKey, ResolvedConfig } from '../configTable';
 import type { MemberKind } from '../memberKinds';
 import { noEffectText } from '../settingText';
 
-/** The settings, each of them checked, and what is found to be wrong with the security settings together. */
+/**
+ * The input for validating the security settings: access to the individually validated values, and lists that collect
+ * problems and warnings.
+ */
 export interface SecurityInput {
-  /** Undefined if `group.membership` is wrong. */
+  /** The kind of member, or undefined if `group.membership` is invalid. */
   readonly kind: MemberKind | undefined;
-  /** Also true if the value was refused, which has been reported then. */
+  /** True if the user set the setting, even to an invalid value (which has then already been reported). */
   isGiven(name: ConfigKey): boolean;
-  /** The value or the default; undefined if there is neither, or if the given value was refused. */
+  /**
+   * Returns the setting's value or its default. Returns undefined if there is neither, or if the given value is
+   * invalid.
+   */
   valueOf<K extends ConfigKey>(name: K): ResolvedConfig[K] | undefined;
-  /** ` (found "x" instead)` if an unknown property has a similar name, otherwise empty. */
+  /**
+   * Returns ` (found "x" instead)` if an unknown property `x` has a name similar to this setting's, and otherwise an
+   * empty string.
+   */
   hintFor(name: ConfigKey): string;
-  /** The name for messages. */
+  /** Returns the name of the setting as messages should show it. */
   nameOf(name: ConfigKey): string;
-  /** The same settings with no problems and warnings yet, for reading their files again. */
+  /** Returns a copy with empty lists of problems and warnings, for reloading the key and trust stores. */
   again(): SecurityInput;
-  /** False when files are read again: a pipe has delivered its content, and would block the process. */
+  /**
+   * True if a store may be read from a pipe. It is false on reload, because a pipe that was already read would block
+   * the process.
+   */
   readonly mayOpenPipes: boolean;
   /** Logs a warning after the settings have been accepted. */
   readonly warnLater: (warning: string) => void;
@@ -24,7 +36,7 @@ export interface SecurityInput {
   readonly warnings: string[];
 }
 
-/** Reports what is wrong with a setting. Neither text may contain any part of a secret. */
+/** Reports what is wrong with a setting. `wrong` and `expected` must not contain any part of a secret. */
 export function addProblem(input: SecurityInput, name: ConfigKey, wrong: string, expected: string): void {
   input.problems.push(`${input.nameOf(name)}: ${wrong}; expected ${expected}`);
 }
@@ -39,14 +51,19 @@ export function warnNoEffect(input: SecurityInput, names: readonly ConfigKey[], 
   );
 }
 
-/** Whether a setting was given with a value that was refused, so that nothing more can be said about it. */
+/**
+ * True if the setting was given an invalid value. That has already been reported, so callers skip further checks of it.
+ */
 export function isRefused(input: SecurityInput, name: ConfigKey): boolean {
   return input.isGiven(name) && input.valueOf(name) === undefined;
 }
 
-/** ZooKeeper's TLS settings under the names that they have for brokers. Those that ZooKeeper lacks are never given. */
+/**
+ * Returns a view that maps each `ssl.*` name to its `zookeeper.ssl.*` setting, so that the brokers' TLS code also works
+ * for ZooKeeper. Settings without a ZooKeeper equivalent appear as not set.
+ */
 export function zookeeperTlsInput(input: SecurityInput): SecurityInput {
-  // ZooKeeper's client opens a key with the password of its store.
+  // ZooKeeper has no separate key password. Its client opens the key with the password of the key store.
   const actual = <K extends ConfigKey>(name: K): K =>
     `zookeeper.${name === 'ssl.key.password' ? 'ssl.keystore.password' : name}` as K;
   return {
@@ -59,7 +76,7 @@ export function zookeeperTlsInput(input: SecurityInput): SecurityInput {
   };
 }
 
-/** False for the result of {@link zookeeperTlsInput}. */
+/** True if `input` has the brokers' TLS settings, and false if it comes from {@link zookeeperTlsInput}. */
 export function isForBrokers(input: SecurityInput): boolean {
   return input.nameOf('ssl.key.password') === 'ssl.key.password';
 }

@@ -11,7 +11,7 @@ const MAX_FILE_BYTES = 4 << 20;
 
 /** The client's key and certificate chain, as PEM. */
 export interface KeyPair {
-  /** Decrypted, so that Node does not need the password. */
+  /** The private key, already decrypted so that Node does not need the password. */
   readonly key: string | Buffer;
   readonly cert: string;
   /** All certificates in a JKS or PKCS12 file besides the client's own. */
@@ -31,20 +31,20 @@ export const STORE_ROLES = {
 
 export interface StoreFile {
   readonly role: keyof typeof STORE_ROLES;
-  /** For messages. */
+  /** The absolute path in quotes, for use in messages. */
   readonly path: string;
   readonly content: Buffer;
   readonly kind: 'JKS' | 'PKCS12' | 'PEM';
 }
 
-/** Reads the file of a store; undefined if there is none, or if a problem was reported. */
+/** Reads a key store or trust store file. Returns undefined if no location is set, or if a problem was reported. */
 export function readStoreFile(input: SecurityInput, role: StoreFile['role']): StoreFile | undefined {
   const name = `ssl.${role}.location` as const;
   const { expected, inline } = STORE_ROLES[role];
   const location = input.valueOf(name);
   if (location === undefined) return undefined;
   if (isPem(location)) {
-    // Not shown, because it may be a key.
+    // The location contains PEM text instead of a path. Do not show it, because it may be a private key.
     addProblem(
       input,
       name,
@@ -61,7 +61,7 @@ export function readStoreFile(input: SecurityInput, role: StoreFile['role']): St
     if (typeof kind === 'string') return { role, path, content, kind };
     addFileProblem(input, { role, path }, kind.wrong);
   } catch (error) {
-    // The system's message contains the path, so it is hidden with it.
+    // If the location may be a secret, also hide the system's error message, which quotes it.
     const wrong = looksLikePath(location)
       ? `cannot read ${path}: ${readProblem(error)}`
       : `got ${hiddenValue(location)}, which is not the path of a readable file`;
@@ -78,7 +78,7 @@ export function addFileProblem(
   addProblem(input, `ssl.${role}.location`, `${path} cannot be used: ${wrong}`, STORE_ROLES[role].expected);
 }
 
-/** Does not rely on the size of the file, because a pipe has none. */
+/** Reads up to `limit` bytes. It does not rely on the file's size, because the path may be a pipe. */
 function firstBytes(path: string, limit: number): Buffer {
   const file = openSync(path, 'r');
   try {
@@ -95,13 +95,16 @@ function firstBytes(path: string, limit: number): Buffer {
   }
 }
 
-/** Only the content can tell: since Java 9, keytool writes PKCS12 even into a file called truststore.jks. */
+/**
+ * Detects the format of a store from its content. The file name is unreliable: since Java 9, keytool writes PKCS12 even
+ * to a file called truststore.jks.
+ */
 function kindOf(content: Buffer): StoreFile['kind'] | { readonly wrong: string } {
   if (content.length === 0) return { wrong: 'it is empty' };
   if (content.length > MAX_FILE_BYTES) return { wrong: `it exceeds the limit of ${MAX_FILE_BYTES} bytes` };
   const start = content.toString('hex', 0, 12);
   if (start.startsWith('feedfeed')) return 'JKS';
-  // A sequence, its length, and the version 3.
+  // A PKCS12 file starts with an ASN.1 SEQUENCE tag, its length, and the version number 3.
   if (/^30([0-7].|80|81.{2}|82.{4}|83.{6}|84.{8})020103/.test(start)) return 'PKCS12';
   if (isPem(content.toString('latin1'))) return 'PEM';
   if (start.startsWith('cececece')) {

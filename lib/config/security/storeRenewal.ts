@@ -6,20 +6,26 @@ import type { KeyContexts } from '../../security/TlsContexts';
 import type { ConfigKey, ResolvedConfig } from '../configTable';
 import type { SecurityInput } from './securityInput';
 
-/** A failure may have another cause than the file, such as a password that is renewed a moment later. */
+/**
+ * How long to wait before retrying a failed reload when the files have not changed. The cause may lie elsewhere, such
+ * as a password that is updated a moment after the store.
+ */
 const RETRY_AFTER_MS = 5000;
 
 export interface LoadedStores {
   readonly contexts: KeyContexts;
-  /** When the next trusted issuer expires, in milliseconds since 1970. The stores must be loaded again then. */
+  /**
+   * When the next trusted CA certificate expires, in milliseconds since the Unix epoch. The stores must be reloaded
+   * then.
+   */
   readonly validUntil: number;
 }
 
-/** Loads the stores, and loads them again when their files have changed. */
+/** Loads the key store and trust store, and reloads them when their files change. */
 export class StoreRenewal {
   readonly #input: SecurityInput;
   readonly #load: (input: SecurityInput) => LoadedStores | undefined;
-  /** Absolute, because the working directory may change. */
+  /** The paths of the store files. They are absolute, because the working directory may change. */
   readonly #paths = new Map<ConfigKey, string>();
   #version = '';
   #validUntil = Infinity;
@@ -34,16 +40,16 @@ export class StoreRenewal {
     }
   }
 
-  /** Undefined if a problem was reported. */
+  /** Loads the stores for the first time. Returns undefined if a problem was reported. */
   first(): KeyContexts | undefined {
-    // Taken before reading, so that a change in between is noticed.
+    // Record the files' version before reading them, so that a change during the read triggers a reload.
     this.#version = this.#currentVersion();
     const loaded = this.#load(this.#input);
     this.#validUntil = loaded?.validUntil ?? Infinity;
     return loaded?.contexts;
   }
 
-  /** Undefined if nothing has changed, or if the new stores cannot be used. */
+  /** Reloads the stores if necessary. Returns undefined if nothing has changed, or if the new stores cannot be used. */
   renewed(): KeyContexts | undefined {
     const version = this.#currentVersion();
     const isChanged = version !== this.#version;
@@ -82,7 +88,10 @@ export class StoreRenewal {
   }
 }
 
-/** Follows links, which is how Kubernetes replaces the files of a secret. */
+/**
+ * Returns a string that changes whenever the file does. It follows symbolic links, because Kubernetes updates the files
+ * of a secret by replacing a link.
+ */
 function versionOf(path: string): string {
   try {
     const stats = statSync(path);

@@ -18,7 +18,9 @@ import { StoreRenewal, type LoadedStores } from './storeRenewal';
 import { isTls13Suite, parseCipherSuites, parseTlsVersions } from './tlsProtocol';
 import { trustedCertificates } from './trustStore';
 
-/** The TLS settings for a protocol that uses TLS; undefined if a problem was reported, here or before. */
+/**
+ * Builds the TLS settings from the stores. Returns undefined if a problem was reported, by this call or an earlier one.
+ */
 export function tlsSettings(input: SecurityInput): TlsSettings | undefined {
   const stores = new StoreRenewal(input, loadStores);
   const contexts = stores.first();
@@ -52,7 +54,10 @@ function loadStores(input: SecurityInput): LoadedStores | undefined {
   return { contexts: [context, ...more], validUntil: trusted?.validUntil ?? Infinity };
 }
 
-/** What Node does with the issuers in a PKCS12 file. The option `ca` would replace its own certificates instead. */
+/**
+ * Trusts these certificates in addition to Node's default CAs, as Node itself does for the issuers in a PKCS12 file.
+ * The `ca` option cannot be used, because it would replace the defaults.
+ */
 function alsoTrust(context: SecureContext, certificates: readonly string[]): void {
   const native = context.context as { addCACert(pem: string): void };
   for (const certificate of certificates) native.addCACert(certificate);
@@ -64,7 +69,10 @@ function trustOnly(trusted: readonly string[]): SecureContextOptions {
   return { ca: [...trusted], allowPartialTrustChain: true };
 }
 
-/** Each file has been checked before. OpenSSL may still refuse them, for example because a key is too weak. */
+/**
+ * Creates the TLS context, and reports which store is at fault if that fails. The stores have already been validated,
+ * but OpenSSL may still reject them, for example because a key is too weak.
+ */
 function secureContext(
   input: SecurityInput,
   own: SecureContextOptions,
@@ -90,7 +98,10 @@ function secureContext(
   }
 }
 
-/** A version without a suite is left out, as in Java: Node would add the suites of TLS 1.3 to a list without any. */
+/**
+ * Returns Node's options for the TLS versions and cipher suites. As in Java, a version that none of the listed suites
+ * supports is disabled. Otherwise Node would add its default TLS 1.3 suites.
+ */
 function versionsAndCiphers(input: SecurityInput): SecureContextOptions | undefined {
   const versionsText = input.valueOf('ssl.enabled.protocols');
   const suitesText = input.valueOf('ssl.cipher.suites');

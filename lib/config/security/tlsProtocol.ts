@@ -4,9 +4,9 @@ import { excerpt } from '../../common/excerpt';
 import { refuseText } from '../../common/parseProblem';
 
 const VERSIONS: readonly SecureVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'];
-/** Java knows these names, but no longer uses them either. */
+/** Obsolete SSL versions. They are accepted and ignored, because Java still accepts these names too. */
 const SSL_VERSIONS = ['SSLv2Hello', 'SSLv3'];
-/** Not a cipher, but a signal that OpenSSL sends by itself. */
+/** A pseudo cipher suite that signals secure renegotiation. OpenSSL sends it automatically, so it is ignored. */
 const RENEGOTIATION_SIGNAL = 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV';
 const SUITE_NAME = /^(TLS|SSL|ECDHE?|DHE|AES\d+|DES|RC4)[_-][\w-]+$/;
 const EMPTY_NAME = 'a name is missing; check the commas';
@@ -25,15 +25,16 @@ export function parseTlsVersions(text: string): readonly SecureVersion[] {
   if (last < VERSIONS.indexOf('TLSv1.2')) {
     refuse(`Node no longer connects with ${[...new Set(names)].join(' or ')}; add TLSv1.2 or TLSv1.3`);
   }
-  // Unlike Java, Node takes only a lowest and a highest version, so those below a gap are left out.
+  // Unlike Java, Node accepts only a minimum and a maximum version. If the list has a gap, the versions below it are
+  // dropped.
   const gap = VERSIONS.findLastIndex((version, index) => index < last && !names.includes(version));
   return VERSIONS.slice(gap + 1, last + 1);
 }
 
 export interface CipherSuites {
-  /** With their names from OpenSSL. */
+  /** The supported suites, under their OpenSSL names. */
   readonly suites: readonly string[];
-  /** Those that Node lacks, as they were given. */
+  /** The suites that Node does not support, spelled as the user wrote them. */
   readonly unsupported: readonly string[];
 }
 
@@ -42,7 +43,7 @@ export function parseCipherSuites(text: string): CipherSuites {
   const refuse = (reason: string): never => refuseText('ssl.cipher.suites', reason);
   const names = [...new Set(text.split(',').map((name) => name.trim()))];
   if (names.includes('')) refuse(EMPTY_NAME);
-  // OpenSSL silently ignores unknown names if it knows at least one.
+  // Check each name here, because OpenSSL silently ignores unknown names as long as it knows at least one.
   const known = new Set(getCiphers());
   const isKnown = (name: string): boolean => known.has(opensslName(name).toLowerCase());
   const suites = names.filter(isKnown).map(opensslName);
@@ -57,12 +58,15 @@ export function parseCipherSuites(text: string): CipherSuites {
   return { suites, unsupported: unknown.filter((name) => name !== RENEGOTIATION_SIGNAL) };
 }
 
-/** TLS 1.3 has its own suites, which no other version uses. */
+/** True if the OpenSSL name is that of a TLS 1.3 suite. No other TLS version uses those suites. */
 export function isTls13Suite(suite: string): boolean {
   return suite.startsWith('TLS_');
 }
 
-/** For example `ECDHE-RSA-AES128-SHA256` for `TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256`. Names of TLS 1.3 are the same. */
+/**
+ * Converts a Java cipher suite name to its OpenSSL name, such as `TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256` to
+ * `ECDHE-RSA-AES128-SHA256`. TLS 1.3 names are the same in both.
+ */
 export function opensslName(name: string): string {
   const match = /^TLS_([A-Z_]+)_WITH_(\w+)$/.exec(name.toUpperCase());
   if (!match) return name.toUpperCase();

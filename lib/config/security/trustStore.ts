@@ -10,11 +10,14 @@ import { addFileProblem, readStoreFile } from './storeFile';
 export interface Trusted {
   /** Each certificate as a PEM text. */
   readonly texts: readonly string[];
-  /** When the next issuer among them expires, in milliseconds since 1970. */
+  /** When the next of the CA certificates in `texts` expires, in milliseconds since the Unix epoch. */
   readonly validUntil: number;
 }
 
-/** Undefined for the certificates of Node, or if a problem was reported. */
+/**
+ * Returns the certificates of the trust store. Returns undefined if there is no trust store (Node's default CAs then
+ * apply), or if a problem was reported.
+ */
 export function trustedCertificates(input: SecurityInput): Trusted | undefined {
   const found = givenCertificates(input);
   if (!found) return undefined;
@@ -45,7 +48,7 @@ function givenCertificates(input: SecurityInput): Certificates | undefined {
     addProblem(input, 'ssl.truststore.certificates', wrong, 'only one of them');
     return undefined;
   }
-  // The store has another type, so it is already known to be unusable.
+  // An unsupported `ssl.truststore.type` has already been reported, so do not try to read the store.
   if (isRefused(input, 'ssl.truststore.type')) return undefined;
   if (input.isGiven('ssl.truststore.location')) return fromFile(input);
   warnUnusedPassword(input, inline === undefined ? 'there is no trust store' : undefined);

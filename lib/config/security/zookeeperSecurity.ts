@@ -15,10 +15,13 @@ export type { ZookeeperSecurity };
 
 const DIGEST_LOGIN_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
 
-/** ZooKeeper's Java client also takes the password from Kafka's modules, and many JAAS files rely on that. */
+/**
+ * Matches the login modules that provide a user name and password. ZooKeeper's Java client also accepts Kafka's Plain
+ * and Scram modules, and many JAAS files rely on that.
+ */
 const PASSWORD_MODULE = /^org\.apache\.[\w.]+\.(Digest|Plain|Scram)LoginModule$/;
 
-/** How to connect to ZooKeeper. If it reports problems, its result must not be used. */
+/** Builds the TLS and SASL settings for ZooKeeper. If it adds to `input.problems`, the result must not be used. */
 export function zookeeperSecurity(input: SecurityInput): ZookeeperSecurity {
   if (input.kind === undefined || hasJavaRules(input.kind)) return {};
   const tls = input.valueOf('zookeeper.ssl.client.enable')
@@ -29,7 +32,10 @@ export function zookeeperSecurity(input: SecurityInput): ZookeeperSecurity {
   return { tls, sasl: entries?.length ? loginOf(input, entries) : undefined };
 }
 
-/** Empty if there is no login; undefined if a problem was reported, here or before. */
+/**
+ * Returns the JAAS entries for ZooKeeper, or an empty list if no login is configured. Returns undefined if a problem
+ * was reported, by this call or an earlier one.
+ */
 function loginEntries(input: SecurityInput): readonly JaasEntry[] | undefined {
   if (!input.isGiven(JAAS_FILE)) {
     const names = [
@@ -94,7 +100,10 @@ function loginOf(input: SecurityInput, entries: readonly JaasEntry[]): SaslLogin
   return undefined;
 }
 
-/** Without a SASL login, `zookeeper.set.acl` needs another identity that can own the nodes. */
+/**
+ * Checks that a client without a SASL login has another identity (`zookeeper.auth` or a client certificate) if
+ * `zookeeper.set.acl` is true. The ACLs need an identity as their owner.
+ */
 function checkOtherIdentity(input: SecurityInput): void {
   if (!input.valueOf('zookeeper.set.acl') || isRefused(input, 'zookeeper.ssl.client.enable')) return;
   if (input.isGiven('zookeeper.auth') || input.isGiven('zookeeper.ssl.keystore.location')) return;
