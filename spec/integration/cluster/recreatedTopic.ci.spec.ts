@@ -28,7 +28,11 @@ describe.each([
   let cluster: TestCluster;
 
   beforeAll(async () => {
-    cluster = await startCluster({ kafka, brokerProperties: { 'group.initial.rebalance.delay.ms': '0' } });
+    cluster = await startCluster({
+      on: 'both',
+      kafka,
+      brokerProperties: { 'group.initial.rebalance.delay.ms': '0' },
+    });
     await cluster.createTopic('__consumer_offsets', { partitions: 3 });
   });
 

@@ -1,5 +1,6 @@
 import { REBALANCE_IN_PROGRESS } from '../../../lib/kafka/protocol/errorCodes';
-import { KAFKA_4, startKafka4 } from '../../support/cluster/startKafka4';
+import { KAFKA_4 } from '../../support/cluster/clusterKinds';
+import { startCluster } from '../../support/cluster/startCluster';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { GroupOffsets } from '../../support/GroupOffsets';
 import { produceValues } from '../../support/produceValues';
@@ -79,7 +80,13 @@ describe.each(KAFKA_4)('on Kafka %s, members with the consumer protocol', (kafka
 describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafka) => {
   it('keeps its partitions when another broker becomes the coordinator', async () => {
     const brokerProperties = { ...QUICK_HEARTBEATS, 'offsets.topic.replication.factor': '2' };
-    await using cluster = await startKafka4({ kafka, brokers: 2, brokerProperties });
+    await using cluster = await startCluster({
+      on: 'both',
+      kraft: true,
+      kafka,
+      brokers: 2,
+      brokerProperties,
+    });
     // Broker 1 is the controller, and must stay.
     let name = 'g';
     while ((await new GroupOffsets(cluster.brokers, name).coordinator()).id === 1) name += 'g';
@@ -115,7 +122,9 @@ describe.each(KAFKA_4)(
 
       // Its address leads nowhere until the new cluster is there.
       await scene.cluster.stopBroker(1);
-      const next = await startKafka4({
+      const next = await startCluster({
+        on: 'both',
+        kraft: true,
         kafka,
         brokerProperties: (broker) => {
           redirect(tap.proxy, broker);

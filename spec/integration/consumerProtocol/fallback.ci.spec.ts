@@ -1,6 +1,6 @@
 import { UNSUPPORTED_VERSION } from '../../../lib/kafka/protocol/errorCodes';
 import { lostSessions } from '../../support/checker/excuses';
-import { KAFKA_4 } from '../../support/cluster/startKafka4';
+import { KAFKA_4 } from '../../support/cluster/clusterKinds';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
 import { HEARTBEAT, LATEST, QUICK_HEARTBEATS, useKafka4 } from '../support/ConsumerScene';

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import * as codes from '../../../lib/kafka/protocol/errorCodes';
 import { UNKNOWN_SERVER_ERROR } from '../../../lib/kafka/protocol/errorNames';
 import { uncommitted } from '../../support/checker/excuses';
-import { KAFKA_4 } from '../../support/cluster/startKafka4';
+import { KAFKA_4 } from '../../support/cluster/clusterKinds';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { keywords, withKeywords } from '../../support/keywords';
 import type { ResponseFields } from '../../support/proxy/kafkaFrames';

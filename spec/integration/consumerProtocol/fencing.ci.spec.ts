@@ -1,6 +1,6 @@
 import { GROUP_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
 import { lostSessions } from '../../support/checker/excuses';
-import { KAFKA_4 } from '../../support/cluster/startKafka4';
+import { KAFKA_4 } from '../../support/cluster/clusterKinds';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { keywords, withKeywords } from '../../support/keywords';
 import type { LocalMember } from '../../support/members/LocalMember';

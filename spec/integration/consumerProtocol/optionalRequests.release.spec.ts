@@ -1,5 +1,5 @@
 import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
-import { KAFKA_4 } from '../../support/cluster/startKafka4';
+import { KAFKA_4 } from '../../support/cluster/clusterKinds';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { CLIENT_APIS, type ClientApiName } from '../../support/proxy/clientApis';
 import { useKafka4, type ConsumerScene } from '../support/ConsumerScene';

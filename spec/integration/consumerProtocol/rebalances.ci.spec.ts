@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { NO_UUID } from '../../../lib/kafka/protocol/encoding/types';
 import { NONE, STALE_MEMBER_EPOCH } from '../../../lib/kafka/protocol/errorCodes';
 import { partitionOf } from '../../support/checker/deliveries';
-import { KAFKA_4 } from '../../support/cluster/startKafka4';
+import { KAFKA_4 } from '../../support/cluster/clusterKinds';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
 import { COOPERATIVE_LISTENER, HEARTBEAT, LATEST, useKafka4 } from '../support/ConsumerScene';

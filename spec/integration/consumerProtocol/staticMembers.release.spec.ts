@@ -1,4 +1,4 @@
-import { KAFKA_4 } from '../../support/cluster/startKafka4';
+import { KAFKA_4 } from '../../support/cluster/clusterKinds';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
 import { HEARTBEAT, LATEST, SHORT_SESSIONS, useKafka4 } from '../support/ConsumerScene';

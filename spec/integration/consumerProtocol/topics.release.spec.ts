@@ -2,7 +2,7 @@ import {
   TOPIC_AUTHORIZATION_FAILED,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../../lib/kafka/protocol/errorCodes';
-import { KAFKA_4 } from '../../support/cluster/startKafka4';
+import { KAFKA_4 } from '../../support/cluster/clusterKinds';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { keywords, withKeywords } from '../../support/keywords';
 import type { LocalMember } from '../../support/members/LocalMember';

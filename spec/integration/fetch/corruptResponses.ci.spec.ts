@@ -1,5 +1,5 @@
-import { SHORT_SESSIONS, startCluster } from '../../support/cluster/startCluster';
-import type { TestCluster } from '../../support/cluster/TestCluster';
+import { startCluster } from '../../support/cluster/startCluster';
+import { SHORT_SESSIONS, type TestCluster } from '../../support/cluster/TestCluster';
 import { brokerCorruptions, newerBrokerCorruptions } from '../../support/corruption/brokerCorruptions';
 import type { BrokerSubjectOptions } from '../../support/corruption/brokerSubject';
 import { framed, type Corruption } from '../../support/corruption/corruption';
@@ -65,7 +65,7 @@ describe.each(['0.8.2.2', '3.9.1'])(`with Kafka %s, ${RESPONSES} corrupted respo
 
   beforeAll(async () => {
     // With short timeouts, sessions that a corruption has silenced end soon.
-    cluster = await startCluster({ kafka, zookeeperProperties: SHORT_SESSIONS });
+    cluster = await startCluster({ on: 'both', kafka, zookeeperProperties: SHORT_SESSIONS });
   });
 
   afterAll(() => cluster.stop());

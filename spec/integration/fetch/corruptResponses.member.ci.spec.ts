@@ -1,4 +1,5 @@
-import { SHORT_SESSIONS, startCluster } from '../../support/cluster/startCluster';
+import { startCluster } from '../../support/cluster/startCluster';
+import { SHORT_SESSIONS } from '../../support/cluster/TestCluster';
 import { brokerCorruptions } from '../../support/corruption/brokerCorruptions';
 import { clientIdOf } from '../../support/corruption/fetchedParts';
 import type { MemberSubjectOptions } from '../../support/corruption/memberSubject';
@@ -49,6 +50,7 @@ describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
   it('survive corrupted responses from ZooKeeper and the broker at the same time, then read everything and shut down in time', async () => {
     const brokers: Corruptor[] = [];
     await using cluster = await startCluster({
+      on: 'both',
       kafka,
       zookeeperProperties: SHORT_SESSIONS,
       brokerProperties: async (broker): Promise<Record<string, string>> => {

@@ -5,8 +5,8 @@ import { performance } from 'node:perf_hooks';
 import { text } from 'node:stream/consumers';
 
 import type { ConnectorConfig } from '../../../lib';
-import { SHORT_SESSIONS, startCluster } from '../../support/cluster/startCluster';
-import type { TestCluster } from '../../support/cluster/TestCluster';
+import { startCluster } from '../../support/cluster/startCluster';
+import { SHORT_SESSIONS, type TestCluster } from '../../support/cluster/TestCluster';
 import type { LoadOptions, LoadReport } from '../../support/members/loadProcess';
 import { LocalMember } from '../../support/members/LocalMember';
 import { offsetsIn, range, readOn } from '../../support/members/readOn';
@@ -34,7 +34,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('under load from Kafka
   let groups = 0;
 
   beforeAll(async () => {
-    cluster = await startCluster({ kafka });
+    cluster = await startCluster({ on: 'both', kafka });
     producer = new Producer({ brokers: cluster.brokers });
     await cluster.createTopic('load', { partitions: PARTITIONS });
     const magic = kafka === '0.8.2.2' ? 0 : 1;
@@ -115,7 +115,7 @@ describe('a full queue', () => {
   it('stops fetching until there is room again', async () => {
     const kafka = '0.8.2.2';
     await using taps = new BrokerTaps(kafka);
-    await using cluster = await startCluster({ kafka, brokerProperties: taps.advertise });
+    await using cluster = await startCluster({ on: 'both', kafka, brokerProperties: taps.advertise });
     const tap = taps.of(1);
     await using producer = new Producer({ brokers: cluster.brokers });
     await cluster.createTopic('full', { partitions: 2 });
@@ -161,7 +161,11 @@ describe('a full queue', () => {
 
 describe('an application that computes for 5 ms per message', () => {
   it('keeps its session and its partitions', async () => {
-    await using cluster = await startCluster({ kafka: '0.8.2.2', zookeeperProperties: SHORT_SESSIONS });
+    await using cluster = await startCluster({
+      on: 'both',
+      kafka: '0.8.2.2',
+      zookeeperProperties: SHORT_SESSIONS,
+    });
     await using producer = new Producer({ brokers: cluster.brokers });
     await cluster.createTopic('work', { partitions: 1 });
     const values = range(0, 1000).map((n) => ({ value: `${n}` }));

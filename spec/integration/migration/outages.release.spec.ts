@@ -85,6 +85,7 @@ describe('groups in the middle of a migration', () => {
   // At the same time, because they mostly wait.
   it.concurrent.each(RELEASES)('outlast a minute without ZooKeeper on Kafka %s', async (kafka) => {
     await using cluster = await startCluster({
+      on: 'both',
       kafka,
       brokers: 2,
       zookeeperProperties: ZOOKEEPER_PROPERTIES,
@@ -108,6 +109,7 @@ describe('groups in the middle of a migration', () => {
 
   it.concurrent.each(RELEASES)('outlast a minute without the coordinator on Kafka %s', async (kafka) => {
     await using cluster = await startCluster({
+      on: 'both',
       kafka,
       brokers: 2,
       zookeeperProperties: ZOOKEEPER_PROPERTIES,

@@ -1,7 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { partitionOf } from '../../support/checker/deliveries';
-import { KAFKA_4, startKafka4 } from '../../support/cluster/startKafka4';
+import { KAFKA_4 } from '../../support/cluster/clusterKinds';
+import { startCluster } from '../../support/cluster/startCluster';
 import { cluster, useCluster } from '../../support/cluster/useCluster';
 import { addressOf, membershipOf, SETTINGS, type Kind } from '../../support/group/everyKind';
 import { FLAWLESS, TestGroup, type Cluster, type Flaws } from '../../support/group/TestGroup';
@@ -61,7 +62,12 @@ describe('members that keep their offsets in a database lose and repeat nothing'
   });
 
   it.each(KAFKA_4)('with the consumer protocol on Kafka %s', async (kafka) => {
-    await using servers = await startKafka4({ kafka, brokerProperties: QUICK_HEARTBEATS });
+    await using servers = await startCluster({
+      on: 'both',
+      kraft: true,
+      kafka,
+      brokerProperties: QUICK_HEARTBEATS,
+    });
     expect(await flawsWith(servers, ['consumer', 'consumer', 'consumer'])).toEqual(FLAWLESS);
   });
 });

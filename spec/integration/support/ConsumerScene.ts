@@ -8,8 +8,8 @@ import {
   LEAVE_EPOCH,
 } from '../../../lib/kafka/protocol/consumerGroupHeartbeat';
 import type { KafkaRequest } from '../../../lib/kafka/protocol/wire';
-import { startKafka4, type Kafka4Cluster } from '../../support/cluster/startKafka4';
-import type { BrokerProperties } from '../../support/cluster/TestCluster';
+import { startCluster } from '../../support/cluster/startCluster';
+import type { BrokerProperties, Brokers } from '../../support/cluster/TestCluster';
 import type { TestGroup } from '../../support/group/TestGroup';
 import { sessionOf, type LocalMember } from '../../support/members/LocalMember';
 import { produceValues } from '../../support/produceValues';
@@ -42,7 +42,7 @@ export function useKafka4(
   kafka: string,
   brokerProperties: BrokerProperties = QUICK_HEARTBEATS,
 ): (options?: SceneOptions) => Promise<ConsumerScene> {
-  const newGroup = useTappedGroups(startKafka4, kafka, {
+  const newGroup = useTappedGroups((given) => startCluster({ on: 'both', kraft: true, ...given }), kafka, {
     brokerProperties,
     defaults: { 'group.protocol': 'consumer' },
   });
@@ -51,10 +51,10 @@ export function useKafka4(
 
 /** A group whose members have `group.protocol=consumer`, by default under load. */
 export class ConsumerScene extends CoordinatedScene {
-  readonly cluster: Kafka4Cluster;
+  readonly cluster: Brokers;
   readonly #faults = new Set<() => void>();
 
-  constructor(group: TestGroup<Kafka4Cluster>, tap: KafkaTap) {
+  constructor(group: TestGroup<Brokers>, tap: KafkaTap) {
     super(group, tap);
     this.cluster = group.cluster;
   }

@@ -44,7 +44,7 @@ export interface HeldRebalance {
 
 /** Starts a broker behind a tap for the tests of a file or a describe block. Returns a function that makes scenes on it. */
 export function useCoordinator(kafka: string): (options?: SceneOptions) => Promise<CoordinatedScene> {
-  const newGroup = useTappedGroups(startCluster, kafka, {
+  const newGroup = useTappedGroups((given) => startCluster({ on: 'both', ...given }), kafka, {
     brokerProperties: BROKER_PROPERTIES,
     defaults: { ...COOPERATIVE, 'heartbeat.interval.ms': 50 },
   });

@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 import type { SessionState } from '../../../lib/common/lease';
 import { silentLogger } from '../../../lib/common/logger';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
-import { SHORT_SESSIONS } from '../../support/cluster/startCluster';
+import { SHORT_SESSIONS } from '../../support/cluster/TestCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import type { ZookeeperNodeState } from '../../support/cluster/ZookeeperAdmin';
 import { serversWith } from '../../support/ensemble';

@@ -50,7 +50,7 @@ export function onEachRelease(define: () => void, options: Omit<TestClusterOptio
 /** A group without members. Its load is light, because many groups run at once. */
 export function newGroup(
   { store = 'zookeeper', ...options }: GroupOptions = {},
-  on = cluster,
+  on: TestCluster = cluster,
 ): Promise<Group> {
   const properties = { ...LONG_SESSIONS, ...STORES[store], ...options.properties };
   return MigratingGroup.on(on, { load: { pauseMs: 150 }, ...options, properties });

@@ -32,6 +32,7 @@ export async function startNamedCluster(kafka: string): Promise<NamedCluster> {
   };
   let port = 0;
   const cluster = await startCluster({
+    on: 'both',
     kafka,
     chroot: '',
     brokerProperties: async (broker) => {

@@ -22,7 +22,7 @@ export const PROPERTIES = {
 
 /** The cluster of the Scala tests: two brokers. */
 export function startTwoBrokers(brokerProperties: BrokerProperties = {}): Promise<TestCluster> {
-  return startCluster({ kafka: '0.8.2.2', brokers: 2, brokerProperties });
+  return startCluster({ on: 'both', kafka: '0.8.2.2', brokers: 2, brokerProperties });
 }
 
 /** Sends `count` messages to each partition, in one set per partition. */

@@ -4,7 +4,7 @@ import { createServer, type AddressInfo, type Server } from 'node:net';
 import type { SessionState } from '../../../lib/common/lease';
 import { silentLogger } from '../../../lib/common/logger';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
-import { SHORT_SESSIONS } from '../../support/cluster/startCluster';
+import { SHORT_SESSIONS } from '../../support/cluster/TestCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { WAIT_LIMIT_MS, waitFor } from '../../support/waitFor';

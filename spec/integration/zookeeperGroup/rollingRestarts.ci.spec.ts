@@ -139,7 +139,7 @@ describe('between two clusters', () => {
   let target: TestCluster;
 
   beforeAll(async () => {
-    target = await startCluster({ kafka: '3.9.1' });
+    target = await startCluster({ on: 'both', kafka: '3.9.1' });
   });
 
   afterAll(async () => {

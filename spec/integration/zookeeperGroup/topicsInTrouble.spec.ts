@@ -22,7 +22,7 @@ class Scene implements AsyncDisposable {
   }
 
   static async start(options: TestClusterOptions): Promise<Scene> {
-    const cluster = await startCluster(options);
+    const cluster = await startCluster({ on: 'both', ...options });
     return new Scene(cluster, await cluster.zookeeper());
   }
 

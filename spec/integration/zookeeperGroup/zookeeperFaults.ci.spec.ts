@@ -25,7 +25,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
   let cluster: TestCluster;
 
   beforeAll(async () => {
-    cluster = await startCluster({ kafka, zookeeperProperties: MORE_WORDS });
+    cluster = await startCluster({ on: 'both', kafka, zookeeperProperties: MORE_WORDS });
   });
 
   afterAll(async () => {
@@ -317,7 +317,7 @@ describe.each(['0.8.2.2', '3.9.1'])('an ensemble of three ZooKeeper servers with
   let cluster: TestCluster;
 
   beforeAll(async () => {
-    cluster = await startCluster({ kafka, zookeepers: 3, zookeeperProperties: MORE_WORDS });
+    cluster = await startCluster({ on: 'both', kafka, zookeepers: 3, zookeeperProperties: MORE_WORDS });
   });
 
   afterAll(async () => {

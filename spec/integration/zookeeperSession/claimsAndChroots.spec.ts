@@ -19,7 +19,7 @@ let root: ZookeeperAdmin;
 const sessions: ZookeeperSession[] = [];
 
 beforeAll(async () => {
-  cluster = await startCluster({ kafka: '0.8.2.2', brokers: 0, chroot: CHROOT });
+  cluster = await startCluster({ on: 'both', kafka: '0.8.2.2', brokers: 0, chroot: CHROOT });
   admin = await cluster.zookeeper();
   root = await ZookeeperAdmin.connect(servers());
 });

@@ -2,9 +2,8 @@ import { EmbeddedTestCluster } from '../../support/cluster/EmbeddedTestCluster';
 import { usesZookeeper } from '../../support/cluster/kafkaJars';
 import { KraftCluster } from '../../support/cluster/KraftCluster';
 import { RealCluster } from '../../support/cluster/RealCluster';
-import { SHORT_SESSIONS } from '../../support/cluster/startCluster';
 import type { Brokers } from '../../support/cluster/startRealBrokers';
-import type { TestCluster } from '../../support/cluster/TestCluster';
+import { SHORT_SESSIONS, type TestCluster } from '../../support/cluster/TestCluster';
 
 export interface Servers {
   readonly kind: 'embedded' | 'real';

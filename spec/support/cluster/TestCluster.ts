@@ -19,6 +19,12 @@ export interface TestClusterOptions {
   readonly zookeeperProperties?: Readonly<Record<string, string>>;
 }
 
+/**
+ * The `zookeeperProperties` for specs about expired sessions: servers of both kinds accept session timeouts from one
+ * second on. The default minimum of real servers is six seconds.
+ */
+export const SHORT_SESSIONS = { tickTime: '500', maxSessionTimeout: '40000' };
+
 export interface TopicOptions {
   /** Default 1. */
   readonly partitions?: number;
@@ -37,7 +43,19 @@ export interface ZookeeperSession {
   readonly ephemerals: readonly string[];
 }
 
-/** The operations that specs need, on real and embedded clusters. */
+/** What all clusters have in common, with or without ZooKeeper. Await each result. */
+export interface Brokers extends AsyncDisposable {
+  readonly kafka: string;
+  readonly brokers: readonly BrokerAddress[];
+  createTopic(topic: string, options?: TopicOptions): unknown;
+  addPartitions(topic: string, total: number): unknown;
+  deleteTopic(topic: string): unknown;
+  stopBroker(id: number): Promise<void>;
+  startBroker(id: number): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** The operations that specs need, on real and embedded clusters with ZooKeeper. */
 export interface TestCluster extends AsyncDisposable {
   /** The release that the cluster was started with. */
   readonly kafka: string;

@@ -1,23 +1,104 @@
-import { RealCluster } from './RealCluster';
-import { CLUSTER_KINDS, type ClusterKind } from './clusterKinds';
+import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
+import { BrokerTaps } from '../proxy/BrokerTaps';
+import { BROKER_SIZES, type BrokerAddress } from './clusterFiles';
+import { clusterKind } from './clusterKinds';
 import { EmbeddedTestCluster } from './EmbeddedTestCluster';
-import type { TestCluster, TestClusterOptions } from './TestCluster';
+import { KraftCluster, type KraftClusterOptions } from './KraftCluster';
+import { RealCluster, type RealClusterOptions } from './RealCluster';
+import type { Brokers, BrokerProperties, TestCluster, TestClusterOptions } from './TestCluster';
 
-/**
- * The `zookeeperProperties` for specs about expired sessions: servers of both kinds accept session timeouts from one
- * second on. The default minimum of real servers is six seconds.
- */
-export const SHORT_SESSIONS = { tickTime: '500', maxSessionTimeout: '40000' };
-
-/** The kind in CLUSTERS: in this process (`embedded`, the default) or in a JVM (`real`). */
-export function clusterKind(): ClusterKind {
-  const name = process.env['CLUSTERS'] ?? 'embedded';
-  const kind = CLUSTER_KINDS.find((one) => one === name);
-  if (kind !== undefined) return kind;
-  throw new Error(`Unknown value "${name}" of CLUSTERS. Valid values: ${CLUSTER_KINDS.join(', ')}`);
+export interface TapOptions {
+  /**
+   * Puts a tap in front of each broker, which records requests and can hold back or change them. With `clients`, it does
+   * so only for client ids that start with this text. A broker keeps its tap when it restarts.
+   */
+  readonly taps?: true | { readonly clients: string };
 }
 
-/** Starts a cluster of that kind. */
-export function startCluster(options: TestClusterOptions): Promise<TestCluster> {
-  return clusterKind() === 'real' ? RealCluster.start(options) : EmbeddedTestCluster.start(options);
+/** What `startCluster` returns. `taps` is empty unless the options ask for taps. */
+export type Started<C = EmbeddedCluster> = C & { readonly taps: BrokerTaps };
+
+export interface EmbeddedOptions extends EmbeddedClusterOptions {
+  readonly on?: never;
+}
+
+interface BothOptions extends TestClusterOptions {
+  readonly on: 'both';
+  readonly kraft?: never;
+}
+
+interface RealOptions extends RealClusterOptions {
+  readonly on: 'real';
+  readonly kraft?: never;
+}
+
+interface KraftOptions extends KraftClusterOptions {
+  readonly on: 'both' | 'real';
+  /** Whether the brokers run without ZooKeeper. */
+  readonly kraft: boolean;
+}
+
+type Options = EmbeddedOptions | BothOptions | RealOptions | KraftOptions;
+
+/** An embedded cluster with all its controls, such as `produce` and `failNextRequest`. */
+export function startCluster(options?: EmbeddedOptions & TapOptions): Promise<Started>;
+/** An embedded cluster, or a real one when the runner repeats the spec. It has the controls that both kinds have. */
+export function startCluster(options: BothOptions & TapOptions): Promise<Started<TestCluster>>;
+/** Real brokers and ZooKeeper in a JVM. */
+export function startCluster(options: RealOptions & TapOptions): Promise<Started<RealCluster>>;
+/** Real brokers without ZooKeeper. */
+export function startCluster(
+  options: KraftOptions & { readonly on: 'real'; readonly kraft: true } & TapOptions,
+): Promise<Started<KraftCluster>>;
+/** Brokers that may have no ZooKeeper. The embedded cluster imitates only Kafka 4.0.0 without it. */
+export function startCluster(options: KraftOptions & TapOptions): Promise<Started<Brokers>>;
+export async function startCluster({ taps: wanted, ...options }: Options & TapOptions = {}): Promise<
+  Started<Brokers>
+> {
+  const taps = new BrokerTaps(options.kafka ?? '', typeof wanted === 'object' ? wanted.clients : '');
+  const brokerProperties = async (broker: BrokerAddress): Promise<BrokerProperties> => ({
+    ...(await propertiesOf(options, broker)),
+    ...(await taps.advertise(broker)),
+  });
+  try {
+    const cluster = await startServers(wanted === undefined ? options : { ...options, brokerProperties });
+    const stopServers = cluster.stop.bind(cluster);
+    return Object.assign(cluster, {
+      taps,
+      stop: () => stopServers().finally(() => taps[Symbol.asyncDispose]()),
+    });
+  } catch (error) {
+    await taps[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+function startServers(options: Options): Promise<Brokers> {
+  if (options.on === undefined) return EmbeddedCluster.start(options);
+  const { on, kraft = false, ...others } = options;
+  if (on === 'real' || clusterKind() === 'real') {
+    return kraft ? KraftCluster.start(others) : RealCluster.start(others);
+  }
+  return kraft ? imitateKraft(others) : EmbeddedTestCluster.start(others);
+}
+
+async function imitateKraft(options: KraftClusterOptions): Promise<Brokers> {
+  // Embedded brokers ask for their properties at each restart, real ones only once.
+  const given: BrokerProperties[] = [];
+  const cluster = await EmbeddedCluster.start({
+    kafka: '4',
+    brokers: options.brokers ?? 1,
+    brokerProperties: async (broker) => ({
+      ...BROKER_SIZES,
+      ...(given[broker.id] ??= await propertiesOf(options, broker)),
+    }),
+  });
+  return Object.assign(cluster, { kafka: options.kafka });
+}
+
+async function propertiesOf(
+  { brokerProperties = {} }: Pick<EmbeddedClusterOptions, 'brokerProperties'>,
+  broker: BrokerAddress,
+): Promise<BrokerProperties> {
+  return typeof brokerProperties === 'function' ? brokerProperties(broker) : brokerProperties;
 }

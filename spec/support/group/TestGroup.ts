@@ -18,6 +18,7 @@ import { NodeMember, type NodeMemberOptions } from '../members/NodeMember';
 import { asText, ownersOf } from '../ownership';
 import { Producer } from '../produce/Producer';
 import { SteadyLoad, type SteadyLoadOptions } from '../produce/SteadyLoad';
+import type { BrokerTaps } from '../proxy/BrokerTaps';
 import { BUSY_MS, waitFor } from '../waitFor';
 import { agreeWith, expectedOwners, isShared, type GroupState, type Strategy } from './assignments';
 import { ownedBy, type GroupKind, type Member, type Reading } from './Member';
@@ -30,6 +31,7 @@ export interface Cluster {
   readonly kafka?: string;
   readonly brokers: readonly BrokerAddress[];
   readonly zookeeperConnect?: string;
+  readonly taps?: BrokerTaps;
   createTopic(topic: string, options: TopicOptions): unknown;
   addPartitions(topic: string, total: number): unknown;
 }
@@ -136,8 +138,11 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return Array.from({ length: this.#topics.get(this.topic) ?? 0 }, (_, partition) => partition);
   }
 
+  /** The addresses of the taps if the cluster has any, otherwise those of the brokers. */
   get bootstrapServers(): string {
-    return this.cluster.brokers.map(({ host, port }) => `${host}:${port}`).join();
+    const { brokers, taps } = this.cluster;
+    const tapped = taps?.all.map(({ proxy }) => proxy) ?? [];
+    return (tapped.length > 0 ? tapped : brokers).map(({ host, port }) => `${host}:${port}`).join();
   }
 
   /** Every member that ever joined. */

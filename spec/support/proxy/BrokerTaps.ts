@@ -13,10 +13,10 @@ export class BrokerTaps implements AsyncDisposable {
     this.#clients = clients;
   }
 
-  /** For `brokerProperties` of a cluster: starts the broker's tap, and returns the settings that advertise it. */
+  /** For `brokerProperties` of a cluster: starts the broker's tap if it has none, and returns the settings that advertise it. */
   readonly advertise = async (broker: BrokerAddress): Promise<Record<string, string>> => {
-    await this.#byId.get(broker.id)?.[Symbol.asyncDispose]();
-    const tap = await KafkaTap.start(broker, this.#clients);
+    const tap = this.#byId.get(broker.id) ?? (await KafkaTap.start(broker, this.#clients));
+    tap.proxy.target = broker;
     this.#byId.set(broker.id, tap);
     return advertising(this.#kafka, tap.proxy);
   };
@@ -27,7 +27,8 @@ export class BrokerTaps implements AsyncDisposable {
 
   of(id: number): KafkaTap {
     const tap = this.#byId.get(id);
-    if (tap === undefined) throw new Error(`unknown broker ${id}`);
+    if (tap === undefined)
+      throw new Error(`Broker ${id} has no tap. Check the id, and the option "taps" of startCluster`);
     return tap;
   }
 
@@ -43,6 +44,6 @@ export class BrokerTaps implements AsyncDisposable {
 
 /** The settings that make a broker of that release advertise this address. */
 export function advertising(kafka: string, { host, port }: ServerAddress): Record<string, string> {
-  if (!kafka.startsWith('0.8.')) return { 'advertised.listeners': `PLAINTEXT://${host}:${port}` };
+  if (!kafka.startsWith('0.8')) return { 'advertised.listeners': `PLAINTEXT://${host}:${port}` };
   return { 'advertised.host.name': host, 'advertised.port': String(port) };
 }

@@ -6,6 +6,8 @@ import { REAL_IN_CI, tierOf, type Tier } from './tiers';
 
 const SPEC = path.resolve(__dirname, '../..');
 const RELATIVE_IMPORT = /\b(?:from |import |import\()'(\.[^']*)'/g;
+/** The option in a call, but not its type in startCluster.ts. */
+const ON_BOTH = /(?<!readonly )\bon: 'both'/;
 
 /** Slow specs start first, so that no worker is left alone with one at the end. */
 const START_ORDER = [
@@ -28,7 +30,7 @@ const startRank = (file: string): number => START_ORDER.findIndex((start) => fil
 export interface Run {
   /** Path below spec/. */
   readonly file: string;
-  /** What `startCluster` starts. */
+  /** What `startCluster` starts for `on: 'both'`. */
   readonly clusters: ClusterKind;
 }
 
@@ -38,9 +40,7 @@ export function allRuns(): Run[] {
     .filter((file) => file.endsWith('.spec.ts'))
     .map((file) => file.replaceAll(path.sep, '/'))
     .sort((a, b) => startRank(a) - startRank(b) || a.localeCompare(b));
-  const repeated = files.filter(
-    (file) => file.startsWith('integration/') && imports(file, 'support/cluster/startCluster.ts'),
-  );
+  const repeated = files.filter((file) => file.startsWith('integration/') && runsOnBoth(file));
   const stale = REAL_IN_CI.filter((file) => !repeated.includes(file));
   if (stale.length > 0) throw new Error(`No spec for these entries of tiers.ts: ${stale.join(', ')}`);
   return [
@@ -52,7 +52,9 @@ export function allRuns(): Run[] {
 /** Each run is in one tier. Only specs of which CI runs a selection of releases or kinds come again in full for a release. */
 export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');
-  return tier === tierOf(file) || (tier === 'release' && imports(file, 'support/isFull.ts'));
+  return (
+    tier === tierOf(file) || (tier === 'release' && modulesOf(file).has(path.join(SPEC, 'support/isFull.ts')))
+  );
 }
 
 /** The runs on these kinds of clusters. A file that has no choice runs once in any case. */
@@ -61,8 +63,13 @@ export function onClusters(runs: readonly Run[], kinds: readonly ClusterKind[]):
   return runs.filter(({ file, clusters }) => kinds.includes(clusters) || !hasChoice(file));
 }
 
-/** Whether a file imports a helper, directly or through other helpers. Both are paths below spec/. */
-function imports(file: string, helper: string): boolean {
+/** Whether the file, or a helper that it imports, passes `on: 'both'` to `startCluster`. */
+function runsOnBoth(file: string): boolean {
+  return [...modulesOf(file)].some((module) => ON_BOTH.test(readFileSync(module, 'utf8')));
+}
+
+/** The full paths of a file below spec/, and of all helpers that it imports directly or indirectly. */
+function modulesOf(file: string): Set<string> {
   const reached = new Set([path.join(SPEC, file)]);
   for (const module of reached) {
     for (const [, name = ''] of readFileSync(module, 'utf8').matchAll(RELATIVE_IMPORT)) {
@@ -71,5 +78,5 @@ function imports(file: string, helper: string): boolean {
       if (found?.startsWith(SPEC + path.sep)) reached.add(found);
     }
   }
-  return reached.has(path.join(SPEC, helper));
+  return reached;
 }

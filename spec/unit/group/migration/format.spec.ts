@@ -6,7 +6,7 @@ import { OwnerLocks } from '../../../../lib/group/migration/OwnerLocks';
 import { encodeSubscription } from '../../../../lib/kafka/protocol/consumerProtocol';
 import { setUpClient } from '../../../../lib/setUpClient';
 import { EmbeddedCluster } from '../../../../lib/testing';
-import { SHORT_SESSIONS } from '../../../support/cluster/startCluster';
+import { SHORT_SESSIONS } from '../../../support/cluster/TestCluster';
 import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
 import { containing } from '../../../support/zkconsumer';
 
