@@ -7,7 +7,7 @@ import { TopicIdentity } from './TopicIdentity';
 /** A broker that has just started may know no topics. So one that we knew counts as deleted only after this time. */
 const DELETED_AFTER_MS = 3_000;
 /** A lagging broker may report an id that we have never seen. If no other broker responds, it counts after this time. */
-const UNSECONDED_ID_MS = 3_000;
+const UNCONFIRMED_ID_MS = 3_000;
 const MAX_FORMER_IDS = 8;
 /** If all brokers insist on older metadata for this long, it is we who are wrong. */
 const OVERRULED_AFTER_MS = 10_000;
@@ -73,7 +73,7 @@ export class KnownTopic {
   }
 
   /** Whether the report contradicts what we know, so that other brokers should be asked, too. */
-  isSurprisedBy(report: TopicMetadata | undefined): boolean {
+  isContradictedBy(report: TopicMetadata | undefined): boolean {
     if (!isListed(report)) return this.partitions.size > 0;
     return this.#hasOtherId(report) || this.#isOlder(report);
   }
@@ -166,8 +166,8 @@ export class KnownTopic {
     const next = reports.find(({ id }) => !this.#formerIds.includes(id ?? ''));
     if (next === undefined) return this.#isOverruled(isComplete) ? reports[0] : undefined;
     this.#otherIdSinceMs ??= performance.now();
-    const isSeconded = isComplete || reports.filter(({ id }) => id === next.id).length > 1;
-    return isSeconded || performance.now() - this.#otherIdSinceMs >= UNSECONDED_ID_MS ? next : undefined;
+    const isConfirmed = isComplete || reports.filter(({ id }) => id === next.id).length > 1;
+    return isConfirmed || performance.now() - this.#otherIdSinceMs >= UNCONFIRMED_ID_MS ? next : undefined;
   }
 
   #replaceId(next: string | null): void {

@@ -12,7 +12,7 @@ import type { ExistingTopic } from './ZookeeperRegistry';
 
 /** How many brokers are asked in a thorough refresh, and when the first one contradicts what we know. */
 const THOROUGH_VIEWS = 2;
-const SURPRISED_VIEWS = 3;
+const CONTRADICTED_VIEWS = 3;
 /** Topics with short lives must not fill the memory of a member with a filter. */
 export const MAX_DELETED_TOPICS = 10_000;
 /** A lagging broker may leave out any number of topics. So none is forgotten before it has been missing for this long. */
@@ -148,7 +148,8 @@ export class MetadataCache {
       wanted: (first) => {
         const reports = byName(first);
         const names = named ?? [...this.#topics.keys()];
-        if (names.some((name) => this.topic(name).isSurprisedBy(reports.get(name)))) return SURPRISED_VIEWS;
+        if (names.some((name) => this.topic(name).isContradictedBy(reports.get(name))))
+          return CONTRADICTED_VIEWS;
         return thorough || isFirst ? THOROUGH_VIEWS : 1;
       },
     });
@@ -159,7 +160,7 @@ export class MetadataCache {
     const isBlank = views.every(({ topics }) => topics.every(({ partitions }) => partitions.length === 0));
     const isStarting = isBlank && this.#sources.hasOffsetsTopic?.() === true;
     // Only the list of all topics tells a starting broker from one whose topics were deleted.
-    if (isStarting && named?.some((name) => this.topic(name).isSurprisedBy(byName(views[0]).get(name)))) {
+    if (isStarting && named?.some((name) => this.topic(name).isContradictedBy(byName(views[0]).get(name)))) {
       return this.refresh('all', { signal, thorough });
     }
     const { isKraft } = views[0].versions;

@@ -72,7 +72,7 @@ describe('the leaders of a topic', () => {
     const topic = knownAs(topicOf('A', [2]));
     const isDoubted = (epoch: number): boolean => {
       topic.expectEpoch(0, epoch);
-      return topic.isSurprisedBy(topicOf('A', [2]));
+      return topic.isContradictedBy(topicOf('A', [2]));
     };
     expect(isDoubted(5)).toBe(true);
     tell(topic, [topicOf('A', [2])]);
@@ -198,11 +198,11 @@ describe('the id of a topic', () => {
 it('a report is a surprise if it lacks the topic or a partition, or has another id or an older epoch', () => {
   const topic = knownAs(topicOf('A', [5, 5]));
   const surprises = [undefined, topicOf('A', [5]), topicOf('B', [5, 5]), topicOf('A', [6, 4])];
-  expect(surprises.filter((report) => !topic.isSurprisedBy(report))).toEqual([]);
-  expect([topic.isSurprisedBy(topicOf('A', [5, 6, 0])), new KnownTopic().isSurprisedBy(undefined)]).toEqual([
-    false,
-    false,
-  ]);
+  expect(surprises.filter((report) => !topic.isContradictedBy(report))).toEqual([]);
+  expect([
+    topic.isContradictedBy(topicOf('A', [5, 6, 0])),
+    new KnownTopic().isContradictedBy(undefined),
+  ]).toEqual([false, false]);
 });
 
 it('whichever brokers lag, each id of a topic counts once, its epochs never go back, and it ends up as it is', () => {
