@@ -97,6 +97,11 @@ export class GroupCoordinator {
     return this.#turns.add(() => work({ connect: this.#connect, send: this.#send }));
   }
 
+  /** Opens the connection in the background. If that fails, the next request tries again and reports the error. */
+  prepare(deadline: Deadline): void {
+    this.inTurn(() => this.#connect(deadline)).catch(() => undefined);
+  }
+
   /** Sends the coordinator a request on the shared connection, so that it needs no turn. Null without a response. */
   async sendMeanwhile<T>(
     request: (coordinator: BrokerEndpoint) => KafkaRequest<T>,

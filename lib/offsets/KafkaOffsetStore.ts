@@ -130,7 +130,7 @@ export class KafkaOffsetStore implements OffsetStore {
   /** Connects in the background. If that fails, the next request tries again and reports why. */
   prepare(): void {
     const deadline = new Deadline(PREPARE_LIMIT_MS, this.#closing.signal);
-    this.#coordinator.inTurn((turn) => turn.connect(deadline)).catch(() => undefined);
+    this.#coordinator.prepare(deadline);
   }
 
   /**

@@ -135,8 +135,7 @@ export class MemberRequests {
    * delay each of its round trips. If this fails, the first heartbeat tries again.
    */
   prepareHeartbeats(deadline: Deadline): void {
-    if (this.#urgent !== this.#main)
-      this.#urgent.inTurn((turn) => turn.connect(deadline)).catch(() => undefined);
+    if (this.#urgent !== this.#main) this.#urgent.prepare(deadline);
   }
 
   close(): void {
