@@ -485,6 +485,6 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   /** Resolves when no rebalance attempt runs. */
   async #attempt(): Promise<void> {
     if (this.#phase === 'closed') throw closedError();
-    await this.#membership?.attempt;
+    await this.#membership?.rebalanceSettled;
   }
 }

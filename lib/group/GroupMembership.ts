@@ -52,7 +52,7 @@ export interface GroupMembership {
   /** If it is not `auto.commit.interval.ms` at the moment. */
   readonly commitIntervalMs?: number | undefined;
   /** Resolves when the running rebalance has ended, or has failed so that a commit or seek should wait no longer. */
-  readonly attempt: Promise<void>;
+  readonly rebalanceSettled: Promise<void>;
   /** Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` attempts while more follow. */
   join(): Promise<void>;
   /** The partitions that other members have failed to claim. */

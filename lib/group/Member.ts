@@ -76,8 +76,8 @@ export class Member implements GroupMembership {
     return this.driver.absentPartitions ?? [];
   }
 
-  get attempt(): Promise<void> {
-    return this.runs.attempt;
+  get rebalanceSettled(): Promise<void> {
+    return this.runs.rebalanceSettled;
   }
 
   async join(): Promise<void> {

@@ -62,7 +62,7 @@ export class RebalanceRuns {
   }
 
   /** Resolves when the current attempt has ended, and the further ones that `CallWait` allows for. */
-  get attempt(): Promise<void> {
+  get rebalanceSettled(): Promise<void> {
     const current = this.#attempt;
     return this.#callWait?.ended.then(() => current) ?? current;
   }

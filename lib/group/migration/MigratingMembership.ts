@@ -127,10 +127,10 @@ export class MigratingMembership implements GroupMembership {
   }
 
   /** A pause of the group is one long rebalance. */
-  get attempt(): Promise<void> {
+  get rebalanceSettled(): Promise<void> {
     return this.#afterPause().then(async (reader) => {
-      await reader?.attempt;
-      if (reader !== null && reader !== this.#reader?.membership) await this.attempt;
+      await reader?.rebalanceSettled;
+      if (reader !== null && reader !== this.#reader?.membership) await this.rebalanceSettled;
     });
   }
 
