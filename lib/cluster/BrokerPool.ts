@@ -44,7 +44,7 @@ export class BrokerPool {
   readonly #spare = new Map<BrokerConnection, NodeJS.Timeout>();
   /** Everything that `closeAll` must close, including what is taken or retired. */
   readonly #connections = new Set<BrokerConnection>();
-  readonly #sharing = new Set<SharedConnection>();
+  readonly #allShared = new Set<SharedConnection>();
   /** With `serverTimeoutMs`: the first failure of each broker, by address. */
   readonly #failures = new Map<string, unknown>();
   /** Whether a broker runs 0.11 or later. A silent one in its cluster then does not run 0.9. */
@@ -142,8 +142,8 @@ export class BrokerPool {
   /** Closes all connections, also those that were taken. New ones can be opened afterwards. */
   closeAll(): void {
     for (const timer of this.#spare.values()) clearTimeout(timer);
-    for (const one of [...this.#sharing, ...this.#connections]) one.close();
-    for (const all of [this.#spare, this.#shared, this.#sharing, this.#connections]) all.clear();
+    for (const one of [...this.#allShared, ...this.#connections]) one.close();
+    for (const all of [this.#spare, this.#shared, this.#allShared, this.#connections]) all.clear();
   }
 
   /** @param reason - what requests reject with from now on */
@@ -160,8 +160,8 @@ export class BrokerPool {
     if (known?.isUsable === true) return known;
     known?.retire();
     const shared = new SharedConnection((signal) => this.#open(broker, signal));
-    for (const one of this.#sharing) if (one.isClosed) this.#sharing.delete(one);
-    this.#sharing.add(shared);
+    for (const one of this.#allShared) if (one.isClosed) this.#allShared.delete(one);
+    this.#allShared.add(shared);
     this.#shared.set(address, shared);
     return shared;
   }

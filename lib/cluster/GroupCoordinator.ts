@@ -169,7 +169,7 @@ export class GroupCoordinator {
       this.#unanswered = responding.then(ended, ended);
       return responding;
     });
-    if (isElsewhere(response)) this.#drop();
+    if (isNotCoordinator(response)) this.#drop();
     return { response, broker, sentAt };
   }
 
@@ -254,7 +254,7 @@ function closed(): ConnectorError {
 }
 
 /** Whether the broker is not the coordinator, or no longer. */
-function isElsewhere(response: WithErrorCodes): boolean {
+function isNotCoordinator(response: WithErrorCodes): boolean {
   return [response]
     .flat()
     .some(({ errorCode }) => errorCode === NOT_COORDINATOR || errorCode === COORDINATOR_NOT_AVAILABLE);

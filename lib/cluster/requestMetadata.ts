@@ -91,10 +91,10 @@ async function firstView(sources: MetadataSources, query: MetadataQuery): Promis
     starting.clear();
     return orError(brokers.askAny(ask, { signal, headStartMs }));
   };
-  const patience = new Deadline(startingMs);
+  const startingDeadline = new Deadline(startingMs);
   let withoutTopics = 0;
   const isFinal = (view: MetadataView | ConnectorError): boolean => {
-    if (ConnectorError.is(view)) return starting.size === 0 || signal.aborted || patience.isOver;
+    if (ConnectorError.is(view)) return starting.size === 0 || signal.aborted || startingDeadline.isOver;
     // Later, the topics that we know show that a broker lacks them.
     const hasTopics = view.topics.some(({ partitions }) => partitions.length > 0);
     return hasTopics || !isFirst || withoutTopics++ === RETRIES_WITHOUT_TOPICS;

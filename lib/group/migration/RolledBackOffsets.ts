@@ -28,7 +28,7 @@ import { missingOffsets } from './missingOffsets';
 const WAIT_MS = 2_000;
 const LOOK_LIMIT_MS = 10_000;
 /** A group in ZooKeeper must also work in a cluster whose coordinators never do. */
-const PATIENCE_MS = 30_000;
+const GIVE_UP_AFTER_MS = 30_000;
 
 type Parts = Pick<DriverParts, 'cluster' | 'oldPartitions'>;
 
@@ -49,7 +49,7 @@ export class RolledBackOffsets implements OffsetStore {
   readonly #unmarked = new Set<string>();
   #looking: Promise<Look> | null = null;
   /** Runs while brokers respond, but the coordinator does not. */
-  #patience: Deadline | null = null;
+  #giveUpDeadline: Deadline | null = null;
 
   constructor(context: Context, parts: Parts, store: OffsetStore) {
     this.#context = context;
@@ -124,13 +124,13 @@ export class RolledBackOffsets implements OffsetStore {
       .catch(nullIfRefused)
       .catch(asRebalanceError);
     if (ConnectorError.is(look)) {
-      if (this.#patience?.isOver !== true) return look;
+      if (this.#giveUpDeadline?.isOver !== true) return look;
       const text = `the coordinator does not tell whether ${name} has migrated, so partitions without an offset start as in a new group`;
       logger.warn(text, { error: look });
     } else if (look !== null) {
       if (this.#group === 'unknown') logger.warn(movedText(name));
       this.#group = 'moved';
-      this.#patience = null;
+      this.#giveUpDeadline = null;
       return look;
     }
     this.#group = 'ordinary';
@@ -139,11 +139,11 @@ export class RolledBackOffsets implements OffsetStore {
 
   async #markedOffsets(signal: AbortSignal): Promise<StoredPositions | null> {
     const mayHaveMarks = await this.#mayHaveMarks(signal).catch((error: unknown) => {
-      this.#patience = null;
+      this.#giveUpDeadline = null;
       throw error;
     });
     if (!mayHaveMarks) return null;
-    if (this.#group === 'unknown') this.#patience ??= new Deadline(PATIENCE_MS);
+    if (this.#group === 'unknown') this.#giveUpDeadline ??= new Deadline(GIVE_UP_AFTER_MS);
     const { cluster } = this.#parts;
     const group = this.#context.config['group.id'];
     const broker = await findCoordinator(cluster, group, { signal });

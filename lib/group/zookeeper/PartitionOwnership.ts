@@ -69,7 +69,7 @@ export class PartitionOwnership {
   readonly #session: ZookeeperSession;
   readonly #paths: GroupPaths;
   /** How many owner nodes this member has created in all its sessions, by topic. */
-  readonly #made: Map<string, number>;
+  readonly #createdCounts: Map<string, number>;
   /**
    * Nodes that are ours or may be, by path. If the response to a create was lost, the node counts as ours until it has
    * been checked.
@@ -87,13 +87,13 @@ export class PartitionOwnership {
   constructor(
     session: ZookeeperSession,
     paths: GroupPaths,
-    made: Map<string, number>,
+    createdCounts: Map<string, number>,
     onLost: (at: TopicPartition) => void,
   ) {
     this.#onLost = onLost;
     this.#session = session;
     this.#paths = paths;
-    this.#made = made;
+    this.#createdCounts = createdCounts;
   }
 
   /**
@@ -271,7 +271,7 @@ export class PartitionOwnership {
     // conflict.
     for (let attempt = 1; attempt <= 3; attempt += 1) {
       if ((await this.#session.createWithParents(path, data, 'ephemeral')) === 'created') {
-        this.#made.set(topic, (this.#made.get(topic) ?? 0) + 1);
+        this.#createdCounts.set(topic, (this.#createdCounts.get(topic) ?? 0) + 1);
         return attempt === 1 ? 'at-once' : 'later';
       }
       const node = await this.#session.read(path);
@@ -293,7 +293,10 @@ export class PartitionOwnership {
       const folder = await this.#session.exists(this.#paths.ownersOf(topic));
       if (folder === null) return [topic, null] as const;
       // A parent node that was created again has another transaction id and another count.
-      return [topic, `${folder.createdBy}: ${folder.childrenEver - (this.#made.get(topic) ?? 0)}`] as const;
+      return [
+        topic,
+        `${folder.createdBy}: ${folder.childrenEver - (this.#createdCounts.get(topic) ?? 0)}`,
+      ] as const;
     });
     const othersIn = new Map(others);
     return new Map(

@@ -52,7 +52,7 @@ export const CONSUMER_PROTOCOL_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'with the consumer protocol, the application gets its streams before the first partitions',
-    edits: [edit(DRIVER, 'this.#await(wanted.topics);', '')],
+    edits: [edit(DRIVER, 'this.#expectPartitionsOf(wanted.topics);', '')],
     spec: rebalances(
       'skips nothing that is written after it has its streams, although its assignments come late',
     ),

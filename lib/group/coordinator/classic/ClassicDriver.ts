@@ -46,7 +46,7 @@ export interface ClassicHooks {
 /** This member's part of a generation. */
 interface Assigned extends Pick<
   JoinedGeneration,
-  'generationId' | 'memberId' | 'hasRounds' | 'mayBePartial' | 'isConverted'
+  'generationId' | 'memberId' | 'mayNeedSecondRound' | 'mayBePartial' | 'isConverted'
 > {
   /** The topics that it has joined with. */
   readonly topics: readonly string[];
@@ -222,11 +222,11 @@ export class ClassicDriver extends CoordinatorDriver {
    * @param awaited - the topics that are new to this member
    */
   async #needsNextRound(
-    { mustRelease, hasRounds, mayBePartial }: Assigned,
+    { mustRelease, mayNeedSecondRound, mayBePartial }: Assigned,
     awaited: readonly string[],
   ): Promise<boolean> {
     if (mustRelease) return true;
-    if (hasRounds) this.session.hurry();
+    if (mayNeedSecondRound) this.session.hurry();
     const { config, signal } = this.context;
     const access = { session: this.session, cluster: this.parts.cluster };
     const isWithheld = mayBePartial
@@ -294,13 +294,20 @@ export class ClassicDriver extends CoordinatorDriver {
       signal: goesOn ? this.#leaving.signal : signal,
     });
     this.#joinEnded = joining.catch(() => undefined);
-    const { generationId, memberId, assignment, hasRounds, mayBePartial, mayBeUnheard, isConverted } =
-      await (goesOn ? untilAborted(joining, signal) : joining);
+    const {
+      generationId,
+      memberId,
+      assignment,
+      mayNeedSecondRound,
+      mayBePartial,
+      reportMayBeIgnored,
+      isConverted,
+    } = await (goesOn ? untilAborted(joining, signal) : joining);
     const { partitions, userData } = decodeAssignment(assignment);
     const subscribed = new Set(topics);
     if (this.#inherited.refuse({ memberId, partitions }, subscribed)) return this.#join(topics);
     const hasNewTopics = topics.some((topic) => last?.topics.includes(topic) !== true);
-    if (mayBeUnheard && hasNewTopics && !(await this.#readReports(topics))) return this.#join(topics);
+    if (reportMayBeIgnored && hasNewTopics && !(await this.#readReports(topics))) return this.#join(topics);
     const foreign = partitions.filter(({ topic }) => !subscribed.has(topic));
     if (foreign.length > 0) {
       logger.warn(
@@ -319,7 +326,7 @@ export class ClassicDriver extends CoordinatorDriver {
       topics,
       tokens: tokensOf(joined, this.#lastAssigned, this.parts.handover.owned),
       mustRelease: without(owned, joined.partitions).length > 0,
-      hasRounds,
+      mayNeedSecondRound,
       mayBePartial,
       isConverted,
     });

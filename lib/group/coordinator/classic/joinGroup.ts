@@ -54,11 +54,11 @@ export interface JoinedGeneration {
   readonly memberId: string;
   readonly assignment: Buffer;
   /** Whether the group's strategy may need a second round. */
-  readonly hasRounds: boolean;
+  readonly mayNeedSecondRound: boolean;
   /** Whether another member has assigned, and may have withheld partitions for a second round. */
   readonly mayBePartial: boolean;
   /** Whether another member has assigned with `sticky`. A leader of an earlier release finds no report in such a subscription. */
-  readonly mayBeUnheard: boolean;
+  readonly reportMayBeIgnored: boolean;
   /** Whether the brokers have assigned, because the group has members with `group.protocol=consumer`. */
   readonly isConverted: boolean;
 }
@@ -118,7 +118,7 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
       new Deadline(limitMs, signal),
     );
     if (synced.outcome === 'accept') {
-      const hasRounds = joined.protocolName === COOPERATIVE_STICKY;
+      const mayNeedSecondRound = joined.protocolName === COOPERATIVE_STICKY;
       await session.assigned(synced.sentAt);
       const isConverted = joined.leaderId === '';
       const isFollower = !isConverted && assignments.size === 0;
@@ -126,9 +126,9 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
         generationId,
         memberId,
         assignment: synced.response.assignment,
-        hasRounds,
-        mayBePartial: isFollower && hasRounds,
-        mayBeUnheard: isFollower && joined.protocolName === STICKY,
+        mayNeedSecondRound,
+        mayBePartial: isFollower && mayNeedSecondRound,
+        reportMayBeIgnored: isFollower && joined.protocolName === STICKY,
         isConverted,
       };
     }

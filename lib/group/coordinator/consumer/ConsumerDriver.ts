@@ -163,7 +163,7 @@ export class ConsumerDriver extends CoordinatorDriver {
     );
     if (partitions.length === 0) return;
     handover.abandon({ partitions, why: 'its topic was created again' });
-    this.#await([topic]);
+    this.#expectPartitionsOf([topic]);
     this.#notify('topic-changed');
   }
 
@@ -215,7 +215,7 @@ export class ConsumerDriver extends CoordinatorDriver {
     await this.session.join(wanted.topics);
     this.#topics = wanted.topics;
     this.#expected = null;
-    this.#await(wanted.topics);
+    this.#expectPartitionsOf(wanted.topics);
     return wanted;
   }
 
@@ -225,11 +225,11 @@ export class ConsumerDriver extends CoordinatorDriver {
     await this.recordOldPartitions(wanted);
     this.#topics = wanted.topics;
     this.session.subscribe(wanted.topics);
-    this.#await(wanted.topics.filter((topic) => !before.has(topic)));
+    this.#expectPartitionsOf(wanted.topics.filter((topic) => !before.has(topic)));
   }
 
   /** Adds to the topics of which this member expects partitions. */
-  #await(added: readonly string[]): void {
+  #expectPartitionsOf(added: readonly string[]): void {
     const subscribed = new Set(this.#topics);
     const topics = [...(this.#expected?.topics ?? []), ...added].filter((topic) => subscribed.has(topic));
     const sinceMs = added.length === 0 ? this.#expected?.sinceMs : undefined;

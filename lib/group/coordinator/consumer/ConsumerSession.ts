@@ -48,7 +48,7 @@ const HURRIED_PAUSE_MS = 100;
 const MARGIN_MS = 2_000;
 
 /** This member from an accepted join until it leaves or is lost. */
-interface Member {
+interface MemberState {
   readonly name: 'member';
   /** With the member epoch as its generation. A new object for each epoch. */
   identity: GenerationIdentity;
@@ -72,7 +72,9 @@ interface Member {
  *   leave that got no response may still arrive, and must not remove a member that reads.
  */
 type State =
-  { readonly name: 'outside' | 'unknown' } | Member | { readonly name: 'leaving'; readonly epoch: number };
+  | { readonly name: 'outside' | 'unknown' }
+  | MemberState
+  | { readonly name: 'leaving'; readonly epoch: number };
 
 /** What a member may read. */
 export interface SessionAssignment {
@@ -245,7 +247,7 @@ export class ConsumerSession implements CommittingMember {
     this.#beatNow();
   }
 
-  get #member(): Member | null {
+  get #member(): MemberState | null {
     return this.#state.name === 'member' ? this.#state : null;
   }
 
@@ -264,7 +266,7 @@ export class ConsumerSession implements CommittingMember {
   }
 
   #enter(result: Response): void {
-    const member: Member = {
+    const member: MemberState = {
       name: 'member',
       identity: this.#identityWith(result.response.memberEpoch),
       identities: new WeakSet(),
@@ -280,7 +282,7 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /** The heartbeats of a member. The next one follows whatever became of the last. */
-  async #beat(member: Member): Promise<void> {
+  async #beat(member: MemberState): Promise<void> {
     const { logger } = this.#context;
     const { signal } = member.ending;
     /** The first heartbeat since the last accepted one that was sent with nothing left to release. */
@@ -325,7 +327,7 @@ export class ConsumerSession implements CommittingMember {
     }
   }
 
-  #accept(member: Member, { response, broker, sentAt }: Response, releasedMs: number | null): void {
+  #accept(member: MemberState, { response, broker, sentAt }: Response, releasedMs: number | null): void {
     const { memberEpoch, heartbeatIntervalMs, assignment } = response;
     if (memberEpoch !== member.identity.generationId) member.identity = this.#identityWith(memberEpoch);
     member.identities.add(member.identity);
@@ -343,7 +345,7 @@ export class ConsumerSession implements CommittingMember {
    * The coordinator removes a member that it has not heard from for the session timeout, and one that has not released a
    * revoked partition within the rebalance timeout, whatever its heartbeats.
    */
-  #extendLease({ settledMs }: Member, sentAt: Moment): void {
+  #extendLease({ settledMs }: MemberState, sentAt: Moment): void {
     const releaseByMs = settledMs + rebalanceTimeoutOf(this.#context.config);
     this.lease.extend(sentAt, Math.min(this.#timeout.ms, releaseByMs - sentAt.ms));
   }
@@ -352,18 +354,18 @@ export class ConsumerSession implements CommittingMember {
    * The interval counts from when the last heartbeat was sent, because a blocked event loop may have delayed its response. If
    * the next one is overdue, it waits for no timer: even the shortest may fire only after the next block.
    */
-  async #untilNextBeat(member: Member): Promise<void> {
+  async #untilNextBeat(member: MemberState): Promise<void> {
     const dueInMs = this.#intervalMs(member) - this.#leaseAgeMs;
     if (dueInMs <= 0) member.wakeup.wake();
     await member.wakeup.wait(member.ending.signal, Math.min(dueInMs, this.#pauseMs(member)));
   }
 
-  #intervalMs({ intervalMs }: Member): number {
+  #intervalMs({ intervalMs }: MemberState): number {
     return Math.min(intervalMs, this.#leaseMs / MIN_HEARTBEATS);
   }
 
   /** The owners of the awaited partitions hear of this member within one interval. After that, the pauses grow. */
-  #pauseMs(member: Member): number {
+  #pauseMs(member: MemberState): number {
     const waitedMs = performance.now() - (this.#hurriesSinceMs ?? -Infinity);
     const hurriedMs = Math.max(HURRIED_PAUSE_MS, (waitedMs - this.noticeMs) / 4);
     return Math.min(this.#intervalMs(member), hurriedMs);
@@ -374,7 +376,7 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /** @param member - null to join */
-  async #heartbeat(member: Member | null): Promise<Response> {
+  async #heartbeat(member: MemberState | null): Promise<Response> {
     const deadline = this.deadline(member?.ending.signal);
     const request = (): KafkaRequest<ConsumerGroupHeartbeatResult> => {
       if (member === null) {

@@ -41,7 +41,7 @@ export async function deal(
     if (slice.isOver) await slice.next();
     for (const taker of ofTopic.map(({ owner }) => takers.get(owner))) if (taker) taker.ofTopic += 1;
     for (const placement of ofTopic.filter(({ owner }) => owner === undefined)) {
-      const taker = candidates.reduce(hungrier);
+      const taker = candidates.reduce(preferredTaker);
       placement.owner = taker.memberId;
       taker.room -= 1;
       taker.ofTopic += 1;
@@ -74,7 +74,7 @@ function release(owned: readonly Placement[], count: number, released: Map<strin
  * The one with room whose `(ofTopic + 1/2) / (ofTopic + room)` is lower, or the first. Choosing so divides a topic in
  * proportion to the room that each has.
  */
-function hungrier(a: Taker, b: Taker): Taker {
+function preferredTaker(a: Taker, b: Taker): Taker {
   if (a.room === 0 || b.room === 0) return a.room === 0 ? b : a;
   return (2 * b.ofTopic + 1) * (a.ofTopic + a.room) < (2 * a.ofTopic + 1) * (b.ofTopic + b.room) ? b : a;
 }
