@@ -14,40 +14,50 @@ import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { Connect } from './connectWith';
 import { SharedConnection } from './SharedConnection';
 
-/** A connection may have died unnoticed while it was idle. After this much silence, a new one is tried. */
+/**
+ * The response timeout for a request on an idle connection, which may have died unnoticed. After this timeout, the
+ * request is retried on a new connection.
+ */
 const REUSED_SILENCE_MS = 3_000;
-/** Kafka 0.9 may be recognised only by 2 s of silence. */
+/**
+ * The minimum connect timeout for a broker that may run Kafka 0.9. Such a broker never responds to ApiVersions, so
+ * detecting its version can take 2 s.
+ */
 const MIN_OLD_BROKER_MS = 3_000;
 
 export interface BrokerPoolOptions {
   readonly connect: Connect;
-  /** `socket.timeout.ms` */
+  /** The request timeout (`socket.timeout.ms`). */
   readonly timeoutMs: number;
-  /** How long a connection that was given back waits for its next owner. */
+  /** How long a connection that was returned to the pool stays open for reuse. */
   readonly spareMs: number;
   /**
-   * For a client that lives for one call: how long a broker may be silent. A broker that has failed is then not tried
-   * again, so the call waits for it only once.
+   * The timeout for connecting and for each request. Only short-lived clients that serve a single call set it. The pool
+   * then never retries a broker that has failed, so that the call waits for that broker only once.
    */
   readonly serverTimeoutMs?: number | undefined;
 }
 
 /**
- * All connections of a client. Look-ups share one connection per broker. Requests that a broker holds back, or that
- * must not wait behind others (fetches, joins, heartbeats, commits), take a connection of their own.
+ * Holds all broker connections of a client. Look-ups share one connection per broker. Requests that a broker may answer
+ * late, or that must not queue behind others (fetches, joins, heartbeats, commits), get a dedicated connection from
+ * `take`.
  */
 export class BrokerPool {
   readonly #options: BrokerPoolOptions;
-  /** By address. */
+  /** The shared connection of each broker, by address. */
   readonly #shared = new Map<string, SharedConnection>();
-  /** Connections that were given back, with the timers that close them. */
+  /** Idle connections that were returned to the pool, each with the timer that will close it. */
   readonly #spare = new Map<BrokerConnection, NodeJS.Timeout>();
-  /** Everything that `closeAll` must close, including what is taken or retired. */
+  /** Every connection that `closeAll` must close, including connections that callers have taken for their own use. */
   readonly #connections = new Set<BrokerConnection>();
   readonly #allShared = new Set<SharedConnection>();
-  /** With `serverTimeoutMs`: the first failure of each broker, by address. */
+  /** The first error of each broker, by address. Errors are recorded only if `serverTimeoutMs` is set. */
   readonly #failures = new Map<string, unknown>();
-  /** Whether a broker runs 0.11 or later. A silent one in its cluster then does not run 0.9. */
+  /**
+   * True once the pool has connected to a broker with Kafka 0.11 or later. Other brokers of the cluster that are slow
+   * to respond are then no longer suspected of running 0.9.
+   */
   #hasNewBroker = false;
   /** Why the pool was closed; null while it is open. */
   #closedBy: Error | null = null;
@@ -56,7 +66,7 @@ export class BrokerPool {
     this.#options = options;
   }
 
-  /** Whether a request to this broker needs no new connection. */
+  /** Returns true if a usable shared connection to this broker is already open. */
   isConnected(broker: BrokerEndpoint): boolean {
     const shared = this.#shared.get(brokerAddress(broker));
     return shared !== undefined && shared.isUsable && shared.isOpen;
@@ -69,7 +79,10 @@ export class BrokerPool {
     return this.#sharedWith(broker).use(({ versions }) => versions, signal);
   }
 
-  /** Sends a request on the shared connection. It may be sent twice. An abort only ends the wait. */
+  /**
+   * Sends a request on the broker's shared connection. The request may be sent twice, because it is retried if an
+   * existing connection turns out to be dead. Aborting the signal stops the wait, but does not cancel the request.
+   */
   async request<T>(
     broker: BrokerEndpoint,
     request: KafkaRequest<T>,
@@ -86,7 +99,8 @@ export class BrokerPool {
       }, signal);
     if (serverTimeoutMs !== undefined) return send(serverTimeoutMs);
     if (!this.isConnected(broker)) return send(timeoutMs);
-    // Behind another request, silence says nothing about the connection.
+    // Use the short timeout only on an idle connection. A request that queues behind another one may be slow even
+    // though the connection is healthy.
     const { isIdle } = this.#sharedWith(broker);
     try {
       return await send(isIdle ? Math.min(timeoutMs, REUSED_SILENCE_MS) : timeoutMs);
@@ -96,12 +110,15 @@ export class BrokerPool {
     }
   }
 
-  /** A look-up has taken too long, but goes on. Later requests then do not wait behind it on a silent connection. */
+  /**
+   * Marks the requests in flight on all shared connections as overdue, without cancelling them. Later requests then
+   * open a new connection instead of queueing on one that has stopped responding.
+   */
   markOverdue(): void {
     for (const shared of this.#shared.values()) shared.markOverdue();
   }
 
-  /** A connection for the caller alone, who must close it or give it back. */
+  /** Returns a connection for the caller's exclusive use. The caller must close it, or return it with `giveBack`. */
   async take(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
     this.#assertOpen();
     for (const [spare, timer] of this.#spare) {
@@ -119,7 +136,7 @@ export class BrokerPool {
     return connection;
   }
 
-  /** Keeps a connection for the next `take`. No request may be pending on it. */
+  /** Returns a connection to the pool, so that `take` can reuse it. The connection must have no request in flight. */
   giveBack(connection: BrokerConnection): void {
     if (connection.closed || this.#spare.has(connection)) return;
     const timer = setTimeout(() => {
@@ -129,7 +146,7 @@ export class BrokerPool {
     this.#spare.set(connection, timer);
   }
 
-  /** Closes the shared connections to all other addresses, once their requests have ended. */
+  /** Closes the shared connections to all brokers except the given ones, as soon as their requests have finished. */
   keepOnly(brokers: readonly BrokerEndpoint[]): void {
     const kept = new Set(brokers.map(brokerAddress));
     for (const [address, shared] of this.#shared) {
@@ -139,14 +156,21 @@ export class BrokerPool {
     }
   }
 
-  /** Closes all connections, also those that were taken. New ones can be opened afterwards. */
+  /**
+   * Closes all connections, including those that callers have taken. The pool can still open new connections
+   * afterwards.
+   */
   closeAll(): void {
     for (const timer of this.#spare.values()) clearTimeout(timer);
     for (const one of [...this.#allShared, ...this.#connections]) one.close();
     for (const all of [this.#spare, this.#shared, this.#allShared, this.#connections]) all.clear();
   }
 
-  /** @param reason - what requests reject with from now on */
+  /**
+   * Closes the pool permanently.
+   *
+   * @param reason - the error that requests reject with from now on
+   */
   close(reason: Error): void {
     this.#closedBy ??= reason;
     this.closeAll();
@@ -181,7 +205,8 @@ export class BrokerPool {
     } catch (error) {
       if (signal.aborted) throw this.#closedBy ?? error;
       if (error !== timeout || attempt === undefined) throw this.#failed(endpoint, error);
-      // The aborted attempt ends at once. Only its error tells whether the look-up or which addresses took the time.
+      // The timeout has aborted the connection attempt, so it rejects at once. Use its error, which says whether the
+      // DNS look-up or the connection to a particular IP address took too long.
       return await attempt.catch((cause: unknown) => {
         const text = `${errorText(cause)}; if it is only slow, raise timeoutMs (--timeout)`;
         const broker = brokerAddress(endpoint);
@@ -190,7 +215,7 @@ export class BrokerPool {
     }
   }
 
-  /** Returns the error to report. */
+  /** Records the broker's failure if `serverTimeoutMs` is set. Returns the error that the caller should throw. */
   #failed(broker: BrokerEndpoint, error: unknown): unknown {
     if (this.#closedBy !== null || this.#options.serverTimeoutMs === undefined)
       return this.#closedBy ?? error;

@@ -25,17 +25,24 @@ import { ZookeeperRegistry, type ExistingTopic, type TopicNode } from './Zookeep
 
 export type { Leader } from './MetadataCache';
 
-/** How long a look-up asks again while the brokers have only just started. Its caller then reports that, and retries. */
+/**
+ * How long a metadata request is retried while the brokers are still starting and have no metadata. After that, the
+ * caller reports the error and retries by itself.
+ */
 const STARTING_MS = 2_000;
-/** How long registered brokers may take to prove that they are ours. This includes looking up their names. */
+/**
+ * The timeout for checking that the brokers registered in ZooKeeper belong to our cluster. It includes the DNS look-up.
+ */
 const PROOF_LIMIT_MS = 10_000;
-/** How long a commit waits for its topics to be confirmed. */
+/** How long a commit waits for the check that its topics have not been deleted and recreated. */
 const CONFIRM_LIMIT_MS = 1_000;
-/** How long an unused connection of a fetcher or coordinator stays open: through an election. */
+/**
+ * How long an unused fetcher or coordinator connection stays open. This is long enough to outlast a leader election.
+ */
 const SPARE_MS = 10_000;
-/** A client that lives for one call turns to the next broker sooner. */
+/** How long a short-lived client, which serves a single call, waits for a broker before it also asks the next one. */
 const SHORT_HEAD_START_MS = 300;
-/** The first version of Metadata with the cluster id. */
+/** The first version of the Metadata API whose response includes the cluster id. */
 const WITH_CLUSTER_ID = 2;
 
 const MOVING_TO_KRAFT =
@@ -43,29 +50,35 @@ const MOVING_TO_KRAFT =
   'left ZooKeeper, and receives no more messages';
 
 export interface ClusterListener {
-  /** Another cluster has replaced ours. All connections are closed by now, and all topics are gone. */
+  /**
+   * Called when a different cluster has replaced ours. By then, all connections are closed and all topics are
+   * forgotten.
+   */
   replaced(): void;
-  /** The topic has another id, or another node in ZooKeeper. */
+  /** Called when a topic was deleted and recreated, as shown by a new topic id or a new znode. */
   topicRecreated(topic: string): void;
 }
 
 export interface ClusterOptions {
   readonly connect: Connect;
-  /** For a client that lives for one call; see {@link BrokerPool}. */
+  /** The broker timeout of a short-lived client that serves a single call; see {@link BrokerPool}. */
   readonly serverTimeoutMs?: number;
 }
 
 /**
- * A client's one view of its cluster. Brokers tell the leaders. Brokers and topics come from ZooKeeper if the client has
- * a session there. While no broker is registered, `bootstrap.servers` tell these too: after a migration to KRaft,
- * ZooKeeper's data is outdated.
+ * Everything that a client knows about its Kafka cluster. Partition leaders always come from broker metadata. The lists
+ * of brokers and topics come from ZooKeeper if the client has a session. If no broker is registered there, both lists
+ * come from `bootstrap.servers` instead, because ZooKeeper's data is stale after a migration to KRaft.
  */
 export class Cluster {
   readonly pool: BrokerPool;
   readonly brokers: KnownBrokers;
   readonly metadata: MetadataCache;
   readonly listeners = new Set<ClusterListener>();
-  /** While this says no, the brokers tell everything, as if there were no session. */
+  /**
+   * Decides whether ZooKeeper is used. While it returns false, all information comes from the brokers, as if there were
+   * no ZooKeeper session.
+   */
   readsZookeeper: (session?: ZookeeperSession) => boolean = () => true;
   readonly #context: Omit<Context, 'signal'>;
   readonly #options: ClusterOptions;
@@ -73,7 +86,9 @@ export class Cluster {
   readonly #warnings = new Set<string>();
   #tiedTo: NamedCluster | null = null;
   #current: { readonly session: ZookeeperSession; readonly registry: ZookeeperRegistry } | null = null;
-  /** What the last session found in ZooKeeper. */
+  /**
+   * The cluster id and the zxid that created `/brokers/topics`, as read at the start of the latest ZooKeeper session.
+   */
   #zookeeper: { readonly clusterId: string | null; readonly topicsCreatedBy: bigint | null } | null = null;
 
   constructor(context: Omit<Context, 'signal'>, options: ClusterOptions) {
@@ -83,7 +98,8 @@ export class Cluster {
     this.#options = options;
     const listeners = new ReachableListeners((broker, signal) => this.#connect(broker, signal));
     const timeoutMs = config['socket.timeout.ms'];
-    // A member that reads from replicas returns to their leaders for a moment in each period.
+    // A member that fetches from follower replicas returns to the leaders briefly every `metadata.max.age.ms`, so keep
+    // the connections to the leaders open for that long.
     const periodMs = config['client.rack'] ? config['metadata.max.age.ms'] : 0;
     const spareMs = Math.min(SPARE_MS + periodMs, MAX_INT);
     this.pool = new BrokerPool({ connect: listeners.connect, timeoutMs, spareMs, serverTimeoutMs });
@@ -93,19 +109,23 @@ export class Cluster {
       brokers: this.brokers,
       identity: this.#identity,
       onRecreated: (topic) => this.listeners.forEach((listener) => listener.topicRecreated(topic)),
-      // Without a group the cluster may really be empty, but believing a starting broker would do more harm.
+      // Assume that a cluster with coordinator groups has an offsets topic. If the client has no group, the cluster may
+      // really be empty, but trusting the empty topic list of a starting broker would do more harm.
       hasOffsetsTopic: () => !usesZookeeper(config) || !this.readsZookeeper(this.#current?.session),
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
     });
   }
 
-  /** Null until ZooKeeper or a broker has told it. */
+  /** The cluster id. Null until ZooKeeper or a broker has reported it. */
   get id(): string | null {
     return this.#identity.id;
   }
 
-  /** Reads ZooKeeper in this session from now on. Its servers may belong to another cluster than the last ones. */
+  /**
+   * Switches to a new ZooKeeper session. Also checks whether that session shows a different Kafka cluster than the
+   * previous session did.
+   */
   async useSession(session: ZookeeperSession, signal: AbortSignal): Promise<void> {
     const { config, logger } = this.#context;
     const registry = new ZookeeperRegistry(session, config['security.protocol'], logger);
@@ -120,16 +140,18 @@ export class Cluster {
     const isNew = clusterId !== null && clusterId !== last?.clusterId && clusterId !== this.#identity.id;
     if (isNew) {
       if (this.#identity.id === null) this.#identity.adopt(clusterId);
-      // A ZooKeeper that has lost its data gets a new id, although the brokers stay the same.
+      // A new id alone does not prove a new cluster: if ZooKeeper loses its data, the same brokers get a new id.
       else if (current !== null && !(await this.#hasOurBrokers(registry, signal))) this.#replaceBy(clusterId);
     }
     this.#zookeeper = { clusterId, topicsCreatedBy };
   }
 
   /**
-   * Stays with this cluster from now on, also without ZooKeeper. With null, it only asks the brokers for their id.
+   * Pins this client to the named cluster, even if ZooKeeper becomes unavailable later. If `named` is null, only asks
+   * the brokers for their cluster id.
    *
-   * @throws ConnectorError CONFIG_INVALID if `bootstrap.servers` lead to another one. Their silence proves nothing.
+   * @throws ConnectorError CONFIG_INVALID if `bootstrap.servers` belong to a different cluster. Bootstrap servers that
+   *   do not respond cause no error.
    */
   async tieTo(named: NamedCluster | null, signal: AbortSignal): Promise<void> {
     if (named === null ? this.id !== null : named.id === this.#tiedTo?.id) return;
@@ -141,7 +163,7 @@ export class Cluster {
     this.#tiedTo = named;
   }
 
-  /** Rejects unless `bootstrap.servers` respond, and lead to the cluster that this client is tied to. */
+  /** Rejects unless one of `bootstrap.servers` responds and belongs to the cluster that `tieTo` has pinned. */
   assertBootstrap(signal: AbortSignal, named = this.#tiedTo): Promise<void> {
     return assertBootstrap(
       { pool: this.pool, brokers: this.brokers, identity: this.#identity },
@@ -150,7 +172,10 @@ export class Cluster {
     );
   }
 
-  /** Warns once if this client is about to lose its brokers. Call it in each session, and when the watch fires. Never rejects. */
+  /**
+   * Logs a warning, once, if the cluster is migrating to KRaft and this client has no `bootstrap.servers` to find the
+   * brokers afterwards. Must be called in each new ZooKeeper session, and whenever its watch fires. Never rejects.
+   */
   async watchForKraft(): Promise<void> {
     const { config, logger } = this.#context;
     if (config['bootstrap.servers'] !== undefined || this.#warnings.has(MOVING_TO_KRAFT)) return;
@@ -162,8 +187,9 @@ export class Cluster {
   }
 
   /**
-   * Whether this client depends on a ZooKeeper that no broker has ever used, as with a forgotten chroot. The first broker
-   * creates the parent of all topics, so there is no request if that existed when the session began. Never rejects.
+   * Returns true if this client depends on a ZooKeeper that no broker has ever used, which happens when the chroot is
+   * missing from the settings. The first broker creates `/brokers/topics`, so no request is needed if that znode
+   * existed at the start of the session. Never rejects.
    */
   async hasUnusedZookeeper(): Promise<boolean> {
     const hasBootstrap = this.#context.config['bootstrap.servers'] !== undefined;
@@ -171,12 +197,12 @@ export class Cluster {
     return (await this.#registry?.topicsCreatedBy().catch(() => undefined)) === null;
   }
 
-  /** The broker with this id; undefined if the last metadata does not have it. */
+  /** Returns the broker with this id, or undefined if the latest metadata does not list it. */
   broker(id: number): BrokerEndpoint | undefined {
     return this.brokers.byId(id);
   }
 
-  /** The names of all topics. In ZooKeeper it sets a watch for changes. */
+  /** Returns the names of all topics. If they are read from ZooKeeper, this also sets a watch for changes. */
   async topics(signal: AbortSignal): Promise<readonly string[]> {
     const registered = await this.#registry?.topics();
     if (registered !== undefined && (await this.#currentRegistry()) !== null) {
@@ -188,8 +214,9 @@ export class Cluster {
   }
 
   /**
-   * The partitions of each topic, ascending; none if it does not exist, or why the brokers do not tell. In ZooKeeper it
-   * sets a watch for changes, and leaves out a topic whose node is invalid, as JVM members do.
+   * Returns the partition ids of each topic in ascending order. The value is an empty list if the topic does not exist,
+   * and an error if the brokers refuse to describe it. When reading from ZooKeeper, this sets a watch for changes, and
+   * omits topics whose znode is invalid, as JVM consumers do.
    */
   async partitionsOf(
     topics: Iterable<string>,
@@ -205,7 +232,10 @@ export class Cluster {
     return found;
   }
 
-  /** Like `partitionsOf`, but never from ZooKeeper. So it also shows missing permissions. */
+  /**
+   * Works like `partitionsOf`, but always asks the brokers instead of ZooKeeper, so it also detects missing
+   * permissions.
+   */
   async partitionsAtBrokers(
     topics: readonly string[],
     signal: AbortSignal,
@@ -215,27 +245,34 @@ export class Cluster {
     return new Map(topics.map((topic) => [topic, this.metadata.errorOf(topic) ?? idsOf(topic)]));
   }
 
-  /** See {@link ZookeeperRegistry.partitionsCreatedBy}. Null if the brokers run in KRaft mode, and create no nodes. */
+  /**
+   * Returns the zxid that created each partition's znode; see {@link ZookeeperRegistry.partitionsCreatedBy}. Returns
+   * null if the brokers run in KRaft mode, where partitions have no znodes.
+   */
   async partitionsCreatedBy(
     partitions: readonly TopicPartition[],
   ): Promise<ReadonlyMap<string, bigint | null> | null> {
     return (await this.#currentRegistry())?.partitionsCreatedBy(partitions) ?? null;
   }
 
-  /** The topics that brokers may be asked for. A broker may create a topic that a request names. */
+  /**
+   * Filters out the topics that do not exist in ZooKeeper, because naming such a topic in a request could make a broker
+   * auto-create it. Without ZooKeeper, all topics are assumed to exist.
+   */
   async existingTopics(topics: Iterable<string>): Promise<readonly ExistingTopic[]> {
     const registry = await this.#currentRegistry();
     return registry === null ? assumed(topics) : this.#compared(registry, registry.existingTopics(topics));
   }
 
-  /** Updates the metadata of these topics. If that fails, it checks whether another cluster has replaced ours. */
+  /** Refreshes the metadata of these topics. If that fails, checks whether a different cluster has replaced ours. */
   async refresh(topics: readonly ExistingTopic[] | 'all', options: RefreshOptions): Promise<void> {
     const askedMs = performance.now();
     try {
       await this.metadata.refresh(topics, options);
     } catch (error) {
       if (!options.signal.aborted && this.#identity.hasOnlyForeign(askedMs)) {
-        // The offsets of a group in ZooKeeper belong to the cluster that ZooKeeper names, wherever addresses lead.
+        // Prefer the cluster id in ZooKeeper: offsets stored there belong to that cluster, even if the broker addresses
+        // now lead to a different one.
         const named = (await this.#registry?.clusterId()) ?? this.#tiedTo?.id;
         const successor = named ?? this.#identity.successorAt(this.brokers.advertised, askedMs);
         if (successor !== null) this.#replaceBy(successor);
@@ -245,14 +282,16 @@ export class Cluster {
   }
 
   /**
-   * Asks the brokers for the leader of each partition, or why it cannot be read at the moment. A leader from before
-   * `knownEpoch`, the epoch of the partition's position, does not count.
+   * Asks the brokers for the leader of each partition. A partition that cannot be read at the moment maps to an error.
+   * A leader is rejected as stale if its epoch is lower than `knownEpoch`, the leader epoch of the partition's
+   * position.
    */
   async findLeaders<P extends TopicPartition & { readonly knownEpoch?: number }>(
     partitions: readonly P[],
     options: RefreshOptions,
   ): Promise<ReadonlyMap<P, Leader | ConnectorError>> {
-    // Before the look-up, which forgets these epochs if it finds that the topic was created again.
+    // Record the epochs before the metadata request, so that they are discarded if the response shows that the topic
+    // was recreated.
     for (const { topic, partition, knownEpoch = NO_EPOCH } of partitions) {
       this.metadata.topic(topic).expectEpoch(partition, knownEpoch);
     }
@@ -268,8 +307,9 @@ export class Cluster {
   }
 
   /**
-   * The leader as of the last look-up, if a broker has just confirmed the topic. Without an epoch, nothing would stop a former
-   * leader from serving the partition.
+   * Returns the partition's cached leader, or null if the cache cannot be trusted. It is trusted only if a broker has
+   * just confirmed that the topic still exists, and if the leader has an epoch. Without an epoch, nothing would stop a
+   * former leader from serving the partition.
    */
   knownLeader(at: TopicPartition & { readonly knownEpoch: number }): Leader | null {
     const topic = this.metadata.topic(at.topic);
@@ -278,15 +318,15 @@ export class Cluster {
     return ConnectorError.is(leader) || leader?.epoch === NO_EPOCH ? null : leader;
   }
 
-  /** Asks the leaders for offsets in their logs. Never rejects. */
+  /** Sends ListOffsets to the leaders of these partitions, and passes the results to the callbacks. Never rejects. */
   lookUpOffsets<P extends TopicPartition>(partitions: readonly P[], lookUp: OffsetLookUp<P>): Promise<void> {
     return lookUpOffsets(this, partitions, lookUp);
   }
 
   /**
-   * Finds out whether these topics were created again, unless a broker has just shown that they were not. Their
-   * identities are then gone. Never rejects: commits must also work while brokers are down. For ZooKeeper it waits
-   * longer if a topic may be deleted.
+   * Checks whether these topics were deleted and recreated, and if so, sets `isGone` on their identities. Skips topics
+   * that a broker has just confirmed. Never rejects, because commits must also work while brokers are down. The check
+   * has a short timeout, but if a topic shows signs of deletion, it first waits for ZooKeeper's response.
    */
   async confirmTopics(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
     const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);
@@ -294,7 +334,7 @@ export class Cluster {
     if (unconfirmed.length === 0) return;
     const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
     const suspects = unconfirmed.flatMap(([, identity]) => (identity.mayBeDeleted ? identity : []));
-    // A session can outlast its requests, if its connections keep breaking.
+    // The ZooKeeper request can fail while the session is still alive, if the connection keeps breaking.
     if (suspects.length > 0) {
       const [{ status }] = await Promise.allSettled([ofZookeeper]);
       for (const suspect of suspects)
@@ -307,7 +347,10 @@ export class Cluster {
       .catch(() => undefined);
   }
 
-  /** The topics that have these names now. From now on, the user is told if one is created again. Never rejects. */
+  /**
+   * Returns the current identity of each topic, and marks the topics as being read, so that the application is notified
+   * if one of them is recreated later. Never rejects.
+   */
   async beginReading(names: ReadonlySet<string>): Promise<ReadonlyMap<string, TopicIdentity>> {
     const identities = (): Map<string, TopicIdentity> =>
       new Map(Array.from(names, (name) => [name, this.metadata.topic(name).identity]));
@@ -316,7 +359,9 @@ export class Cluster {
     return identities();
   }
 
-  /** Stored offsets have shown that this topic was created again. */
+  /**
+   * Marks a topic as recreated and emits the event. Called when the stored offsets turn out to be older than the topic.
+   */
   foundRecreated(topic: string): void {
     const { identity } = this.metadata.topic(topic);
     if (identity.isRecreated) return;
@@ -324,7 +369,11 @@ export class Cluster {
     this.#context.events.emit('topic:recreated', { topic });
   }
 
-  /** @param reason - what requests reject with */
+  /**
+   * Closes all broker connections.
+   *
+   * @param reason - the error that requests reject with from now on
+   */
   close(
     reason = new ConnectorError('BROKER_UNREACHABLE', 'the connections to the brokers are closed'),
   ): void {
@@ -336,7 +385,7 @@ export class Cluster {
     return current !== null && this.readsZookeeper(current.session) ? current.registry : null;
   }
 
-  /** Opens a connection to a broker of our cluster. */
+  /** Opens a connection to a broker. Rejects if the broker belongs to a different cluster. */
   async #connect(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
     const { connect, serverTimeoutMs = this.#context.config['socket.timeout.ms'] } = this.#options;
     const connection = await withinLoginLimit(new Deadline(serverTimeoutMs, signal), () =>
@@ -349,33 +398,42 @@ export class Cluster {
       return connection;
     } catch (error) {
       connection.close();
-      // The registered brokers hide this mistake, until they leave ZooKeeper.
+      // Warn about a bootstrap address of another cluster. Otherwise nobody would notice it until the brokers stop
+      // registering in ZooKeeper.
       if (error instanceof ForeignBroker && broker.id === undefined && this.brokers.areRegistered)
         this.#warnOnce(`an address in bootstrap.servers is ignored: ${error.message}`);
       throw error;
     }
   }
 
-  /** Kafka 0.9 can be recognised for certain only if the broker cannot be 0.8, which is found only through ZooKeeper. */
+  /**
+   * Adds a hint whether the broker may run Kafka 0.9. The connection can only detect 0.9 reliably if 0.8 is ruled out,
+   * and a client without ZooKeeper never connects to 0.8 brokers.
+   */
   #withAge(broker: BrokerEndpoint): BrokerEndpoint {
     if (!usesZookeeper(this.#context.config)) return { ...broker, kafka09: 'possible' };
     return broker.registrationVersion === 2 ? { ...broker, kafka09: 'likely' } : broker;
   }
 
-  /** Null if there is no session, or the brokers have left ZooKeeper. */
+  /** Returns the registry, or null if there is no ZooKeeper session or the brokers no longer register in ZooKeeper. */
   async #currentRegistry(registry = this.#registry): Promise<ZookeeperRegistry | null> {
     if (registry === null || this.#context.config['bootstrap.servers'] === undefined) return registry;
     return (await registry.hasBrokers()) ? registry : null;
   }
 
-  /** Resolves with false if the brokers keep no topics there. */
+  /**
+   * Checks in ZooKeeper whether these topics were recreated. Resolves with false if ZooKeeper is not in use for topics.
+   */
   async #confirmInZookeeper(topics: Iterable<string>): Promise<boolean> {
     const registry = await this.#currentRegistry();
     if (registry !== null) await this.#compared(registry, registry.existingTopics(topics));
     return registry !== null;
   }
 
-  /** A topic whose node was created again is a new one, unless it has kept its id. */
+  /**
+   * Waits for the topic znodes, compares them with the cached topics, and returns them. If a topic's znode was
+   * recreated, the topic is treated as recreated too, unless its topic id is unchanged.
+   */
   async #compared<N extends TopicNode>(registry: ZookeeperRegistry, reading: Promise<N[]>): Promise<N[]> {
     const nodes = await reading;
     for (const { name, createdBy } of nodes) {
@@ -392,7 +450,8 @@ export class Cluster {
         if (id === null || id !== topic.identity.id || topic.hasNewId) recreate(id);
         topic.createdBy = createdBy;
       } else if (topic.createdBy === null && topic.isRead && identity.id !== null) {
-        // It was read without a look at its node, as in a migration. This may be the node of its successor.
+        // We have been consuming this topic without ever reading its znode, which happens during a migration. The znode
+        // may belong to a newer topic of the same name, so compare the topic ids.
         const id = await registry.topicId(name);
         if (topic.identity === identity && id !== null && id !== identity.id) recreate(id);
       }
@@ -403,7 +462,7 @@ export class Cluster {
     return nodes;
   }
 
-  /** Whether a broker that is registered there belongs to our cluster. */
+  /** Returns true if at least one broker in this registry belongs to our cluster. */
   async #hasOurBrokers(registry: ZookeeperRegistry, signal: AbortSignal): Promise<boolean> {
     const registered = await registry.brokers({ mayBeNone: true });
     return new Deadline(PROOF_LIMIT_MS, signal)
@@ -439,7 +498,11 @@ function assumed(topics: Iterable<string>): ExistingTopic[] {
   return Array.from(topics, (name) => ({ name, state: 'assumed' }));
 }
 
-/** @param state - undefined if the topic is not in ZooKeeper */
+/**
+ * Creates the error for a partition that is missing from the metadata.
+ *
+ * @param state - undefined if the topic does not exist in ZooKeeper
+ */
 function unknownPartition(
   { topic, partition }: TopicPartition,
   state: ExistingTopic['state'] | undefined,

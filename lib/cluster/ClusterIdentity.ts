@@ -2,17 +2,23 @@ import type { MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
-/** If only some addresses lead to another cluster, ours gets this long to come back. */
+/**
+ * If some, but not all, broker addresses lead to a different cluster, we wait this long for our own cluster to respond
+ * again before we treat it as replaced.
+ */
 const ABSENT_MS = 10_000;
 
-/** The cluster that the data in ZooKeeper belongs to. */
+/** A cluster id that was read from ZooKeeper. It identifies the cluster that the data in ZooKeeper belongs to. */
 export interface NamedCluster {
   readonly id: string;
-  /** The node that says so. */
+  /** The path of the znode that contains the id. */
   readonly path: string;
 }
 
-/** The address may lead to one of our brokers again, so this is not a permanent error. */
+/**
+ * Thrown when a broker address leads to a different cluster. The error is retriable, because the address may lead to
+ * one of our own brokers again later.
+ */
 export class ForeignBroker extends ConnectorError {
   readonly clusterId: string;
 
@@ -23,7 +29,7 @@ export class ForeignBroker extends ConnectorError {
   }
 }
 
-/** A broker of another cluster. */
+/** The id of a different cluster that was seen at a broker address, with the first and last time it was seen. */
 interface Sighting {
   readonly id: string;
   readonly firstMs: MonotonicMs;
@@ -31,12 +37,13 @@ interface Sighting {
 }
 
 /**
- * Which cluster this client belongs to: the one that ZooKeeper names, or else the first that responds. Addresses may
- * later lead to another one, whose topics have the same names but other offsets. Brokers have ids since Kafka 0.10.1.
+ * Tracks the id of the cluster that this client belongs to: the id stored in ZooKeeper, or else the id of the first
+ * broker that responds. This detects when broker addresses later lead to a different cluster, whose topics may have the
+ * same names but different offsets. Clusters have ids since Kafka 0.10.1.
  */
 export class ClusterIdentity {
   #id: string | null = null;
-  /** The addresses that have shown another id since one of our brokers last responded. */
+  /** The addresses that have reported a different cluster id since one of our own brokers last responded. */
   readonly #foreign = new Map<string, Sighting>();
   /** When one of our brokers last responded. */
   #seenMs: MonotonicMs = Number.NEGATIVE_INFINITY;
@@ -50,9 +57,13 @@ export class ClusterIdentity {
     this.#foreign.clear();
   }
 
-  /** @throws ForeignBroker if the broker belongs to another cluster */
+  /**
+   * Compares the cluster id in a broker's response with ours. The first id that is seen becomes ours.
+   *
+   * @throws ForeignBroker if the broker belongs to a different cluster
+   */
   check(endpoint: BrokerEndpoint, id: string | null): void {
-    // Some servers that only speak Kafka's protocol send an empty id.
+    // Ignore an empty id, which some Kafka-compatible servers send.
     if (id !== null && id !== '' && id !== (this.#id ??= id)) {
       const broker = brokerAddress(endpoint);
       const [seen, lastMs] = [this.#foreign.get(broker), performance.now()];
@@ -63,16 +74,18 @@ export class ClusterIdentity {
     this.#foreign.clear();
   }
 
-  /** Whether only brokers of other clusters have responded since then. */
+  /**
+   * Returns true if, since `sinceMs`, a broker of a different cluster has responded and none of our own brokers has.
+   */
   hasOnlyForeign(sinceMs: number): boolean {
     return this.#seenMs < sinceMs && [...this.#foreign.values()].some(({ lastMs }) => lastMs >= sinceMs);
   }
 
   /**
-   * The id of the cluster that has taken over our addresses, or null.
+   * Returns the id of the cluster that has taken over our broker addresses, or null if there is none.
    *
-   * @param known - our brokers, as of the last metadata
-   * @param sinceMs - an address counts only if it has responded since then
+   * @param known - our brokers according to the latest metadata
+   * @param sinceMs - addresses that have not responded since this time are ignored
    */
   successorAt(known: readonly BrokerEndpoint[], sinceMs: number): string | null {
     const current = new Map([...this.#foreign].filter(([, { lastMs }]) => lastMs >= sinceMs));

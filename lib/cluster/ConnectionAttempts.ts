@@ -1,20 +1,20 @@
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 
-/** Has its own time limits, and stops soon after its signal is aborted. */
+/** One attempt to open a connection. It must apply its own timeouts, and stop soon after its signal is aborted. */
 export type Attempt = (signal: AbortSignal) => Promise<BrokerConnection>;
 
 /**
- * Opens one connection, whether or not anybody still waits for it. So it can take longer than the request that needed it.
+ * Opens one connection, and keeps going even if the request that needed it has timed out.
  *
- * An attempt that takes long may be slow, or stuck at a silent broker, and only its end tells which. So another one can
- * run beside it, and the first connection wins. At most two run at a time: the oldest and the newest.
+ * There is no way to tell a slow attempt from one that is stuck at an unresponsive broker. So callers can add a
+ * parallel attempt, and the first one to connect wins. At most two attempts run at a time: the oldest and the newest.
  */
 export class ConnectionAttempts {
-  /** Rejects when the newest attempt fails. */
+  /** Resolves with the first connection that opens. Rejects when the newest attempt fails. */
   readonly result: Promise<BrokerConnection>;
   #resolve: (connection: BrokerConnection) => void = () => undefined;
   #reject: (reason: unknown) => void = () => undefined;
-  /** Oldest first. Empty once the result is settled. */
+  /** The abort controllers of the running attempts, oldest first. Empty once `result` has settled. */
   #running: AbortController[] = [];
 
   constructor(first: Attempt) {
@@ -25,14 +25,14 @@ export class ConnectionAttempts {
     this.#start(first);
   }
 
-  /** Has no effect once the result is settled. */
+  /** Starts another attempt, and aborts all earlier ones except the oldest. Does nothing once `result` has settled. */
   add(attempt: Attempt): void {
     if (this.#running.length === 0) return;
     for (const replaced of this.#running.splice(1)) replaced.abort();
     this.#start(attempt);
   }
 
-  /** Ends all attempts, and rejects the result unless it is settled. */
+  /** Aborts all attempts, and rejects `result` if it has not settled yet. */
   abort(reason: unknown): void {
     this.#reject(reason);
     for (const running of this.#running.splice(0)) running.abort(reason);

@@ -15,7 +15,7 @@ import { ConnectionAttempts, type Attempt } from './ConnectionAttempts';
 import { findCoordinator } from './findCoordinator';
 import { HEAD_START_MS } from './KnownBrokers';
 
-/** A response has one error code, or one for each of its partitions or groups. */
+/** A response that has either a single error code, or one error code per partition or group. */
 export type WithErrorCodes = { readonly errorCode: number } | readonly { readonly errorCode: number }[];
 
 export type RequestFor<R> = (versions: BrokerVersions, coordinator: BrokerEndpoint) => KafkaRequest<R>;
@@ -24,23 +24,26 @@ export interface CoordinatorResponse<R> {
   readonly response: R;
   /** `host:port` of the coordinator. */
   readonly broker: string;
-  /** The coordinator counts its timeouts from when the request arrived, which is later. */
+  /**
+   * When the request was sent. The coordinator's timeouts start when the request arrives, so never before this time.
+   */
   readonly sentAt: Moment;
 }
 
-/** The connection to the coordinator, for the one whose turn it is. */
+/** Gives a callback of `inTurn` exclusive use of the coordinator connection. */
 export interface CoordinatorTurn {
-  /** Opens the connection before a request needs it. Rejects like `send`. */
+  /** Opens the connection ahead of the first request. Rejects with the same errors as `send`. */
   connect(deadline: Deadline): Promise<void>;
   /**
-   * Rejects with BROKER_UNREACHABLE (no broker names the coordinator, or it does not respond) or BROKER_ERROR, with the
-   * error that `request` throws, with the error of reading the brokers, or with the reason of the signal.
+   * Sends a request to the coordinator, and connects first if necessary. Rejects with BROKER_UNREACHABLE if the
+   * coordinator cannot be found or does not respond, or with BROKER_ERROR. It also passes on errors from `request` and
+   * from listing the brokers, and the abort reason of the deadline's signal.
    *
-   * @param request - called right before the request is sent
-   * @param deadline - includes the wait for a connection. The search for the coordinator and the connecting go on
-   *   afterwards, for the next request.
-   * @param checkAfterMs - for requests that the coordinator holds back. After this long without a response, the broker
-   *   must prove that it is alive and still the coordinator.
+   * @param request - builds the request right before it is sent
+   * @param deadline - also covers the wait for a connection. After the deadline, finding the coordinator and connecting
+   *   continue in the background, for the benefit of the next request.
+   * @param checkAfterMs - for requests that the coordinator answers late on purpose, such as JoinGroup. After this long
+   *   without a response, checks that the broker is alive and is still the coordinator.
    */
   send<R extends WithErrorCodes>(
     request: RequestFor<R>,
@@ -50,35 +53,41 @@ export interface CoordinatorTurn {
 }
 
 interface RequestLimits {
-  /** For the caller. */
+  /** When the caller stops waiting for the response. */
   readonly deadline: Deadline;
-  /** How long the connection may be silent after the request is sent. */
+  /** The response timeout, counted from when the request is sent. */
   readonly timeoutMs: number;
   readonly mayBeHeldBack: boolean;
 }
 
-/** With less time left, no request can succeed. Timers may fire a little early. */
+/** A request is not retried with less time than this left. It is above zero because timers may fire slightly early. */
 const MIN_MS = 10;
-/** A look-up has time for this many silent brokers. */
+/** The time for a coordinator look-up is divided so that this many unresponsive brokers can be tried. */
 const BROKERS_PER_LOOK_UP = 3;
-/** For each check of a coordinator that holds back a request. */
+/** The timeout for the checks that run while the coordinator delays a response, such as whether it is still alive. */
 const CHECK_LIMIT_MS = 5_000;
 
 /**
- * The client of a group's coordinator, with a connection that nobody else uses. It finds the coordinator when needed, and
- * again after the connection is lost or the broker says that it does not coordinate the group.
+ * Sends requests to a group's coordinator over a dedicated connection. It looks up the coordinator on first use, and
+ * again whenever the connection is lost or the broker responds that it is not the coordinator.
  */
 export class GroupCoordinator {
   readonly #cluster: Pick<Cluster, 'pool' | 'brokers'>;
   readonly #group: string;
-  /** Null while the coordinator is unknown. */
+  /** The connection to the coordinator. Null while the coordinator is unknown. */
   #connection: BrokerConnection | null = null;
   #versions: BrokerVersions | null = null;
-  /** Brokers handle the requests of a connection one after the other, and none may overtake another. */
+  /**
+   * Runs the callbacks of `inTurn` one at a time, because requests to the coordinator must not be reordered, and a
+   * broker handles the requests of a connection sequentially anyway.
+   */
   readonly #turns = new PQueue({ concurrency: 1 });
-  /** Null unless a connection is being opened. */
+  /** The connection attempts in progress, or null if there are none. */
   #opening: ConnectionAttempts | null = null;
-  /** A request whose caller has run out of time, until it ends. Never rejects. */
+  /**
+   * Resolves when the request in flight has finished, even if its caller has timed out. Null if there is no such
+   * request. Never rejects.
+   */
   #unanswered: Promise<unknown> | null = null;
   #isClosed = false;
 
@@ -87,12 +96,12 @@ export class GroupCoordinator {
     this.#group = group;
   }
 
-  /** Of the last coordinator that was asked; null before the first. */
+  /** The API versions of the coordinator that received the latest request. Null before the first request. */
   get versions(): BrokerVersions | null {
     return this.#versions;
   }
 
-  /** Runs the work after all that was given before. */
+  /** Queues `work`, and runs it with exclusive use of the connection once all earlier work has finished. */
   inTurn<T>(work: (turn: CoordinatorTurn) => Promise<T>): Promise<T> {
     return this.#turns.add(() => work({ connect: this.#connect, send: this.#send }));
   }
@@ -102,7 +111,10 @@ export class GroupCoordinator {
     this.inTurn(() => this.#connect(deadline)).catch(() => undefined);
   }
 
-  /** Sends the coordinator a request on the shared connection, so that it needs no turn. Null without a response. */
+  /**
+   * Sends a request to the coordinator over the pool's shared connection, so that it does not queue behind the work of
+   * `inTurn`. Resolves with null if the coordinator is unknown or the request fails.
+   */
   async sendMeanwhile<T>(
     request: (coordinator: BrokerEndpoint) => KafkaRequest<T>,
     signal: AbortSignal,
@@ -114,7 +126,7 @@ export class GroupCoordinator {
       .catch(() => null);
   }
 
-  /** Cancels the running request, and all attempts to connect. */
+  /** Cancels the request in flight and all connection attempts. */
   close(): void {
     this.#isClosed = true;
     this.#opening?.abort(closed());
@@ -136,13 +148,14 @@ export class GroupCoordinator {
       try {
         return await this.#sendOn(kept, request, limits);
       } catch (error) {
-        // A connection that died while it was idle fails only now. If the coordinator was silent instead, the time is
-        // over.
+        // Retry on a new connection if this one had died while it was idle. If the coordinator simply did not respond,
+        // the deadline has passed, and there is no retry.
         const isDead = isUnreachable(error) && deadline.leftMs > MIN_MS;
         if (!isDead || deadline.signal.aborted) throw error;
       }
     }
-    // The long wait is for the response. A silent broker must not use it up before the request is sent.
+    // Limit connecting to `checkAfterMs`. The long deadline is meant for the response, and an unresponsive broker must
+    // not use it up before the request is even sent.
     const connection = await deadline.during(() => this.#open(deadline.atMost(checkAfterMs ?? Infinity)));
     return this.#sendOn(connection, request, limits);
   };
@@ -163,7 +176,8 @@ export class GroupCoordinator {
         const isHeldBack = (): Promise<boolean> => this.#isCoordinator(connection.broker, signal);
         return connection.request(message, { timeoutMs, isHeldBack, signal });
       }
-      // Connecting may have used up most of the time. An abort at the deadline would close the new connection.
+      // Let the request continue after the deadline. Connecting may have used up most of the time, and aborting the
+      // request would close the new connection.
       const responding = connection.request(message, { timeoutMs, signal: deadline.signal });
       const ended = (): null => (this.#unanswered = null);
       this.#unanswered = responding.then(ended, ended);
@@ -187,7 +201,10 @@ export class GroupCoordinator {
     }
   }
 
-  /** Each request starts with a new look-up, because the coordinator of an earlier attempt may have failed since. */
+  /**
+   * Looks up the coordinator and connects to it. Each call starts a fresh look-up, even if an earlier attempt is still
+   * running, because the coordinator that the earlier attempt found may have failed since.
+   */
   async #open(deadline: Deadline): Promise<BrokerConnection> {
     deadline.signal.throwIfAborted();
     if (this.#isClosed) throw closed();
@@ -227,7 +244,11 @@ export class GroupCoordinator {
     return this.#opening.result;
   }
 
-  /** @param wantedMs - several brokers are asked within this time, if the first ones are silent */
+  /**
+   * Finds the group's coordinator.
+   *
+   * @param wantedMs - the time within which several brokers should be tried if the first ones do not respond
+   */
   #lookUp(wantedMs: number, signal: AbortSignal): Promise<BrokerEndpoint> {
     const headStartMs = Math.min(HEAD_START_MS, wantedMs / BROKERS_PER_LOOK_UP);
     return findCoordinator(this.#cluster, this.#group, { signal, headStartMs });
@@ -239,7 +260,11 @@ export class GroupCoordinator {
   }
 }
 
-/** @param what - what has not happened, if the time runs out */
+/**
+ * Runs `work`, and rejects with BROKER_UNREACHABLE at the deadline.
+ *
+ * @param what - the start of the timeout error's message
+ */
 function within<T>(what: string, deadline: Deadline, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const { leftMs } = deadline;
   return deadline.run(work, () => tooLate(what, leftMs));
@@ -253,7 +278,7 @@ function closed(): ConnectorError {
   return new ConnectorError('BROKER_UNREACHABLE', 'the connection to the group coordinator is closed');
 }
 
-/** Whether the broker is not the coordinator, or no longer. */
+/** Returns true if the response says that the broker is not the group's coordinator. */
 function isNotCoordinator(response: WithErrorCodes): boolean {
   return [response]
     .flat()

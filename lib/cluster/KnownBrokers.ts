@@ -11,7 +11,7 @@ export const HEAD_START_MS = 1_000;
 export interface AnyBrokerOptions {
   readonly signal: AbortSignal;
   readonly headStartMs?: number | undefined;
-  /** In this order. Default: all, which reads the registrations in ZooKeeper. */
+  /** The brokers to ask, in order. Defaults to all known brokers, which requires reading ZooKeeper if it is in use. */
   readonly among?: readonly BrokerEndpoint[];
 }
 
@@ -20,11 +20,11 @@ export class KnownBrokers {
   readonly #pool: BrokerPool;
   readonly #registry: () => ZookeeperRegistry | null;
   readonly #given: readonly BrokerEndpoint[];
-  /** The given ones, with the version of the oldest registration. */
+  /** The bootstrap servers, each given the lowest `registrationVersion` among the brokers in ZooKeeper. */
   #bootstrap: readonly BrokerEndpoint[];
-  /** Those in ZooKeeper at the last look, after the bootstrap servers. */
+  /** The bootstrap servers, followed by the brokers that were registered in ZooKeeper when it was last read. */
   #configured: readonly BrokerEndpoint[];
-  /** Those in the last metadata, by id. So the client finds its cluster when no bootstrap server is left. */
+  /** The brokers in the latest metadata, by id. They keep the cluster reachable if all bootstrap servers go away. */
   #advertised = new Map<number, BrokerEndpoint>();
 
   constructor(
@@ -45,24 +45,30 @@ export class KnownBrokers {
     return [...this.#advertised.values()];
   }
 
-  /** Whether brokers were registered in ZooKeeper at the last look. */
+  /** True if any broker was registered in ZooKeeper when it was last read. */
   get areRegistered(): boolean {
     return this.#configured !== this.#bootstrap;
   }
 
-  /** The same object for each mention of a broker, until the next metadata. */
+  /**
+   * Returns the broker with this id from the latest metadata. The object stays the same until the next metadata
+   * arrives.
+   */
   byId(id: number): BrokerEndpoint | undefined {
     return this.#advertised.get(id);
   }
 
-  /** A broker that a response names, with what is known about it. */
+  /** Returns the endpoint for a broker address in a response, including what is already known about that broker. */
   at(address: BrokerAddress): BrokerEndpoint {
     const known = this.byId(address.id);
     const isSame = known !== undefined && brokerAddress(known) === brokerAddress(address);
     return isSame ? known : knownBroker(address, this.#configured);
   }
 
-  /** Takes the brokers from a metadata response. Other addresses are only needed while none of these responds. */
+  /**
+   * Stores the broker list of a metadata response. Once one of these brokers is connected, the shared connections to
+   * all other addresses are closed.
+   */
   advertise(addresses: readonly BrokerAddress[]): void {
     this.#advertised = new Map(addresses.map((one) => [one.id, knownBroker(one, this.#configured)]));
     const { advertised } = this;
@@ -70,20 +76,23 @@ export class KnownBrokers {
   }
 
   /**
-   * All addresses, in the order in which to try them.
+   * Returns all known broker addresses, in the order in which to try them.
    *
-   * @throws ConnectorError if ZooKeeper cannot be read, or has no usable broker and there are no bootstrap servers
+   * @throws ConnectorError if ZooKeeper cannot be read, or if it has no usable broker and there are no bootstrap
+   *   servers
    */
   async all(registry = this.#registry()): Promise<BrokerEndpoint[]> {
     const given = this.#given;
     const registered = (await registry?.brokers({ mayBeNone: given.length > 0 })) ?? [];
-    // Expect the behaviour of the oldest broker from those without a registration, also while ZooKeeper is not read.
+    // Bootstrap servers have no registration, so assume that they are as old as the oldest registered broker. The
+    // assumption is kept while ZooKeeper is not in use.
     const registrationVersion = Math.min(...registered.map((broker) => broker.registrationVersion));
     if (registry !== null)
       this.#bootstrap =
         registered.length === 0 ? given : given.map((broker) => ({ ...broker, registrationVersion }));
     this.#configured = registered.length === 0 ? this.#bootstrap : [...this.#bootstrap, ...registered];
-    // A registration is newer than the last metadata, and a broker that has lost it may be cut off.
+    // Skip advertised brokers that are no longer registered in ZooKeeper. The registrations are more recent than the
+    // metadata, and such a broker may be cut off from its cluster.
     const advertised = this.advertised.filter(
       ({ id }) => registered.length === 0 || registered.some((broker) => broker.id === id),
     );
@@ -92,8 +101,9 @@ export class KnownBrokers {
   }
 
   /**
-   * Brokers with an open connection come first. Bootstrap servers, which have no id, follow: they are reachable from
-   * here, and so are the addresses that they advertise. Otherwise the order is random.
+   * Sorts brokers into the order in which to try them. Brokers with an open connection come first. Bootstrap servers
+   * (which have no id) come next, because they and the addresses they advertise should be reachable from this host.
+   * Within each class, the order is random.
    */
   inOrderToTry(brokers: readonly BrokerEndpoint[]): BrokerEndpoint[] {
     const rankOf = (broker: BrokerEndpoint): number => {
@@ -106,7 +116,7 @@ export class KnownBrokers {
       .map(({ broker }) => broker);
   }
 
-  /** The result of the first broker whose attempt succeeds. */
+  /** Runs `attempt` on one broker after another, with overlap, and returns the first successful result. */
   async askAny<T>(
     attempt: (broker: BrokerEndpoint, signal: AbortSignal) => Promise<T>,
     { signal, headStartMs = HEAD_START_MS, among: given }: AnyBrokerOptions,

@@ -4,75 +4,89 @@ import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { PartitionMetadata, TopicMetadata } from '../kafka/protocol/metadata';
 import { TopicIdentity } from './TopicIdentity';
 
-/** A broker that has just started may know no topics. So one that we knew counts as deleted only after this time. */
+/**
+ * How long a known topic must be missing from the metadata before it counts as deleted. The delay is needed because a
+ * broker that has just started may list no topics.
+ */
 const DELETED_AFTER_MS = 3_000;
-/** A lagging broker may report an id that we have never seen. If no other broker responds, it counts after this time. */
+/**
+ * How long to wait before accepting a new topic id that only one broker has reported, while the other brokers do not
+ * respond. That one broker may have stale metadata.
+ */
 const UNCONFIRMED_ID_MS = 3_000;
 const MAX_FORMER_IDS = 8;
-/** If all brokers insist on older metadata for this long, it is we who are wrong. */
+/** If all brokers report older metadata than our cached state for this long, the cached state is discarded as wrong. */
 const OVERRULED_AFTER_MS = 10_000;
 
-/** What several brokers say about a topic. */
+/** The metadata of one topic, as reported by several brokers. */
 export interface TopicReports {
-  /** One per broker; undefined if it does not list the topic. */
+  /** One entry per broker. An entry is undefined if that broker does not list the topic. */
   readonly reports: readonly (TopicMetadata | undefined)[];
-  /** Whether all brokers that were asked have responded. */
+  /** True if all brokers that were asked have responded. */
   readonly isComplete: boolean;
-  /** Whether ZooKeeper shows that it is still the topic that we knew. */
+  /** True if the topic's znode is unchanged, which proves that the topic was not recreated. */
   readonly hasSameNode: boolean;
-  /** In KRaft mode, a topic never changes its id. */
+  /** True if the brokers run in KRaft mode, where a new topic id always means a new topic. */
   readonly isKraft: boolean;
-  /** Whether the brokers know no topic at all, which says nothing about this one. */
+  /** True if the brokers list no topics at all because they are starting. This topic's absence then means nothing. */
   readonly isStarting?: boolean;
 }
 
-/** What the user should know of an update. */
+/** What a metadata update revealed: the topic was recreated, only its id changed, or neither (null). */
 export type TopicChange = 'recreated' | 'new id' | null;
 
-/** What this client believes about the topic with one name. Any broker may lag behind, so no single report decides. */
+/** The cached metadata for one topic name. Any broker may have stale metadata, so updates compare several brokers. */
 export class KnownTopic {
   identity = new TopicIdentity();
-  /** As in the last update: NONE, UNKNOWN_TOPIC_OR_PARTITION, or why the brokers do not describe it. */
+  /**
+   * The topic's error code in the latest update: NONE, UNKNOWN_TOPIC_OR_PARTITION, or another reason why the brokers
+   * did not describe the topic.
+   */
   errorCode = UNKNOWN_TOPIC_OR_PARTITION;
-  /** By id. They stay until the topic counts as deleted. */
+  /**
+   * The topic's partitions, by partition id. They stay cached while the topic is missing, until it counts as deleted.
+   */
   partitions: ReadonlyMap<number, PartitionMetadata> = new Map();
-  /** The transaction that created its node in ZooKeeper; null if that is unknown. */
+  /** The zxid of the transaction that created the topic's znode, or null if it is unknown. */
   createdBy: bigint | null = null;
-  /** Whether it has taken a new id since that node was last seen. */
+  /** True if the topic id has changed since the topic's znode was last read. */
   hasNewId = false;
-  /** Whether a broker has marked it as one of Kafka's own topics. */
+  /** True if a broker has flagged the topic as internal to Kafka. */
   isInternal = false;
-  /** Whether this client has read it, so that its changes matter to the user. */
+  /** True if this client has consumed the topic. Only then is the application notified when the topic is recreated. */
   isRead = false;
-  /** The newest leader epoch that we know of, by partition. Older metadata is ignored (KIP-320). */
+  /** The highest known leader epoch of each partition. Metadata with a lower epoch is ignored as stale (KIP-320). */
   readonly #epochs = new Map<number, number>();
-  /** The epochs that all brokers have denied, by partition. The positions that have them must not start the wait again. */
+  /**
+   * Leader epochs that were discarded because all brokers kept reporting lower ones, by partition. `expectEpoch`
+   * ignores them, so that a position with such an epoch does not block the partition again.
+   */
   #overruledEpochs: ReadonlyMap<number, number> = new Map();
-  /** The ids that this name had before. A lagging broker may still report them. */
+  /** The ids of earlier topics with this name. A broker with stale metadata may still report one of them. */
   #formerIds: readonly string[] = [];
-  /** Since when the brokers have reported only other ids than ours. */
+  /** Since when the brokers have reported only topic ids that differ from the cached one. Null if they do not. */
   #otherIdSinceMs: MonotonicMs | null = null;
-  /** Since when the brokers have not known it. */
+  /** Since when the topic has been missing from the metadata. Null if it is listed. */
   #missingSinceMs: MonotonicMs | null = null;
-  /** Since when all brokers have reported an older state than ours. */
+  /** Since when all brokers have reported older metadata than the cached state. Null if they do not. */
   #contradictedSinceMs: MonotonicMs | null = null;
 
-  /** For how long the brokers have not known it. */
+  /** How long the topic has been missing from the metadata, or 0 if it is listed. */
   get missingMs(): number {
     return this.#missingSinceMs === null ? 0 : performance.now() - this.#missingSinceMs;
   }
 
-  /** A position shows that the partition has reached this epoch. */
+  /** Records the leader epoch of a consumer position, so that metadata with a lower epoch is treated as stale. */
   expectEpoch(partition: number, epoch: number): void {
     if (epoch > (this.#overruledEpochs.get(partition) ?? NO_EPOCH)) this.#reachEpoch(partition, epoch);
   }
 
-  /** Whether this is about a former leader. */
+  /** Returns true if this metadata has a lower leader epoch than the highest known one, so it names a former leader. */
   isBehind({ id, leaderEpoch }: PartitionMetadata): boolean {
     return leaderEpoch !== NO_EPOCH && leaderEpoch < (this.#epochs.get(id) ?? NO_EPOCH);
   }
 
-  /** Whether the report contradicts what we know, so that other brokers should be asked, too. */
+  /** Returns true if a broker's report contradicts the cached state. The caller should then ask more brokers. */
   isContradictedBy(report: TopicMetadata | undefined): boolean {
     if (!isListed(report)) return this.partitions.size > 0;
     return this.#hasOtherId(report) || this.#isOlder(report);
@@ -84,7 +98,7 @@ export class KnownTopic {
     const [first] = described;
     this.isInternal ||= present.some(({ isInternal }) => isInternal);
 
-    // 1. No broker describes it.
+    // 1. Handle the case that no broker lists any partitions for the topic.
     if (first === undefined) {
       this.errorCode = present[0]?.errorCode ?? UNKNOWN_TOPIC_OR_PARTITION;
       if (isStarting) this.identity.expireConfirmation();
@@ -94,7 +108,8 @@ export class KnownTopic {
     this.#missingSinceMs = null;
     this.identity.report('listed');
 
-    // 2. Its id has changed, unless one broker still reports ours, or all report a former one.
+    // 2. Handle a change of the topic id. It does not count while any broker still reports the cached id, or while all
+    // report the id of an earlier topic.
     let change: TopicChange = null;
     if (described.every((report) => this.#hasOtherId(report))) {
       const next = this.#successorIn(described, isComplete);
@@ -118,7 +133,7 @@ export class KnownTopic {
     this.identity.id ??= ours.find(({ id }) => id !== null)?.id ?? null;
     this.errorCode = NONE;
 
-    // 3. Take the newest state of each partition.
+    // 3. Merge the reports, keeping the newest metadata of each partition.
     if (ours.some((report) => !this.#isOlder(report))) this.#contradictedSinceMs = null;
     else if (this.#isOverruled(isComplete)) this.#forgetPartitions(new Map(this.#epochs));
     const newest = new Map(this.identity.id === null ? this.#stillListed(ours) : this.partitions);
@@ -132,7 +147,7 @@ export class KnownTopic {
     return change;
   }
 
-  /** Another topic has taken its name. */
+  /** Resets the state because the topic was deleted and a new topic was created with the same name. */
   recreate(id: string | null): void {
     this.#replaceId(id);
     this.identity.report('replaced');
@@ -143,16 +158,17 @@ export class KnownTopic {
     this.#forgetPartitions();
   }
 
-  /** Nobody lists it. */
+  /** Records that the topic is missing from the metadata or from ZooKeeper. */
   markMissing(): void {
     this.identity.report('missing');
     this.#missingSinceMs ??= performance.now();
-    // Without an id we cannot tell whether it comes back as a new topic, whose epochs start at 0.
+    // Without a topic id, we could not tell if the topic is recreated, which restarts its leader epochs at 0. So forget
+    // the epochs.
     if (this.identity.id === null) this.#epochs.clear();
     if (this.missingMs < DELETED_AFTER_MS || this.partitions.size === 0) return;
     this.#forgetPartitions();
     this.identity.report('missing for long');
-    // If it returns, its positions still count, but a partition without one is new.
+    // If the topic reappears, existing positions remain valid, but partitions without a position are treated as new.
     if (this.identity.id === null) this.identity.markRecreated();
   }
 
@@ -161,7 +177,9 @@ export class KnownTopic {
     return [...this.partitions].filter(([id]) => id < count);
   }
 
-  /** The report with the id that counts from now on, if one does yet. */
+  /**
+   * Returns the report whose topic id should replace the cached id, or undefined if the change is not confirmed yet.
+   */
   #successorIn(reports: readonly TopicMetadata[], isComplete: boolean): TopicMetadata | undefined {
     const next = reports.find(({ id }) => !this.#formerIds.includes(id ?? ''));
     if (next === undefined) return this.#isOverruled(isComplete) ? reports[0] : undefined;
@@ -190,21 +208,29 @@ export class KnownTopic {
     return id !== null && (id !== (this.identity.id ?? id) || this.#formerIds.includes(id));
   }
 
-  /** A topic never loses partitions. But without an id, a smaller one that was created again looks the same. */
+  /**
+   * Returns true if the report is older than the cached state: it has a lower leader epoch, or fewer partitions. The
+   * partition count is compared only if there is a topic id, because otherwise the topic may have been recreated with
+   * fewer partitions.
+   */
   #isOlder({ id, partitions }: TopicMetadata): boolean {
     const hasFewer = id !== null && partitions.length > 0 && partitions.length < this.partitions.size;
     return hasFewer || partitions.some((partition) => this.isBehind(partition));
   }
 
   /**
-   * Old tools remove the id from ZooKeeper when they reassign partitions, and the next controller then makes up a new one
-   * (KAFKA-14190). The epochs of such a topic go on, while those of a new one start again.
+   * Returns true if the report describes the same topic despite its new id, because the leader epochs continue instead
+   * of restarting at 0. This happens when old tools remove the id from ZooKeeper while reassigning partitions, and the
+   * next controller generates a new one (KAFKA-14190).
    */
   #continuesIn(report: TopicMetadata): boolean {
     return [...this.partitions.values()].some(({ leaderEpoch }) => leaderEpoch > 0) && !this.#isOlder(report);
   }
 
-  /** A broker that has not responded may be the one that agrees with us. */
+  /**
+   * Returns true once all brokers have contradicted the cached state for `OVERRULED_AFTER_MS`. The timer restarts if a
+   * broker fails to respond, because that broker might agree with the cached state.
+   */
   #isOverruled(isComplete: boolean): boolean {
     this.#contradictedSinceMs = isComplete ? (this.#contradictedSinceMs ?? performance.now()) : null;
     return performance.now() - (this.#contradictedSinceMs ?? Infinity) >= OVERRULED_AFTER_MS;

@@ -10,45 +10,59 @@ import { requestMetadata, type MetadataSources } from './requestMetadata';
 import type { TopicIdentity } from './TopicIdentity';
 import type { ExistingTopic } from './ZookeeperRegistry';
 
-/** How many brokers are asked in a thorough refresh, and when the first one contradicts what we know. */
+/**
+ * How many brokers are asked for metadata in a thorough refresh, and how many when the first response contradicts the
+ * cache.
+ */
 const THOROUGH_VIEWS = 2;
 const CONTRADICTED_VIEWS = 3;
-/** Topics with short lives must not fill the memory of a member with a filter. */
+/**
+ * The maximum number of deleted topics to remember. Without a limit, short-lived topics would fill the memory of a
+ * member that subscribes with a filter.
+ */
 export const MAX_DELETED_TOPICS = 10_000;
-/** A lagging broker may leave out any number of topics. So none is forgotten before it has been missing for this long. */
+/**
+ * A missing topic stays in the cache for at least this long, even above `MAX_DELETED_TOPICS`, because a broker with
+ * stale metadata may omit any number of topics.
+ */
 const MIN_REMEMBERED_MS = 60_000;
 
-/** Where to read a partition. */
+/** The leader of a partition. */
 export interface Leader {
   readonly broker: BrokerEndpoint;
-  /** `NO_EPOCH` before Kafka 2.4. */
+  /** The leader epoch, or `NO_EPOCH` before Kafka 2.4. */
   readonly epoch: number;
   readonly topic: TopicIdentity;
 }
 
 export interface RefreshOptions {
   readonly signal: AbortSignal;
-  /** Also asks a second broker. One that is cut off from its cluster keeps responding with what it last knew. */
+  /**
+   * If true, a second broker is asked as well, because a broker that is cut off from its cluster serves stale metadata.
+   */
   readonly thorough?: boolean;
 }
 
 export interface MetadataCacheOptions extends MetadataSources {
   readonly onRecreated?: (topic: string) => void;
-  /** Whether the cluster must have a topic. Brokers that list none at all have then only just started. */
+  /**
+   * Returns true if the cluster is expected to have the offsets topic. An empty topic list then means that the brokers
+   * are still starting.
+   */
   readonly hasOffsetsTopic?: () => boolean;
 }
 
-/** The topics, partitions and leaders of the cluster, as of the last refresh of each topic. */
+/** Caches the topics, partitions and leaders of the cluster. Each topic is refreshed separately. */
 export class MetadataCache {
   readonly #context: Pick<Context, 'events' | 'logger'>;
   readonly #sources: MetadataCacheOptions;
-  /** By name. */
+  /** The cached topics, by name. */
   readonly #topics = new Map<string, KnownTopic>();
-  /** Of the broker that has sent the last metadata; null before the first. */
+  /** The API versions of the broker that sent the latest metadata. Null before the first response. */
   #versions: BrokerVersions | null = null;
-  /** Increased by `clear`, so that responses of the former cluster are dropped. */
+  /** Counts the calls of `clear`, so that a refresh in flight can discard its response from the previous cluster. */
   #clearings = 0;
-  /** Whether deleted topics had to be forgotten. Any topic that appears later may then be the successor of one. */
+  /** True if deleted topics were evicted from the cache. Any topic that appears later may then be a recreated one. */
   #hasForgotten = false;
   /** The topics in ZooKeeper at the last call of `keepOnly`. */
   #registered: ReadonlySet<string> | null = null;
@@ -71,14 +85,14 @@ export class MetadataCache {
       .map(([name]) => name);
   }
 
-  /** What is known of a topic, even if that is nothing. */
+  /** Returns the cache entry of a topic, and creates an empty entry if there is none. */
   topic(name: string): KnownTopic {
     const topic = this.#topics.get(name) ?? new KnownTopic();
     this.#topics.set(name, topic);
     return topic;
   }
 
-  /** Ascending; none for an unknown topic. */
+  /** Returns the topic's partitions in ascending order, or an empty list if the topic is unknown. */
   partitionsOf(topic: string): TopicPartition[] {
     const ids = [...(this.#topics.get(topic)?.partitions.keys() ?? [])].sort((a, b) => a - b);
     return ids.map((partition) => ({ topic, partition }));
@@ -92,7 +106,10 @@ export class MetadataCache {
     return this.has({ topic, partition: 0 });
   }
 
-  /** Why the brokers neither describe the topic nor deny that it exists; null if they do one of these. */
+  /**
+   * Returns the error that the brokers reported for the topic, such as a missing permission. Returns null if they
+   * described the topic, or said that it does not exist.
+   */
   errorOf(topic: string): ConnectorError | null {
     const brokerCode = this.topic(topic).errorCode;
     if (brokerCode === NONE || brokerCode === UNKNOWN_TOPIC_OR_PARTITION) return null;
@@ -103,7 +120,7 @@ export class MetadataCache {
     return new ConnectorError(isRefused ? 'BROKER_ERROR' : 'BROKER_UNREACHABLE', text, { topic, brokerCode });
   }
 
-  /** The leader, or why there is none. Null if the brokers do not know the partition. */
+  /** Returns the partition's leader, an error if it has no usable leader, or null if the partition is unknown. */
   leaderOf({ topic, partition }: TopicPartition): Leader | ConnectorError | null {
     const context = { topic, partition };
     const known = this.topic(topic);
@@ -128,7 +145,9 @@ export class MetadataCache {
     return new ConnectorError('BROKER_UNREACHABLE', text, { ...context, brokerCode: found.errorCode });
   }
 
-  /** Requests the metadata of these topics. Rejects if no broker of our cluster has any. */
+  /**
+   * Requests the metadata of these topics and updates the cache. Rejects if no broker of our cluster provides metadata.
+   */
   async refresh(
     topics: readonly ExistingTopic[] | 'all',
     { signal, thorough = false }: RefreshOptions,
@@ -136,7 +155,10 @@ export class MetadataCache {
     const clearings = this.#clearings;
     const isFirst = this.#versions === null;
     const named = topics === 'all' ? null : topics.map(({ name }) => name);
-    /** Those whose node in ZooKeeper cannot be replaced during this refresh. */
+    /**
+     * The topics that exist in ZooKeeper and are not marked for deletion, so they cannot be recreated during this
+     * refresh.
+     */
     const lasting = new Set(
       topics === 'all' ? [] : topics.filter(({ state }) => state === 'lasting').map(({ name }) => name),
     );
@@ -159,7 +181,7 @@ export class MetadataCache {
     this.#sources.brokers.advertise(views.flatMap(({ brokers }) => brokers));
     const isBlank = views.every(({ topics }) => topics.every(({ partitions }) => partitions.length === 0));
     const isStarting = isBlank && this.#sources.hasOffsetsTopic?.() === true;
-    // Only the list of all topics tells a starting broker from one whose topics were deleted.
+    // The known topics are missing. Request all topics to find out whether they were deleted or the broker is starting.
     if (isStarting && named?.some((name) => this.topic(name).isContradictedBy(byName(views[0]).get(name)))) {
       return this.refresh('all', { signal, thorough });
     }
@@ -177,7 +199,10 @@ export class MetadataCache {
     if (named === null) this.#forgetDeleted();
   }
 
-  /** Tells the user of a change of a topic that this client reads. */
+  /**
+   * Notifies the listener if a topic was recreated. If this client consumes the topic, also emits an event or logs a
+   * warning about the change.
+   */
   report(name: string, change: TopicChange): void {
     const { events, logger } = this.#context;
     if (change === 'recreated') this.#sources.onRecreated?.(name);
@@ -191,7 +216,7 @@ export class MetadataCache {
     }
   }
 
-  /** ZooKeeper has only these topics. */
+  /** Takes the list of topics in ZooKeeper, and marks every other cached topic as missing. */
   keepOnly(names: ReadonlySet<string>): void {
     for (const [name, topic] of this.#topics) if (!names.has(name)) topic.markMissing();
     for (const name of names) if (this.#registered?.has(name) === false) this.#appeared(name);
@@ -199,7 +224,7 @@ export class MetadataCache {
     this.#forgetDeleted();
   }
 
-  /** The numbers of ZooKeeper's transactions mean nothing in another ensemble. */
+  /** Forgets the zxids that created the topics' znodes, because zxids of different ensembles cannot be compared. */
   forgetNodes(): void {
     for (const topic of this.#topics.values()) topic.createdBy = null;
   }
@@ -212,11 +237,14 @@ export class MetadataCache {
     this.#clearings += 1;
   }
 
-  /** A deleted topic may return after any time, and only its id or node then shows that the old offsets do not count. */
+  /**
+   * Evicts deleted topics, but only above `MAX_DELETED_TOPICS`. A topic may be recreated at any later time, and only
+   * its cached id or zxid then shows that the old offsets are invalid.
+   */
   #forgetDeleted(): void {
     const deleted = [...this.#topics].filter(([, { missingMs }]) => missingMs > MIN_REMEMBERED_MS);
     if (deleted.length <= MAX_DELETED_TOPICS) return;
-    // Topics that this client has read are kept first, and then the latest ones.
+    // Prefer to keep the topics that this client has consumed, and then the most recently deleted ones.
     const ranked = deleted
       .map(([name, { isRead, missingMs }]) => ({ name, isRead, missingMs }))
       .sort((a, b) => Number(b.isRead) - Number(a.isRead) || a.missingMs - b.missingMs);
@@ -224,7 +252,10 @@ export class MetadataCache {
     this.#hasForgotten = true;
   }
 
-  /** The list of all topics has this name for the first time. In doubt, its messages are repeated rather than skipped. */
+  /**
+   * Handles a topic that is new in the list of all topics. If deleted topics were evicted from the cache, it is assumed
+   * to be a recreated one, because repeating messages is better than skipping them.
+   */
   #appeared(name: string): void {
     if (!this.#hasForgotten || this.topic(name).identity.isRecreated) return;
     this.topic(name).identity.assumeRecreated();

@@ -3,13 +3,15 @@ import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVe
 import { firstToConnect } from '../kafka/connection/firstToConnect';
 import type { Connect } from './connectWith';
 
-/** If a listener has not connected after this time, the broker's next listener is tried in parallel. */
+/**
+ * If a connection to one of a broker's listeners is not open after this time, its next listener is tried in parallel.
+ */
 const HEAD_START_MS = 1_000;
 
 /** Connects to a broker through whichever listener is reachable, and tries that one first next time. */
 export class ReachableListeners {
   readonly #connect: Connect;
-  /** Addresses that worked before. */
+  /** The listener addresses that have accepted a connection before. */
   readonly #reached = new Set<string>();
 
   constructor(connect: Connect) {

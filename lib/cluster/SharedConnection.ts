@@ -3,7 +3,10 @@ import { untilAborted } from '../common/signals';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { ConnectionAttempts, type Attempt } from './ConnectionAttempts';
 
-/** If a caller has given up, later ones try a new connection while what it waited for is this much overdue. */
+/**
+ * Once an abandoned request has been in flight for this long, the connection counts as unresponsive, and later callers
+ * try a new connection.
+ */
 const SILENT_MS = 1_000;
 
 interface Call {
@@ -11,18 +14,18 @@ interface Call {
 }
 
 /**
- * A connection that several callers use at once. A caller that gives up only stops waiting: the requests of the others
- * must not fail, and the next caller can use a connection that opens later. A retired connection gets no new callers,
- * and closes after its last one.
+ * A connection that several callers use at once. A caller that aborts only stops waiting, so that other callers'
+ * requests do not fail, and a connection that opens late is still available to the next caller. After `retire`, the
+ * connection accepts no new callers, and closes when the last one has finished.
  */
 export class SharedConnection {
   readonly #open: Attempt;
   readonly #opening: ConnectionAttempts;
-  /** Null while it is being opened. */
+  /** The underlying connection. Null while it is being opened. */
   #connection: BrokerConnection | null = null;
-  /** The calls that somebody waits for. */
+  /** The calls whose callers are still waiting for the result. */
   readonly #calls = new Set<Call>();
-  /** The calls that have taken too long for their callers, and whose work has not ended yet. */
+  /** The calls that are still in flight although their callers have timed out or aborted. */
   readonly #overdue = new Set<Call>();
   #isRetired = false;
   #isClosed = false;
@@ -41,13 +44,13 @@ export class SharedConnection {
     );
   }
 
-  /** Whether new callers may use it. */
+  /** True if new callers may use this connection: it is open or opening, and neither retired nor unresponsive. */
   get isUsable(): boolean {
     if (this.#isRetired) return false;
     return this.#connection === null || (this.isOpen && !this.#isSilent);
   }
 
-  /** Whether no request is pending on it. */
+  /** True if no request is in flight on this connection. */
   get isIdle(): boolean {
     return this.#calls.size === 0 && this.#overdue.size === 0;
   }
@@ -56,12 +59,12 @@ export class SharedConnection {
     return this.#connection?.closed === false;
   }
 
-  /** Whether nothing is left of it. */
+  /** True once `close` has been called, so no connection or connection attempt remains. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** Rejects with the reason of the signal as soon as it is aborted. */
+  /** Runs `work` once the connection is open. If the signal is aborted, rejects with its reason at once. */
   async use<T>(work: (connection: BrokerConnection) => T | Promise<T>, signal: AbortSignal): Promise<T> {
     if (this.#connection === null && this.#isSilent) {
       this.#overdue.clear();
@@ -84,7 +87,7 @@ export class SharedConnection {
     }
   }
 
-  /** The running calls go on, but count as if their callers had given up. */
+  /** Marks all calls in flight as overdue, as if their callers had timed out. The calls are not cancelled. */
   markOverdue(): void {
     for (const call of this.#calls) this.#overdue.add(call);
   }
@@ -94,7 +97,7 @@ export class SharedConnection {
     this.#closeIfUnused();
   }
 
-  /** Fails the requests of all callers. */
+  /** Closes the connection at once, which fails all requests in flight. */
   close(): void {
     this.#isRetired = this.#isClosed = true;
     this.#opening.abort(new ConnectorError('BROKER_UNREACHABLE', 'the connection is no longer needed'));

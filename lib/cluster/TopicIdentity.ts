@@ -1,30 +1,39 @@
 import type { MonotonicMs } from '../common/delay';
 
-/** A stored position, with what is known about the log that it belongs to. */
+/** A committed offset, together with the leader epoch and the topic that it belongs to. */
 export interface StoredPosition {
   readonly nextOffset: number;
-  /** The epoch of the message before it; `NO_EPOCH` if that is unknown, as always in ZooKeeper. */
+  /**
+   * The leader epoch of the message before `nextOffset`. `NO_EPOCH` if it is unknown, which is always so in ZooKeeper.
+   */
   readonly leaderEpoch: number;
-  /** The stores do not know this. A member adds it when it reads the position. */
+  /**
+   * The topic that the offset belongs to. Offset stores do not record this; the member adds it after reading the
+   * offset.
+   */
   readonly topic?: TopicIdentity | null;
 }
 
-/** A topic that a broker has confirmed is taken to exist for this long. */
+/** After the brokers have confirmed that a topic exists, it is assumed to exist for this long without another check. */
 export const CONFIRMED_MS = 1_000;
 
 /**
- * - `current`: nothing speaks against it.
- * - `suspect`: it has shown a sign of a deletion since it was last confirmed.
- * - `unchecked`: likewise, and ZooKeeper could not be asked about it.
- * - `disputed`: the only broker that describes it reports an id that is new to us.
- * - `deleted`: nobody has listed it for a while. It may still come back.
- * - `gone`: another topic has taken its name, or its cluster was replaced. This is final.
+ * How sure the client is that a topic still exists.
+ *
+ * - `current`: there is no sign of a deletion.
+ * - `suspect`: there has been a sign of a deletion since the brokers last confirmed the topic.
+ * - `unchecked`: the topic is suspect, and the attempt to check it in ZooKeeper failed.
+ * - `disputed`: the only broker that describes the topic reports an unfamiliar topic id.
+ * - `deleted`: the topic has been missing for a while. It may still reappear.
+ * - `gone`: the topic was recreated, or its cluster was replaced. This status is final.
  */
 type Status = (typeof LIVING)[number] | 'gone';
 
 const LIVING = ['current', 'suspect', 'unchecked', 'disputed', 'deleted'] as const;
 
-/** For each piece of evidence: the states that it changes, and the next one. */
+/**
+ * The status transitions. Each observation maps to the statuses in which it has an effect, and the resulting status.
+ */
 const TRANSITIONS = {
   confirmed: [LIVING, 'current'],
   missing: [['current'], 'suspect'],
@@ -40,12 +49,12 @@ const TRANSITIONS = {
 type Transition = readonly [from: readonly Status[], to: Status];
 
 /**
- * One topic in one cluster, from its creation to its replacement. Offsets and leader epochs mean something only within
- * it: a topic that is created again starts both at 0. A member hears of a replacement through its `ClusterListener`. Requests
- * that are under way by then check `isGone`.
+ * Identifies one incarnation of a topic: a topic that is deleted and recreated gets a new `TopicIdentity`. Offsets and
+ * leader epochs are only valid within one incarnation, because both restart at 0. Members learn of a recreation through
+ * their `ClusterListener`. Requests that are already in flight check `isGone`.
  */
 export class TopicIdentity {
-  /** Null if the brokers have no topic ids (before Kafka 2.8). A topic gets one when they are upgraded. */
+  /** The topic id. Null before Kafka 2.8; existing topics get an id when the brokers are upgraded. */
   id: string | null = null;
   #status: Status = 'current';
   #recreation: 'none' | 'assumed' | 'known';
@@ -55,17 +64,17 @@ export class TopicIdentity {
     this.#recreation = isRecreated ? 'known' : 'none';
   }
 
-  /** Whether it has replaced an earlier topic of this name. All its messages are then new to the group. */
+  /** True if this topic has replaced an earlier topic of the same name. All its messages are then new to the group. */
   get isRecreated(): boolean {
     return this.#recreation !== 'none';
   }
 
-  /** Whether it counts as recreated only because this client cannot rule that out. */
+  /** True if `isRecreated` is only a precaution, because this client cannot rule out a recreation. */
   get isRecreationAssumed(): boolean {
     return this.#recreation === 'assumed';
   }
 
-  /** Its positions are never committed. */
+  /** True if this topic or its cluster has been replaced. Offsets for it are then never committed. */
   get isGone(): boolean {
     return this.#status === 'gone';
   }
@@ -78,12 +87,12 @@ export class TopicIdentity {
     return this.#status !== 'current';
   }
 
-  /** Whether it may have been replaced. Until that is settled, nothing is committed. */
+  /** True while it is unclear whether the topic has been recreated. Nothing is committed for it during that time. */
   get isContested(): boolean {
     return this.#status === 'disputed' || this.#status === 'unchecked';
   }
 
-  /** Whether a commit can rely on it without a metadata request. */
+  /** True if the brokers have confirmed the topic so recently that a commit needs no metadata request. */
   get isConfirmed(): boolean {
     return this.#status === 'current' && performance.now() - this.#confirmedMs < CONFIRMED_MS;
   }
@@ -94,7 +103,7 @@ export class TopicIdentity {
     if (evidence === 'confirmed') this.#confirmedMs = performance.now();
   }
 
-  /** There was an earlier topic of this name, which this client has not seen being replaced. */
+  /** Records that an earlier topic of this name existed, although this client did not observe the recreation itself. */
   markRecreated(): void {
     this.#recreation = 'known';
   }
@@ -103,12 +112,15 @@ export class TopicIdentity {
     this.#recreation = 'assumed';
   }
 
-  /** The application has given up the topic. If it is added again, its existing messages count as old. */
+  /**
+   * Clears `isRecreated` when the application unsubscribes from the topic. If it subscribes again, the messages that
+   * exist by then are not treated as new.
+   */
   forgetRecreation(): void {
     this.#recreation = 'none';
   }
 
-  /** The next commit must ask. */
+  /** Clears `isConfirmed`, so that the next commit checks the topic again. */
   expireConfirmation(): void {
     this.#confirmedMs = Number.NEGATIVE_INFINITY;
   }

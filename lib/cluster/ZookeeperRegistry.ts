@@ -17,31 +17,32 @@ import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import { decodeBroker, type Broker } from './brokerRegistration';
 import { decodeId, decodeTopicPartitions } from './topicRegistration';
 
-/** A topic that brokers may be asked for. */
+/** A topic that may be named in a metadata request, because it is known or assumed to exist. */
 export interface ExistingTopic {
   readonly name: string;
   /**
-   * - `lasting`: it has a node in ZooKeeper.
-   * - `to be deleted`: its deletion was requested. It continues to exist if the brokers do not delete topics
-   *   (`delete.topic.enable`).
-   * - `assumed`: there is no ZooKeeper to tell whether it exists.
+   * What ZooKeeper says about the topic.
+   *
+   * - `lasting`: the topic has a znode, and is not marked for deletion.
+   * - `to be deleted`: the topic is marked for deletion. It continues to exist if `delete.topic.enable` is off.
+   * - `assumed`: ZooKeeper is not in use, so the topic is only assumed to exist.
    */
   readonly state: 'lasting' | 'to be deleted' | 'assumed';
 }
 
-/** The node of a topic. */
+/** The znode of a topic. */
 export interface TopicNode {
   readonly name: string;
-  /** The id of the transaction that created it. */
+  /** The zxid of the transaction that created the znode. */
   readonly createdBy: bigint;
 }
 
-/** What the brokers have registered in ZooKeeper, read in one session. */
+/** Reads the brokers and topics that Kafka has registered in ZooKeeper. An instance belongs to one session. */
 export class ZookeeperRegistry {
   readonly #session: ZookeeperSession;
   readonly #protocol: SecurityProtocol;
   readonly #logger: Logger;
-  /** What is wrong with invalid nodes, by path. Each problem has been logged. */
+  /** The error message that was last logged for each invalid znode, by path. */
   readonly #unusable = new Map<string, string>();
 
   constructor(session: ZookeeperSession, protocol: SecurityProtocol, logger: Logger) {
@@ -55,10 +56,11 @@ export class ZookeeperRegistry {
   }
 
   /**
-   * The usable brokers. An unusable broker is logged and left out, because others may be leaders.
+   * Returns the usable registered brokers. A broker with an unusable registration is logged and skipped, because the
+   * other brokers may still lead our partitions.
    *
-   * @throws ConnectorError BROKER_UNREACHABLE if none is registered, BROKER_ERROR if none of the registered brokers is
-   *   usable
+   * @throws ConnectorError BROKER_UNREACHABLE if no broker is registered and `mayBeNone` is false, or BROKER_ERROR if
+   *   none of the registered brokers is usable
    */
   async brokers({ mayBeNone }: { readonly mayBeNone: boolean }): Promise<readonly Broker[]> {
     const ids = await this.#registeredIds();
@@ -82,32 +84,35 @@ export class ZookeeperRegistry {
     return clusterIdAt(this.#session, CLUSTER_ID_PATH);
   }
 
-  /** Whether a KRaft controller has begun to take over the cluster. Sets a watch for changes. */
+  /** Returns true if a KRaft controller has begun to take over the cluster. Sets a watch for changes. */
   async isMovingToKraft(): Promise<boolean> {
     const node = await this.#session.read(KRAFT_MOVE_PATH, { watch: true });
-    // Without a chroot, another application may have a node of that name.
+    // Check the content too, because without a chroot, another application may have a znode with the same path.
     return node?.data.includes('kraft_controller_id') === true;
   }
 
-  /** The id of the transaction that created the parent of all topics. It differs in a copy of ZooKeeper's data. */
+  /**
+   * Returns the zxid that created `/brokers/topics`, or null if that znode is missing. The zxid changes when
+   * ZooKeeper's data is copied to another ensemble.
+   */
   async topicsCreatedBy(): Promise<bigint | null> {
     return (await this.#session.exists(BROKER_TOPICS_PATH))?.createdBy ?? null;
   }
 
-  /** The names of all topics. Sets a watch for changes. */
+  /** Returns the names of all topics. Sets a watch for changes. */
   async topics(): Promise<readonly string[]> {
     return (await this.#session.children(BROKER_TOPICS_PATH, { watch: true })) ?? [];
   }
 
-  /** Null before Kafka 2.8, or if the topic does not exist. */
+  /** Returns the topic id, or null if the topic does not exist or has no id (before Kafka 2.8). */
   async topicId(topic: string): Promise<string | null> {
     const node = await this.#session.read(topicPath(topic));
     return node === null ? null : decodeId(node.data, 'topic_id');
   }
 
   /**
-   * The topics that exist, with their partitions, ascending. Sets a watch for changes. If a node is invalid, this is
-   * logged, and it has null instead of partitions.
+   * Returns the given topics that exist, each with its partition ids in ascending order. Sets a watch for changes. If a
+   * topic's znode is invalid, the problem is logged and `partitions` is null.
    */
   async partitionsOf(
     topics: Iterable<string>,
@@ -126,7 +131,10 @@ export class ZookeeperRegistry {
     return found.filter((topic) => topic !== null);
   }
 
-  /** The ids of the transactions that created the partitions, by {@link keyOf}; null for one that has never had a leader. */
+  /**
+   * Returns the zxid that created each partition's znode, by {@link keyOf}. The value is null for a partition that has
+   * never had a leader, and so has no znode.
+   */
   async partitionsCreatedBy(
     partitions: readonly TopicPartition[],
   ): Promise<ReadonlyMap<string, bigint | null>> {
@@ -139,7 +147,8 @@ export class ZookeeperRegistry {
 
   async existingTopics(topics: Iterable<string>): Promise<(TopicNode & ExistingTopic)[]> {
     const found = await inParallel(topics, async (name) => {
-      // In this order, a deletion that ends between the two reads cannot look like a lasting topic.
+      // Read the deletion marker first. Otherwise, a deletion that completes between the two reads would look like a
+      // topic that exists and is not marked for deletion.
       const [deletion, node] = await Promise.all([
         this.#session.exists(deletedTopicPath(name)),
         this.#session.exists(topicPath(name)),
@@ -155,8 +164,8 @@ export class ZookeeperRegistry {
   }
 
   /**
-   * The decoded value of a node, or the error if only a person can correct it. It is read again and again, so each error
-   * is logged only once.
+   * Runs `decode`, and returns its result or the ConnectorError that it throws. An invalid znode stays invalid until an
+   * operator corrects it, and is read repeatedly, so each error is logged only once.
    */
   #usable<T>(path: string, decode: () => T): T | ConnectorError {
     try {
@@ -178,13 +187,15 @@ export class ZookeeperRegistry {
   }
 }
 
-/** Null if there is none, as before Kafka 0.10.1, or if this client may not read it. */
+/**
+ * Reads a cluster id from a znode. Returns null if there is none (before Kafka 0.10.1), or if read access is denied.
+ */
 export async function clusterIdAt(session: ZookeeperSession, path: string): Promise<string | null> {
   const node = await session.read(path).catch(nullIfDenied);
   return node === null ? null : decodeId(node.data, 'id');
 }
 
-/** For nodes that a client can do without. */
+/** Turns a NO_AUTH error into null, and rethrows all other errors. Use it when reading optional znodes. */
 export function nullIfDenied(error: unknown): null {
   if (ConnectorError.is(error) && error.code === 'NO_AUTH') return null;
   throw error;

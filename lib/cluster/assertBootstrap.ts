@@ -15,8 +15,8 @@ interface Parts {
 }
 
 /**
- * Resolves once one of `bootstrap.servers` has responded, and has no other id than the named one. Rejects with CONFIG_INVALID if
- * only another cluster does.
+ * Resolves as soon as one of `bootstrap.servers` responds with the cluster id in `named`, or with any id if `named` is
+ * null. Rejects with CONFIG_INVALID if only brokers of a different cluster respond.
  */
 export async function assertBootstrap(
   { pool, brokers, identity }: Parts,

@@ -11,19 +11,23 @@ import type { BrokerPool } from './BrokerPool';
 import type { Cluster } from './Cluster';
 import { ForeignBroker } from './ClusterIdentity';
 
-/** Enough brokers to tell wrong settings from a faulty broker. */
+/** How many brokers are tried. Trying several distinguishes wrong client settings from one faulty broker. */
 const MAX_BROKERS_TO_TRY = 3;
-/** A broker that has not responded by then counts as unreachable. */
+/** The connect timeout. A broker that has not responded within it counts as unreachable. */
 const LIMIT_MS = 5_000;
-/** Where that fails the start. If the first name server is down, looking up a name alone takes 5 s. */
+/**
+ * The connect timeout when only bootstrap servers are known. It is longer because a timeout then fails the start, and a
+ * DNS look-up alone takes 5 s if the first name server is down.
+ */
 const BOOTSTRAP_LIMIT_MS = 10_000;
 
 type Pool = Pick<BrokerPool, 'take' | 'giveBack'>;
 
 /**
- * Rejects if a member with these settings could not work: with BROKER_ERROR if brokers reject it for good, because of
- * their registration or at the login. Unavailable brokers in ZooKeeper are ignored, because they may return. Without
- * any, one of `bootstrap.servers` must be available, because only these know the partitions.
+ * Checks at startup that this client can use the brokers. Rejects with BROKER_ERROR if the problem is permanent, such
+ * as a missing listener or a refused login. Unreachable brokers that are registered in ZooKeeper are tolerated, because
+ * they may come back. If none is registered, one of `bootstrap.servers` must be reachable, because there is no other
+ * source for the partitions.
  */
 export async function assertServed(cluster: Cluster, { config, logger, signal }: Context): Promise<void> {
   let brokers: readonly BrokerEndpoint[];
@@ -46,7 +50,8 @@ export async function assertServed(cluster: Cluster, { config, logger, signal }:
   );
   const refusal = failures.find(({ code }) => code === 'BROKER_ERROR');
   if (areRegistered && refusal !== undefined) throw refusal;
-  // A member that has known its cluster waits for it, or finds out that it was replaced.
+  // Unreachable brokers are not an error for a member that has had metadata before. It keeps waiting for its cluster,
+  // or detects later that the cluster was replaced.
   if (areRegistered || failures.length === 0 || (cluster.brokers.advertised.length > 0 && !refusal)) return;
   const where = usesZookeeper(config) ? `no broker is registered in ${BROKER_IDS_PATH}, and ` : '';
   const isForeign = usesZookeeper(config) && failures.some((one) => one instanceof ForeignBroker);
@@ -60,9 +65,9 @@ export async function assertServed(cluster: Cluster, { config, logger, signal }:
 }
 
 /**
- * Tries to connect and authenticate at the first brokers in parallel. Returns no errors if one of them succeeds. Otherwise
- * returns one per broker: BROKER_ERROR for a permanent refusal (credentials, certificate, protocol), BROKER_UNREACHABLE for
- * a broker that cannot be reached.
+ * Tries to connect and log in to the first few brokers in parallel. Returns an empty list if any attempt succeeds.
+ * Otherwise returns one error per broker: BROKER_ERROR for a permanent refusal (credentials, certificate, protocol), or
+ * BROKER_UNREACHABLE.
  */
 export async function connectionErrors(
   brokers: readonly BrokerEndpoint[],
@@ -72,13 +77,17 @@ export async function connectionErrors(
 ): Promise<readonly ConnectorError[]> {
   const asked = brokers.slice(0, MAX_BROKERS_TO_TRY);
   const failures = await tryAll(asked, pool, signal, limitMs);
-  // A slow KDC or token source says nothing about the broker. Its result decides, and the attempt limits the wait.
+  // A timeout while waiting for the Kerberos KDC or a token provider says nothing about the broker. Retry those brokers
+  // without our timeout; each connection attempt still has its own.
   const undecided = asked.filter((_, at) => failures[at]?.cause instanceof MechanismInterrupted);
   const final = undecided.length === 0 || signal.aborted ? failures : await tryAll(undecided, pool, signal);
   return final.filter((error) => ConnectorError.is(error));
 }
 
-/** The errors in the order of the brokers; none if one of them lets this client in. */
+/**
+ * Connects to all brokers in parallel. Returns an empty list if any attempt succeeds, or else the errors in the order
+ * of `brokers`.
+ */
 async function tryAll(
   brokers: readonly BrokerEndpoint[],
   pool: Pool,

@@ -2,15 +2,18 @@ import { parseBootstrapServers } from '../config/bootstrapServers';
 import { usesZookeeper, type ResolvedConfig } from '../config/configTable';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
-/** The registration of the oldest broker that each kind of group may find there. */
+/**
+ * The `registrationVersion` to assume for bootstrap servers, by kind of group. Each is the version of the oldest broker
+ * that such a group could meet at a bootstrap address.
+ */
 const REGISTRATION_VERSIONS = {
-  // Brokers in KRaft mode are newer than any that registers in ZooKeeper.
+  // A ZooKeeper group needs bootstrap servers for KRaft brokers, which are newer than all that register in ZooKeeper.
   zookeeper: 5,
-  // Kafka 0.9 is the oldest that coordinates groups. It does not respond to ApiVersions.
+  // Coordinator groups work from Kafka 0.9 on, and 0.9 brokers do not respond to ApiVersions.
   coordinator: 2,
 };
 
-/** The brokers of `bootstrap.servers`. */
+/** Returns the brokers listed in `bootstrap.servers`. */
 export function bootstrapBrokers(config: ResolvedConfig): BrokerEndpoint[] {
   const servers = config['bootstrap.servers'];
   if (servers === undefined) return [];

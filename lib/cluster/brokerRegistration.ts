@@ -12,12 +12,12 @@ import {
 /** The address of a broker for one security protocol. */
 export interface Broker {
   readonly id: number;
-  /** A host name or an address. An IPv6 address has no brackets. */
+  /** A host name or an IP address. An IPv6 address has no brackets. */
   readonly host: string;
   readonly port: number;
-  /** More addresses of the broker; missing if it has only one listener with that protocol. */
+  /** The broker's other listeners with the same security protocol. Undefined if there are none. */
   readonly others?: readonly { readonly host: string; readonly port: number }[];
-  /** 1 up to Kafka 0.8, 2 or more since 0.9. */
+  /** The format version of the broker's registration in ZooKeeper: 1 up to Kafka 0.8, and 2 or higher since 0.9. */
   readonly registrationVersion: number;
 }
 
@@ -38,7 +38,8 @@ export function decodeBroker(id: number, data: ZnodeData, path: string, protocol
   const { text, fields } = parseZnodeObject(data, subject);
   const listeners = listenersOf(fields);
   const registrationVersion = versionOf(fields, listeners.length > 0);
-  // From version 2 on, host and port repeat one listener, or are null and -1. Version 1 has nothing else.
+  // Use the fields `host` and `port` only if there are no listeners, as in version 1. From version 2 on, these fields
+  // just repeat one listener, or are null and -1.
   const plain = listeners.length > 0 ? undefined : hostAndPort(fields);
   if (listeners.length === 0 && plain === undefined) {
     throw znodeError(subject, text, 'has neither a host with a port nor a usable listener in "endpoints"');
@@ -85,7 +86,10 @@ function listenersOf(fields: JsonObject): Listener[] {
   });
 }
 
-/** `NAME://host:port`, with an IPv6 address in brackets. Before listeners had names, the name is the protocol. */
+/**
+ * Parses `NAME://host:port`, where an IPv6 host is in brackets. On brokers without named listeners, NAME is the
+ * security protocol.
+ */
 function parseEndpoint(endpoint: string, protocols: unknown): Listener | undefined {
   const match = /^([^:/]+):\/\/(.+):([0-9]+)$/.exec(endpoint);
   const [, name, host, portText] = match ?? [];
@@ -96,7 +100,10 @@ function parseEndpoint(endpoint: string, protocols: unknown): Listener | undefin
   return { name, protocol: protocol.toUpperCase(), host: withoutBrackets(host), port };
 }
 
-/** The listener that is named like the protocol comes first, because JVM consumers use that one. */
+/**
+ * Returns the listeners that use this protocol. A listener named after the protocol comes first, because JVM consumers
+ * use that listener.
+ */
 function listenersFor(protocol: SecurityProtocol, listeners: readonly Listener[]): readonly Listener[] {
   const fitting = listeners.filter((listener) => listener.protocol === protocol);
   const isNamedSo = ({ name }: Listener): boolean => name.toUpperCase() === protocol;

@@ -8,12 +8,14 @@ import type { BrokerSecurity } from '../security/connectionSecurity';
 /** Opens an authenticated connection that is ready for requests. */
 export type Connect = (broker: BrokerEndpoint, signal: AbortSignal) => Promise<BrokerConnection>;
 
-/** The lowest limit for the size of a response. A single message may be larger than `fetch.max.bytes`. */
+/**
+ * The limit on the size of a response is never lower than this, because a single message may exceed `fetch.max.bytes`.
+ */
 const MIN_FRAME_LIMIT_BYTES = 128 * 1024 * 1024;
-/** With less, a new connection could be closed before its first request. */
+/** The minimum idle timeout. With a shorter one, a new connection could be closed before its first request. */
 const MIN_IDLE_MS = 1_000;
 
-/** How a connector opens connections to brokers. */
+/** Returns a function that opens broker connections with the connector's settings. */
 export function connectWith(config: ResolvedConfig, security: BrokerSecurity, network: Network): Connect {
   const memory = new BrokerVersionsMemory();
   const idleMs = config['connections.max.idle.ms'];

@@ -19,7 +19,7 @@ import {
 } from '../kafka/protocol/errorCodes';
 import { errorName } from '../kafka/protocol/errorNames';
 
-/** Requests to the coordinator of a group, or to find it. */
+/** The names of the requests that go to a group's coordinator, or that find the coordinator. */
 export type GroupRequest =
   | 'FindCoordinator'
   | 'OffsetCommit'
@@ -32,7 +32,7 @@ export type GroupRequest =
 const HAS_MEMBERS =
   'a group with this name has members that are coordinated by the brokers (clients since 0.9): stop them, or choose another group.id';
 
-/** Advice for permanent errors. All other errors may be temporary. */
+/** The permanent error codes, each with advice for the user. All other errors may be temporary. */
 const FINAL: ReadonlyMap<number, string> = new Map([
   [
     OFFSET_METADATA_TOO_LARGE,
@@ -50,7 +50,7 @@ const FINAL: ReadonlyMap<number, string> = new Map([
 
 const NEXT_OWNER = 'the next owners of its partitions continue from the last successful commit';
 
-/** What these errors mean for a member of a group that the coordinator manages. */
+/** Explanations of commit errors for a member of a coordinator-managed group, by error code. */
 const OF_MEMBER: ReadonlyMap<number | undefined, string> = new Map([
   [ILLEGAL_GENERATION, `the group has rebalanced without this member: ${NEXT_OWNER}`],
   [UNKNOWN_MEMBER_ID, `the coordinator has removed this member from the group: ${NEXT_OWNER}`],
@@ -59,7 +59,7 @@ const OF_MEMBER: ReadonlyMap<number | undefined, string> = new Map([
   [FENCED_INSTANCE_ID, `another process uses the same group.instance.id: ${NEXT_OWNER}`],
 ]);
 
-/** What temporary errors mean. */
+/** Explanations of some temporary errors, by error code. */
 const TEMPORARY: ReadonlyMap<number, string> = new Map([
   [
     UNKNOWN_TOPIC_OR_PARTITION,
@@ -71,7 +71,7 @@ const TEMPORARY: ReadonlyMap<number, string> = new Map([
   ],
 ]);
 
-/** Errors of the whole group, even if a response lists them for its partitions. */
+/** Error codes that concern the whole group, even if a response reports them per partition. */
 const OF_GROUP: ReadonlySet<number> = new Set([
   COORDINATOR_LOAD_IN_PROGRESS,
   COORDINATOR_NOT_AVAILABLE,
@@ -84,14 +84,14 @@ const OF_GROUP: ReadonlySet<number> = new Set([
   GROUP_AUTHORIZATION_FAILED,
 ]);
 
-/** Whether the error is permanent, so that another try is useless. */
+/** Returns true if the error code is permanent, so that a retry is pointless. */
 export function isFinal(code: number | undefined): boolean {
   return code !== undefined && FINAL.has(code);
 }
 
 /**
- * The error for a coordinator's error code: BROKER_ERROR if it is permanent, BROKER_UNREACHABLE if it may be temporary.
- * It names the partition unless the error concerns the whole group.
+ * Creates the error for a coordinator's error code: BROKER_ERROR if the code is permanent, and BROKER_UNREACHABLE if it
+ * may be temporary. The error names the partition, unless the code concerns the whole group.
  */
 export function coordinatorFailure(
   code: number,
@@ -116,13 +116,19 @@ export function coordinatorFailure(
   );
 }
 
-/** For a request that a member can do without: servers may lack it, or deny it. Temporary errors are thrown. */
+/**
+ * Turns a BROKER_ERROR into null, and rethrows all other errors. Use it for optional requests, which a broker may not
+ * support or may deny.
+ */
 export function nullIfRefused(error: unknown): null {
   if (ConnectorError.is(error) && error.code === 'BROKER_ERROR') return null;
   throw error;
 }
 
-/** The error of a refused commit as a member of a managed group should read it. */
+/**
+ * Rewrites a commit error so that its message makes sense to a member of a coordinator-managed group. Errors that have
+ * nothing to do with membership are returned unchanged.
+ */
 export function memberFailure(error: ConnectorError, group: string): ConnectorError {
   const { broker, brokerCode } = error.context;
   const why = OF_MEMBER.get(brokerCode);

@@ -8,9 +8,9 @@ import { parseConnectString, serverText } from '../zookeeper/connectString';
 import type { SessionOptions } from '../zookeeper/ZookeeperSession';
 
 /**
- * Waits for a session to open. If it fails because an address is Kafka's, the error says so. Brokers ignore ZooKeeper's
- * requests or hang up, as a ZooKeeper in trouble does, so only a Kafka request can tell them apart. It is sent when half of
- * the time has passed without a session, and never delays the result.
+ * Waits for a ZooKeeper session to open. If that fails because `zookeeper.connect` points at a Kafka broker, the error
+ * says so. A broker ignores ZooKeeper requests or disconnects, just like an unhealthy ZooKeeper, so only a Kafka
+ * request can tell the two apart. That probe is sent after half of the connection timeout, and never delays the result.
  */
 export async function explainKafkaPorts<T>(
   opening: Promise<T>,

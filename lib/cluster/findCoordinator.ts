@@ -23,13 +23,14 @@ export async function findCoordinator(
       });
     if (errorCode === NONE) return brokers.at(coordinator);
     const failure = coordinatorFailure(errorCode, 'FindCoordinator', group, brokerAddress(broker));
-    // If one broker rejects the group for good, all of them do.
+    // Return a permanent error instead of throwing it, so that no other broker is asked. All would give the same
+    // answer.
     if (isFinal(errorCode)) return failure;
     temporary = failure;
     throw failure;
   }, options);
   const found = await asking.catch((error: unknown) => {
-    // A broker that does not know yet counts for more than a server that never will, such as a controller.
+    // Prefer a broker's temporary error to the permanent error of a server that can never answer, such as a controller.
     const isPermanent = ConnectorError.is(error) && error.code === 'BROKER_ERROR';
     throw isPermanent ? (temporary ?? error) : error;
   });
@@ -37,7 +38,10 @@ export async function findCoordinator(
   return found;
 }
 
-/** 0.8.1 and 0.8.2 have the same registration. Neither supports TLS, which would otherwise be the likely cause. */
+/**
+ * Creates the error for a 0.8 broker that disconnects on FindCoordinator, which suggests Kafka 0.8.1. The registration
+ * does not distinguish 0.8.1 from 0.8.2. TLS, the usual cause of a disconnect, does not exist in either.
+ */
 function tooOld(cause: ConnectorError): ConnectorError {
   const { broker } = cause.context;
   const text =

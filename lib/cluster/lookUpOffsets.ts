@@ -14,9 +14,14 @@ export interface OffsetLookUp<P> {
   readonly time: OffsetQuery['time'] | ((at: P) => OffsetQuery['time']);
   readonly isolationLevel: IsolationLevel;
   readonly signal: AbortSignal;
-  /** Each partition is passed to one of these two, as soon as its leader has responded. */
+  /**
+   * Called with a partition's offset as soon as its leader responds. Each partition goes to `onOffset` or to `onError`.
+   */
   readonly onOffset: (at: P, offset: number, timestampMs: number) => void;
-  /** If no message is as new as the requested time, the error has the `brokerCode` NONE. */
+  /**
+   * Called if a partition's look-up fails. If the partition has no message at or after the requested time, the error's
+   * `brokerCode` is NONE.
+   */
   readonly onError: (at: P, error: unknown) => void;
 }
 
@@ -29,7 +34,10 @@ interface Leaders {
   ): Promise<ReadonlyMap<P, Leader | ConnectorError>>;
 }
 
-/** Asks all leaders at the same time: first those that are known, and after a failure those of fresh metadata. */
+/**
+ * Sends ListOffsets to the leaders of all partitions in parallel. It uses the cached leaders first, and retries with
+ * fresh metadata after a failure.
+ */
 export async function lookUpOffsets<P extends TopicPartition>(
   cluster: Leaders,
   partitions: readonly P[],

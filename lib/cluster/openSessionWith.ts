@@ -12,7 +12,7 @@ export type OpenSession = (
   last: ZookeeperSession | null,
 ) => Promise<ZookeeperSession>;
 
-/** How sessions are opened with these settings. */
+/** Returns a function that opens ZooKeeper sessions with these settings. */
 export function openSessionWith(
   { config, zookeeper: security }: ConfigResult,
   network: Network,
@@ -29,11 +29,12 @@ export function openSessionWith(
       credentials: auth === undefined ? undefined : parseZookeeperAuth(auth),
       security,
       ...network,
-      // As in Kafka, everyone may create groups below the common parent.
+      // Leave `/consumers` open, as Kafka does, so that other clients can create their groups below it.
       accessOf: (path) => (config['zookeeper.set.acl'] && path !== CONSUMERS_PATH ? 'creator' : 'open'),
     };
     const opening = ZookeeperSession.open(sessionOptions, last);
-    // An earlier session shows that the addresses are right. With TLS, nothing may be sent to them unencrypted.
+    // Skip the probe for Kafka ports if an earlier session has proved the addresses right, or if TLS is on, because the
+    // probe is unencrypted.
     return last === null && !security.tls ? explainKafkaPorts(opening, sessionOptions) : opening;
   };
 }

@@ -9,43 +9,46 @@ import type { ClusterIdentity } from './ClusterIdentity';
 import { HEAD_START_MS, type KnownBrokers } from './KnownBrokers';
 
 const BACKOFF = { firstMs: 50, maxMs: 500 };
-/** How often a client's first request is repeated if the brokers know none of its topics. */
+/** How many times a client's first metadata request is retried if the brokers know none of the requested topics. */
 const RETRIES_WITHOUT_TOPICS = 3;
 
 export interface MetadataSources {
   readonly pool: BrokerPool;
   readonly brokers: KnownBrokers;
   readonly identity: ClusterIdentity;
-  /** How long to ask again while the brokers that respond have only just started. */
+  /** How long to retry while the responding brokers are still starting and have no metadata. */
   readonly startingMs: number;
   readonly headStartMs?: number | undefined;
 }
 
 export interface MetadataQuery {
   readonly topics: readonly string[] | 'all';
-  /** Whether one of them may not exist. Old brokers would create it, so they are asked for all topics instead. */
+  /**
+   * True if one of the topics may not exist. Old brokers would auto-create it, so they are asked for all topics
+   * instead.
+   */
   readonly mayBeAbsent: boolean;
-  /** Whether the client has no metadata yet. */
+  /** True if the client has no metadata yet. */
   readonly isFirst: boolean;
-  /** How many brokers should respond, given the first response. */
+  /** Given the first response, returns how many brokers should be asked in total. */
   readonly wanted: (first: ClusterMetadata) => number;
   readonly signal: AbortSignal;
 }
 
-/** What one broker has responded. */
+/** The metadata response of one broker. */
 export interface MetadataView extends ClusterMetadata {
   readonly from: BrokerEndpoint;
   readonly versions: BrokerVersions;
 }
 
 export interface MetadataViews {
-  /** Without those of brokers that are cut off from their cluster. */
+  /** The responses, excluding those from brokers that are cut off from their cluster. */
   readonly views: readonly [MetadataView, ...MetadataView[]];
-  /** Whether all brokers that were asked have responded. */
+  /** True if all brokers that were asked have responded. */
   readonly isComplete: boolean;
 }
 
-/** Requests metadata from the first broker of our cluster that has any, and from as many others as the query wants. */
+/** Requests metadata from one broker of our cluster, and then from as many more as `query.wanted` asks for. */
 export async function requestMetadata(
   sources: MetadataSources,
   query: MetadataQuery,
@@ -56,7 +59,8 @@ export async function requestMetadata(
   if (wanted === 1) return { views: [first], isComplete: true };
 
   const others = first.brokers.filter((one) => brokerAddress(one) !== brokerAddress(first.from));
-  // A bootstrap server under another name may be any of the brokers, so it does not count.
+  // If the first response came from an address that the metadata does not list, such as a bootstrap alias, it could be
+  // from any broker. It then does not count towards the wanted number.
   const isAdvertised = others.length < first.brokers.length;
   const asked = brokers
     .inOrderToTry(others.map((one) => brokers.at(one)))
@@ -74,7 +78,10 @@ export async function requestMetadata(
   return { views: [best, ...rest], isComplete: more.length === asked.length };
 }
 
-/** A broker that has just started knows no brokers at first (KAFKA-7924), and then no topics. */
+/**
+ * Returns the first usable metadata response. Retries while the brokers are starting: a starting broker first lists no
+ * brokers (KAFKA-7924), and then for a while no topics.
+ */
 async function firstView(sources: MetadataSources, query: MetadataQuery): Promise<MetadataView> {
   const { brokers, startingMs, headStartMs } = sources;
   const { signal, isFirst } = query;
@@ -95,11 +102,13 @@ async function firstView(sources: MetadataSources, query: MetadataQuery): Promis
   let withoutTopics = 0;
   const isFinal = (view: MetadataView | ConnectorError): boolean => {
     if (ConnectorError.is(view)) return starting.size === 0 || signal.aborted || startingDeadline.isOver;
-    // Later, the topics that we know show that a broker lacks them.
+    // Retry a response without topics only on the client's first request. Later, the cache reveals that topics are
+    // missing.
     const hasTopics = view.topics.some(({ partitions }) => partitions.length > 0);
     return hasTopics || !isFirst || withoutTopics++ === RETRIES_WITHOUT_TOPICS;
   };
-  // `isFinal` has the limits: a view without topics is checked again, however late it comes.
+  // The deadline is infinite because `isFinal` limits the retries. A response without topics is retried even if it
+  // arrives late.
   const last = await retry(new Deadline(Infinity, signal), attempt, {
     pauseMs: (view, retries) => (isFinal(view) ? null : backoff(retries, BACKOFF)),
   });
@@ -118,7 +127,10 @@ async function viewOf(
   return { ...metadata, from, versions };
 }
 
-/** A broker that has lost its controller still lists the others, but they no longer list it. */
+/**
+ * Returns true if the broker behind `view` seems cut off from its cluster: it still lists the other broker, but the
+ * other broker no longer lists it.
+ */
 function isCutOff(view: MetadataView, other: MetadataView): boolean {
   return lists(view, other.from) && !lists(other, view.from);
 }

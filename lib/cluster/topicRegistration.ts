@@ -9,7 +9,9 @@ import {
 
 const MAX_PARTITION = 2 ** 31 - 1;
 
-/** The partition numbers of a topic, ascending, from the data of `/brokers/topics/<topic>` (any version). */
+/**
+ * Returns a topic's partition ids in ascending order, from the data of `/brokers/topics/<topic>` in any format version.
+ */
 export function decodeTopicPartitions(data: ZnodeData, path: string): number[] {
   const subject: ZnodeSubject = { code: 'REGISTRATION_INVALID', what: 'topic registration', path };
   const { text, fields } = parseZnodeObject(data, subject);
@@ -30,7 +32,10 @@ export function decodeTopicPartitions(data: ZnodeData, path: string): number[] {
   return [...partitions].sort((a, b) => a - b);
 }
 
-/** An id in the data of `/brokers/topics/<topic>` or `/cluster/id`. Null if there is none: a member can work without. */
+/**
+ * Reads the id from the data of `/brokers/topics/<topic>` or `/cluster/id`. Returns null instead of throwing if the id
+ * is missing or invalid, because a member can work without it.
+ */
 export function decodeId(data: Buffer, field: 'topic_id' | 'id'): string | null {
   try {
     const fields: unknown = JSON.parse(data.toString('utf8'));

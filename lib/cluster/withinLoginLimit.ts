@@ -2,14 +2,15 @@ import type { Deadline } from '../common/Deadline';
 import { delay } from '../common/delay';
 import { TooManyLogins } from '../kafka/connection/logIn';
 
-/** Amazon MSK counts logins per second. */
+/** The minimum backoff after a throttled login. It is one second because Amazon MSK limits logins per second. */
 const MIN_PAUSE_MS = 1_000;
-/** So that clients that were refused together do not return together. */
+/** The maximum random addition to the backoff, so that clients that were throttled together do not retry together. */
 const JITTER_MS = 1_000;
 
 /**
- * Connects again after a pause while the broker refuses logins because it gets too many. Rejects with the last refusal
- * when the deadline leaves no time for another attempt, or its signal is aborted during a pause.
+ * Calls `connect`, and retries with a backoff while the broker refuses the login because of its rate limit. Rejects
+ * with the last refusal if the deadline leaves no time for another attempt, or if its signal is aborted during a
+ * backoff.
  */
 export async function withinLoginLimit<T>(deadline: Deadline, connect: () => Promise<T>): Promise<T> {
   for (;;) {
