@@ -4,9 +4,9 @@ import type { Claim } from '../consumption/Claim';
 export type AssignorName = 'range' | 'roundrobin';
 
 /**
- * Divides partitions among their subscribers: consumer threads in a ZooKeeper group, members in a coordinator group.
- * Members may compute this independently, so the result must not depend on the order of the input. Partitions of topics
- * without subscribers are not assigned.
+ * A strategy that divides partitions among subscribers. The subscribers are consumer threads in a ZooKeeper group, and
+ * members in a coordinator group. Each member may run the assignor independently, so the result must not depend on the
+ * order of the input. Topics without subscribers are not assigned.
  */
 export interface Assignor {
   readonly name: AssignorName;
@@ -23,7 +23,7 @@ export interface TopicToAssign {
 /** For each topic, the subscriber that each partition is assigned to. */
 export type Assignment = Map<string, Map<number, string>>;
 
-/** The order in which subscribers are served. */
+/** A comparator that sorts subscriber ids into the order in which they receive partitions. */
 export type SubscriberOrder = (a: string, b: string) => number;
 
 export function ownersOf(partitions: Claim['partitions']): Assignment {
@@ -46,8 +46,7 @@ export function byTopic(a: TopicToAssign, b: TopicToAssign): number {
 }
 
 /**
- * Caches the results of a function by its list of subscribers. Most topics of a group share the same list, which may be
- * long.
+ * Memoizes a function by the identity of its subscriber list. Most topics of a group share one list, which may be long.
  */
 export function oncePerList<T>(make: (ids: readonly string[]) => T): (ids: readonly string[]) => T {
   const made = new Map<readonly string[], T>();

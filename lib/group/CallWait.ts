@@ -4,16 +4,16 @@ import type { ResolvedConfig } from '../config/configTable';
 import { isRoutine } from './attemptFailures';
 
 /**
- * How long the application's commits and seeks wait for partitions while rebalance attempts fail. A claim fails for as
- * long as the previous owner drains and commits, so they wait that long. If the servers are down or refuse this member,
- * the wait ends at once.
+ * Limits how long the application's commit and seek calls wait for a rebalance whose attempts keep failing. Routine
+ * failures are tolerated for as long as the previous owner of a partition may need to finish its messages and commit.
+ * If the servers are down or refuse this member, the wait ends at once.
  */
 export class CallWait {
   readonly ended: Promise<void>;
   readonly #limitMs: number;
   #hasEnded = false;
   #resolve = (): void => undefined;
-  /** Runs from the first of several failures in a row. */
+  /** Ends the wait. It starts at the first of a series of failed attempts. */
   #timer: NodeJS.Timeout | undefined;
 
   constructor(config: ResolvedConfig) {

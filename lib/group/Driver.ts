@@ -6,51 +6,65 @@ import type { GroupMembership, GroupMembershipOptions } from './GroupMembership'
 import type { Handover } from './Handover';
 import type { RebalanceRuns } from './RebalanceRuns';
 
-/** What a `Member` gives its driver. It reaches the partitions only through the handover. */
+/**
+ * The dependencies that a `Member` passes to its driver. The driver starts and stops partitions only through
+ * `handover`.
+ */
 export interface DriverParts extends Omit<GroupMembershipOptions, 'consumption'> {
   readonly runs: RebalanceRuns;
   readonly handover: Handover;
   readonly streams: Streams;
   readonly trigger: (trigger: RebalanceTrigger) => void;
-  /** The member uses this driver from now on. The last one must have left its group. */
+  /** Switches the member to another driver. The previous driver must already have left its group. */
   readonly replaceDriver: (next: Driver) => void;
 }
 
-/** How an attempt has ended. `unfinished`: a later one reports the end of the rebalance. */
+/** The result of a rebalance attempt. `unfinished` means that a later attempt will emit `rebalance:finished`. */
 export type AttemptResult = 'changed' | 'unchanged' | 'unfinished';
 
-/** Speaks to one kind of group. It finds out which partitions belong to its member, and holds the lease on them. */
+/**
+ * Implements the protocol of one kind of group. A driver finds out which partitions are assigned to its member, and
+ * maintains the lease: the time until which no other member can have taken them over.
+ */
 export interface Driver extends Pick<
   GroupMembership,
   'sessionState' | 'lastHeartbeatMs' | 'absentTopics' | 'absentPartitions'
 > {
-  /** Whether partitions that stay go on during a rebalance. */
+  /** True if partitions that stay with this member keep being consumed during a rebalance. */
   readonly isCooperative: boolean;
-  /** Null or missing unless the member is in a coordinator's group. */
+  /** The member's current generation. Null or undefined unless the member is in a coordinator group. */
   readonly generation?: GenerationIdentity | null;
-  /** How long `connect` is tried. */
+  /** How long a failing `connect` is retried. */
   readonly connectLimitMs: number;
-  /** How long a shutdown waits for the servers, beyond the drain and the last commit. */
+  /**
+   * How long a shutdown may wait for the servers, in addition to the time for finishing messages and the last commit.
+   */
   readonly leaveLimitMs: number;
 
-  /** Precedes the first rebalance. */
+  /** Connects to the servers. Called before the first rebalance. */
   connect(): Promise<void>;
-  /** One attempt. Rejects if it has failed. */
+  /** Makes one rebalance attempt, and rejects if the attempt fails. */
   rebalance(trigger: RebalanceTrigger): Promise<AttemptResult>;
-  /** May shorten the pause after a failed attempt. */
+  /** Called with the planned backoff after a failed attempt. Returns the backoff to use, which may be shorter. */
   pauseFor?(ms: number): Promise<number>;
-  /** Something other than the group has requested a run, which has to wait for the current one. */
+  /**
+   * Called when a rebalance is requested, for example by the application, so that a long-running attempt can make way
+   * for the new one.
+   */
   triggered?(): void;
-  /** The partitions that other members have failed to claim. A coordinator removes such members itself. */
+  /**
+   * Returns the partitions that are assigned to other members but have no owner. Coordinator drivers omit this method,
+   * because the coordinator removes stuck members itself.
+   */
   findUnowned?(): Promise<TopicPartition[]>;
   topicRecreated(topic: string): void;
-  /** The cluster was replaced. Nothing that the driver knew holds in the new one. */
+  /** Called when the cluster was replaced. The driver must discard everything that it knew about the old cluster. */
   startOver(): void;
 
-  /** Tells the group that all partitions are free, if it has to be told. */
+  /** Tells the group that this member has released all partitions. Omitted if the group's protocol has no such step. */
   releaseAll?(): Promise<void>;
   /** Leaves the group after the last commit, and closes the driver's own connections. Never rejects. */
   leave(): Promise<void>;
-  /** The shutdown has taken too long. Makes the remaining requests fail at once. */
+  /** Called when the shutdown has timed out. Must make all remaining requests fail at once. */
   giveUp(): void;
 }

@@ -21,51 +21,62 @@ export interface GroupMembershipOptions {
   readonly cluster: Cluster;
   readonly oldPartitions: OldPartitions;
   readonly openSession: OpenSession;
-  /** Another process has taken the place of this static member, which must stop. */
+  /** Called when another process has joined with the same `group.instance.id`. This member must then stop. */
   readonly onFenced: (error: ConnectorError) => void;
 }
 
-/** Where the migration of a group stands, as far as this member knows. */
+/** This member's view of its group's migration from ZooKeeper to the coordinator. */
 export interface MigrationProgress {
-  /** Null while it is unknown. */
+  /** The current phase, or null while it is unknown. */
   readonly phase: MigrationPhase | null;
-  /** Through which kind of group the member reads in this phase; null if the whole group pauses. */
+  /** The kind of group through which the member consumes in this phase. Null while the whole group is paused. */
   readonly readsThrough: 'zookeeper' | 'coordinator' | null;
-  /** Why the phase is unknown, or may be outdated. */
+  /** The error that keeps the member from reading the current phase, or null if there is none. */
   readonly error: ConnectorError | null;
 }
 
-/** What the connector needs of a membership, whether ZooKeeper or the brokers manage the group, or there is none. */
+/**
+ * The connector's interface to its group membership. It is the same for ZooKeeper groups, coordinator groups, and
+ * connectors without a group.
+ */
 export interface GroupMembership {
-  /** Null while there is no session. */
+  /** The state of the session with ZooKeeper or the coordinator. Null while there is no session. */
   readonly sessionState: SessionState | null;
-  /** Null unless the member is in a coordinator's group. */
+  /** The member's current generation. Null unless the member is in a coordinator group. */
   readonly generation: GenerationIdentity | null;
-  /** When the last confirmed heartbeat was sent. */
+  /** When the last acknowledged heartbeat was sent, or null if there has been none. */
   readonly lastHeartbeatMs: MonotonicMs | null;
   /** The topics that this member subscribes to by name, but that did not exist at the last check. */
   readonly absentTopics: readonly string[];
-  /** Likewise, the partitions in the option `partitions` that their topics do not have. */
+  /**
+   * The partitions listed in the option `partitions` that did not exist at the last check, although their topic did.
+   */
   readonly absentPartitions?: readonly TopicPartition[];
-  /** Only with `group.membership=migrating`. */
+  /** The progress of the migration. Defined only with `group.membership=migrating`. */
   readonly migration?: MigrationProgress;
-  /** If it is not `auto.commit.interval.ms` at the moment. */
+  /** Overrides `auto.commit.interval.ms` while it is defined. */
   readonly commitIntervalMs?: number | undefined;
-  /** Resolves when the running rebalance has ended, or has failed so that a commit or seek should wait no longer. */
+  /**
+   * Resolves when the current rebalance has finished, or has failed in such a way that commits and seeks should stop
+   * waiting for it.
+   */
   readonly rebalanceSettled: Promise<void>;
-  /** Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` attempts while more follow. */
+  /**
+   * Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` failed attempts.
+   * In that case, the attempts continue in the background.
+   */
   join(): Promise<void>;
-  /** The partitions that other members have failed to claim. */
+  /** Returns the partitions that are assigned to other members but have no owner. */
   findUnowned(): Promise<TopicPartition[]>;
   /** Requests a rebalance. */
   trigger(trigger: RebalanceTrigger): void;
   /** Requests a rebalance, and waits for it; see `RebalanceRuns.request`. */
   request(trigger: RebalanceTrigger, isEnough?: () => boolean): Promise<ConnectorError | null>;
-  /** Stops, commits, releases, and leaves the group, in bounded time. Never rejects. */
+  /** Stops fetching, commits, releases the partitions, and leaves the group, all within a timeout. Never rejects. */
   close(): Promise<void>;
 }
 
-/** `group.membership`, or for a migrating member the kind of group that it depends on at the moment. */
+/** Returns `group.membership`. For a migrating member, returns the kind of group that it currently depends on. */
 export function currentKind(
   config: ResolvedConfig,
   membership: Pick<GroupMembership, 'migration'> | null,

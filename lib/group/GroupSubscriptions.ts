@@ -10,28 +10,28 @@ import type { Registration } from './subscription';
 type StreamsOf = (topic: string) => number;
 
 /**
- * The subscriptions of all members of a group, as one member sees them. It also evaluates the filters of the others,
- * with its own setting for excluded topics. Thousands of topics and filters take a while, so the event loop gets turns
- * in between to keep the session alive.
+ * Evaluates the subscriptions of all members of a group. The topic filters of other members are evaluated with this
+ * member's list of excluded topics. Thousands of topics and filters take a while, so the evaluation yields to the event
+ * loop regularly, to keep the session alive.
  */
 export class GroupSubscriptions {
-  /** By consumer id. */
+  /** Each member's consumer id, with a function that returns its number of streams for a topic. */
   readonly #members: readonly (readonly [consumerId: string, streamsOf: StreamsOf])[];
   /** Topics that some member subscribes to by name. */
   readonly #named: ReadonlySet<string>;
-  /** Whether any member has a filter. */
+  /** True if any member subscribes with a topic filter. */
   readonly hasFilters: boolean;
-  /** The subscribers of each topic, with their number of streams, as a string. */
+  /** Caches each topic's subscribers as a string of `memberIndex:streamCount` pairs, separated by commas. */
   readonly #subscribersOf = new Map<string, string>();
-  /** The threads for such a string, because most topics have the same subscribers. */
+  /** Caches the thread ids for each string in `#subscribersOf`, because most topics have the same subscribers. */
   readonly #threads = new Map<string, readonly string[]>();
   /** Cancels the evaluation. */
   readonly #signal: AbortSignal;
 
   /**
-   * @param registrations - by consumer id
-   * @param excluded - topics that no filter selects
-   * @throws ConnectorError REGISTRATION_INVALID for a filter that cannot be evaluated
+   * @param registrations - the members' registrations, by consumer id
+   * @param excluded - topics that filters never select
+   * @throws ConnectorError REGISTRATION_INVALID if a filter cannot be evaluated
    */
   constructor(
     registrations: ReadonlyMap<string, Registration>,
@@ -47,8 +47,8 @@ export class GroupSubscriptions {
   }
 
   /**
-   * All subscribed topics: those subscribed to by name, whether they exist or not, and those of `existing` that a
-   * filter selects.
+   * Returns all topics that any member subscribes to: topics subscribed to by name, even if they do not exist, and the
+   * topics in `existing` that a filter selects.
    */
   async topics(existing: readonly string[]): Promise<Set<string>> {
     await this.#evaluate(existing);
@@ -56,12 +56,12 @@ export class GroupSubscriptions {
     return new Set([...this.#named, ...wanted]);
   }
 
-  /** Whether a member subscribes to the topic by name. */
+  /** Returns true if any member subscribes to the topic by name. */
   isNamed(topic: string): boolean {
     return this.#named.has(topic);
   }
 
-  /** The input for an assignor. Topics with the same subscribers share the same list of threads. */
+  /** Builds the input for an assignor. Topics with the same subscribers share one array of thread ids. */
   async assignmentInput(partitionsOfTopic: ReadonlyMap<string, readonly number[]>): Promise<TopicToAssign[]> {
     await this.#evaluate(partitionsOfTopic.keys());
     return Array.from(partitionsOfTopic, ([topic, partitions]) => ({
@@ -86,7 +86,7 @@ export class GroupSubscriptions {
     }
   }
 
-  /** The ids of the threads, in the assignors' order. */
+  /** Returns the sorted thread ids for a string from `#subscribersOf`. */
   #threadsFor(subscribers: string): readonly string[] {
     const known = this.#threads.get(subscribers);
     if (known !== undefined) return known;
@@ -107,9 +107,9 @@ function streamsByTopic(
   excluded: readonly string[],
 ): StreamsOf {
   if (pattern === 'static') return (topic) => subscription.get(topic) ?? 0;
-  // A JVM member uses only the first of several keys. (With up to four keys that is the first one in the text, with
-  // more it depends on hashes. JavaScript moves names that consist of digits to the front, both here and when a
-  // JavaScript member writes them.)
+  // If a filter registration has several patterns, use only the first, as JVM members do. (For them, "first" means text
+  // order with up to four keys, and hash order with more. JavaScript moves keys that consist of digits to the front,
+  // both here and when a JavaScript member writes them.)
   const first = subscription.entries().next();
   if (first.done === true) return () => 0;
   const [regex, streams] = first.value;
@@ -118,22 +118,28 @@ function streamsByTopic(
     matcher.test(topic) === (pattern === 'white_list') && !excluded.includes(topic) ? streams : 0;
 }
 
-/** Brokers before 0.10 mark no topics, and ZooKeeper has no such mark, so the known names count, too. */
+/**
+ * Returns true for Kafka's internal topics. The well-known names are checked as well as the metadata flag, because
+ * neither ZooKeeper nor brokers before 0.10 have that flag.
+ */
 export function isInternalTopic(topic: string, metadata: MetadataCache): boolean {
   return internalTopics.includes(topic) || metadata.topic(topic).isInternal;
 }
 
-/** The internal topics that members up to Kafka 0.10 know. */
+/** The internal topics that JVM consumers up to Kafka 0.10 exclude from filters. */
 const KNOWN_TO_OLD_MEMBERS: readonly string[] = ['__consumer_offsets'];
-/** Those that members from 0.11 on know. This list must never grow, or members of different releases would disagree. */
+/**
+ * The internal topics that JVM consumers from 0.11 on exclude from filters. Never add to this list, or members of
+ * different releases would compute different assignments.
+ */
 const KNOWN_TO_MEMBERS: readonly string[] = [...KNOWN_TO_OLD_MEMBERS, '__transaction_state'];
 
 /**
- * The topics that no member's filter matches in a ZooKeeper group (`exclude.internal.topics`).
+ * Returns the topics that filters never match in a ZooKeeper group (`exclude.internal.topics`).
  *
- * With `roundrobin`, members that exclude different topics never agree on an assignment, since each topic shifts the
- * turn of all partitions after it. There `roundrobin.text.order` tells the age of the JVM members, and so which topics
- * they exclude.
+ * With `roundrobin`, all members must exclude the same topics, because each extra topic shifts the assignment of all
+ * later partitions. The setting `roundrobin.text.order` reveals the version of the group's JVM members, and so which
+ * topics they exclude.
  */
 export function excludedTopics(config: ResolvedConfig): readonly string[] {
   if (!config['exclude.internal.topics']) return [];

@@ -18,48 +18,57 @@ import type { RebalanceCallbacks, UnfinishedCall } from './RebalanceCallbacks';
 import type { OldPartitions } from './OldPartitions';
 import type { RebalanceRuns } from './RebalanceRuns';
 
-/** How long a rebalance waits for the ends of logs. */
+/** The timeout for looking up the end offsets of partitions during a rebalance. */
 const ENDS_LIMIT_MS = 1_000;
 
-/** Tells the group that the partitions are free, if it has to be told. */
+/** A callback that tells the group that the partitions are free, for example by deleting their owner znodes. */
 type Release = () => Promise<void>;
 
 export interface RevokeOptions {
-  /** A shutdown skips the listener, reports no steps, and continues after a failed one. */
+  /**
+   * Why the partitions are revoked. A shutdown does not call the rebalance listener, emits no `rebalance:step` events,
+   * and continues after a step fails.
+   */
   readonly reason: 'rebalance' | 'shutdown';
   readonly release?: Release;
 }
 
-/** The result of `stop`, which `release` takes. */
+/** The result of `Handover.stop`, to be passed to `Handover.release`. */
 export interface StoppedPartitions {
   readonly partitions: ReadonlySet<TopicPartition>;
-  /** Runs the release step. In a shutdown it does not reject, and if nothing moves, it emits no event. */
+  /**
+   * Runs the release step. During a shutdown, it logs errors instead of rejecting. If no partition is revoked, it emits
+   * no event.
+   */
   readonly step: (name: RebalanceStep, work: () => Promise<void>) => Promise<void>;
 }
 
-/** Partitions that the group has given to this member. Their offsets are not read yet. */
+/** Partitions that the group has newly assigned to this member. Their committed offsets have not been read yet. */
 export interface NewClaim extends Omit<Claim, 'offsets' | 'evidence'> {
-  /** The owners that the application's listener is told about. Default: those of these partitions. */
+  /** The assignment to pass to the application's rebalance listener. Defaults to the assignment of `partitions`. */
   readonly owners?: Assignment;
-  /** Aborted when other members may own the partitions, and so change their offsets. */
+  /** Aborted as soon as other members may own the partitions, and so may commit offsets for them. */
   readonly signal: AbortSignal;
-  /** What the driver knows about partitions without an offset, in addition to `OldPartitions`. */
+  /**
+   * Looks up whether partitions without a committed offset were added after the group began to consume their topic. The
+   * result supplements what `OldPartitions` knows.
+   */
   readonly findEvidence?: (missing: readonly TopicPartition[]) => Promise<Claim['evidence']>;
 }
 
 export interface FinishedAttempt {
   readonly trigger: RebalanceTrigger;
   readonly startedMs: MonotonicMs;
-  /** False if it has found nothing to do. */
+  /** False if the attempt found nothing to do. */
   readonly changed: boolean;
 }
 
 /**
- * The two halves of a rebalance, for every kind of group. A driver decides which partitions go and which come.
- * Partitions that a call does not name keep running.
+ * Implements the two halves of a rebalance, revoking and assigning partitions, for every kind of group. The driver
+ * decides which partitions to pass in; all other partitions keep running.
  *
- * Why this order: positions are committed before the release, and the next owner reads them after its claim. So nothing
- * is lost or repeated.
+ * Offsets are committed before a partition is released, and the next owner reads them only after it has claimed the
+ * partition. This order ensures that no message is lost or repeated.
  */
 export class Handover {
   readonly #context: Context;
@@ -86,23 +95,26 @@ export class Handover {
     this.#oldPartitions = oldPartitions;
   }
 
-  /** While this is false, the driver stays in its group, but starts no partitions. */
+  /** True if the driver may start partitions. While it is false, the driver stays in its group without consuming. */
   get mayClaim(): boolean {
     return true;
   }
 
-  /** The partitions that are read through this member. */
+  /** The partitions that this member currently owns. */
   get owned(): OwnedPartition[] {
     return this.#consumption.ownedPartitions();
   }
 
-  /** Also those whose release still waits for a commit. No other member may get them yet. */
+  /**
+   * The owned partitions, plus those whose release is still waiting for a commit. No other member may get any of them
+   * yet.
+   */
   get unreleased(): TopicPartition[] {
     const { all } = this.#consumption.claimed;
     return all.filter(({ isOwned, state }) => isOwned || state === 'releasing').map(barePartition);
   }
 
-  /** Whether exactly these partitions are being read, by these threads. */
+  /** Returns true if this member is consuming exactly these partitions, each on the given thread. */
   isReading(partitions: Claim['partitions']): boolean {
     const { isRunning, claimed } = this.#consumption;
     return (
@@ -110,45 +122,55 @@ export class Handover {
     );
   }
 
-  /** Whether this member has processed more of the partition than it has committed. */
+  /** Returns true if this member has processed messages of the partition that it has not committed yet. */
   readonly isAhead = (at: TopicPartition): boolean =>
     this.#consumption.claimed.get(at)?.commits.isAhead === true;
 
-  /** See `Consumption.abandon`. */
+  /** Drops lost partitions at once, without a commit; see `Consumption.abandon`. */
   abandon(loss?: Loss): void {
     this.#consumption.abandon(loss);
   }
 
-  /** Like `abandon`, because the cluster was replaced. Its positions mean nothing in the new one. */
+  /**
+   * Drops all partitions and forgets their positions. Called when the cluster was replaced, which invalidates all
+   * offsets.
+   */
   forget(): void {
     this.#consumption.abandon();
     this.#consumption.claimed.forgetPositions();
     this.#oldPartitions.forget();
   }
 
-  /** See `Consumption.beginShutdown`. */
+  /** Stops delivering messages at once; see `Consumption.beginShutdown`. */
   beginShutdown(): void {
     this.#consumption.beginShutdown();
   }
 
-  /** What must be revoked so that only these stay. A partition can stay only if it is being read, by the same thread. */
+  /**
+   * Returns the partitions to revoke so that only those in `staying` remain. A partition in `staying` is revoked too,
+   * unless it is already being consumed on the same thread.
+   */
   allBut(staying: Claim['partitions']): ReadonlySet<PartitionTopicInfo> {
     const kept = staying.filter((at) => this.#keeps(at));
     return new Set(without(this.#consumption.partitions, kept));
   }
 
-  /** `stop` and `release` in one call. */
+  /** Calls `stop` and then `release` for these partitions. */
   async revoke(partitions: ReadonlySet<TopicPartition>, { reason, release }: RevokeOptions): Promise<void> {
     await this.release(await this.stop(partitions, reason), release);
   }
 
-  /** Stops and drains the partitions, commits, and calls the application's listener. They stay owned until `release`. */
+  /**
+   * Stops fetching the partitions, waits for their messages in progress, commits, and calls the application's rebalance
+   * listener. This member still owns the partitions until `release` is called.
+   */
   async stop(
     partitions: ReadonlySet<TopicPartition>,
     reason: RevokeOptions['reason'],
   ): Promise<StoppedPartitions> {
     if (this.#isCooperative && reason === 'rebalance' && this.#owned(partitions).length === 0) {
-      // Nothing moves, so no step is reported. But lost partitions may still have messages in progress, and owner nodes.
+      // No owned partition is revoked, so emit no step events. Still call `stop`, because partitions that were lost
+      // earlier may have messages in progress, and their owner znodes may still need to be deleted.
       this.#runs.throwIfClosing();
       await this.#consumption.stop(partitions);
       return { partitions, step: (_, work) => work() };
@@ -157,7 +179,7 @@ export class Handover {
       reason === 'shutdown' ? this.#runs.try(name, work) : this.#runs.step(name, work);
     await step('stop-fetchers', () => this.#consumption.stop(partitions));
     if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
-    // May fail if the topic was recreated with fewer partitions.
+    // Only log a failure here. It can happen if the topic was recreated with fewer partitions.
     await this.#consumption.automaticCommits.correctStored(partitions).catch((error: unknown) => {
       this.#context.logger.info('stored offsets could not be corrected', { error });
     });
@@ -165,7 +187,7 @@ export class Handover {
     return { partitions, step };
   }
 
-  /** Gives up stopped partitions, waits for their last commits, and then tells the group. */
+  /** Releases stopped partitions, waits for their pending commits, and then calls `tellGroup`. */
   release({ partitions, step }: StoppedPartitions, tellGroup?: Release): Promise<void> {
     return step('release', async () => {
       await this.#consumption.release(partitions);
@@ -174,10 +196,11 @@ export class Handover {
   }
 
   /**
-   * Reads the offsets, calls the application's listener, and starts the partitions. If a step fails, they are released.
-   * If the listener takes too long, the rebalance ends, and the partitions wait for it.
+   * Reads the committed offsets, calls the application's rebalance listener, and starts the partitions. If a step
+   * fails, the partitions are released again. If the listener times out, the rebalance finishes, but the partitions
+   * deliver nothing until the listener has returned.
    *
-   * @returns false if the claim has ended before the offsets were known. Nothing has changed then.
+   * @returns false if `signal` was aborted before the offsets were read. Nothing has changed in that case.
    */
   async assign({ owners, signal, findEvidence, ...claim }: NewClaim): Promise<boolean> {
     const { partitions } = claim;
@@ -193,31 +216,35 @@ export class Handover {
       isClaimed = true;
       const unfinished = await this.#beforeStarting(owners ?? ownersOf(partitions), signal);
       await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));
-      // The positions may be wrong, so the listener gets another chance, as after an error in time.
+      // If the listener throws after its timeout, it may not have set the positions. Rebalance again to retry it, just
+      // as when it throws within the timeout.
       void unfinished?.succeeds.then((hasSucceeded) => hasSucceeded || this.#runs.trigger('interval'));
       return true;
     } catch (error) {
       if (signal.aborted && !isClaimed) return false;
-      // What cannot be released now will be released by the next attempt, before it claims.
+      // If this release fails, the next attempt releases the partitions before it claims any.
       await this.#runs.try('release', () => this.#consumption.release(partitions));
       throw error;
     }
   }
 
-  /** Reports a successful attempt. */
+  /** Emits `rebalance:finished` after a successful attempt. */
   finished({ trigger, startedMs, changed }: FinishedAttempt): void {
     const moved = this.#consumption.settle();
     this.#context.events.emit('rebalance:finished', {
       trigger,
       durationMs: performance.now() - startedMs,
       owned: this.#consumption.ownedPartitions().map(barePartition),
-      // A failed attempt may have done the work.
+      // Also report a change if an earlier, failed attempt has added or removed partitions.
       changed: changed || moved.added.length + moved.removed.length > 0,
       ...moved,
     });
   }
 
-  /** For those of these partitions whose offset is missing, or not known yet. */
+  /**
+   * Collects the facts that decide where a partition starts, for each partition whose committed offset is missing or
+   * not known yet.
+   */
   async #evidenceFor(
     { partitions, cluster }: Pick<Claim, 'partitions' | 'cluster'>,
     offsets: Claim['offsets'],
@@ -237,13 +264,14 @@ export class Handover {
       missing.map((at) => {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
         const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
-        // If the driver knows that it was added, no second look may make it old.
+        // If the driver knows that the partition was added later, ignore `OldPartitions`, whose repeated look-up could
+        // reclassify the partition as old.
         return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
       }),
     );
   }
 
-  /** Of the logs whose leaders respond in time. */
+  /** Returns the end offsets of these partitions. Partitions whose leader does not respond in time are omitted. */
   async #endsOf(
     partitions: readonly TopicPartition[],
     cluster: Claim['cluster'],
@@ -263,20 +291,26 @@ export class Handover {
     return ends;
   }
 
-  /** Whether this partition is being read by this thread, and the application's listener has not failed for it. */
+  /**
+   * Returns true if the partition is being consumed on the given thread, and the rebalance listener has not failed for
+   * it.
+   */
   #keeps(at: Claim['partitions'][number]): boolean {
     const partition = this.#consumption.claimed.get(at);
     return partition?.threadId === at.threadId && partition.isRunning && partition.state !== 'listenerFailed';
   }
 
-  /** Cooperative members skip the listener if nothing moves. */
+  /**
+   * True if the member rebalances cooperatively. It then skips the rebalance listener if no partition changes hands.
+   */
   get #isCooperative(): boolean {
     return this.#consumption.isCooperative;
   }
 
   async #beforeReleasing(owned: readonly TopicPartition[]): Promise<void> {
     if (this.#isCooperative && owned.length === 0) return;
-    // The listener may commit through another client, which a renewal in flight would undo.
+    // Wait for offset renewals (repeated commits of unchanged offsets) that are in flight. The listener may commit
+    // through another client, and a late renewal would overwrite that commit.
     const { automaticCommits, claimed } = this.#consumption;
     if (this.#callbacks.hasListener) await automaticCommits.renewals.untilEnded(claimed.among(owned));
     await this.#listener().beforeReleasingPartitions(owned, this.#consumption.awaited);
@@ -290,7 +324,10 @@ export class Handover {
     return this.#listener().beforeStartingFetchers(this.#consumerId, owners, [this.#context.signal, signal]);
   }
 
-  /** A listener that starts during a shutdown could use up the time of the last commit. */
+  /**
+   * Returns the rebalance listener, or throws during a shutdown, when the listener could use up the time for the last
+   * commit.
+   */
   #listener(): RebalanceCallbacks {
     this.#runs.throwIfClosing();
     return this.#callbacks;
@@ -302,9 +339,10 @@ export class Handover {
   }
 
   /**
-   * If ZooKeeper does not take the offsets, no owner node can be released either, so the step fails. An unavailable
-   * coordinator must not hold up the group: the next owner repeats what was not committed. The time limit also covers
-   * commits of the application that are waiting before this one.
+   * Commits the partitions before they are released. With offsets in ZooKeeper, a failed commit fails the attempt,
+   * because the owner znodes could not be deleted either. Otherwise a failure is only logged, so that an unavailable
+   * coordinator does not hold up the group; the next owner repeats the uncommitted messages. The timeout includes the
+   * wait for the application's earlier commits.
    */
   async #commit(partitions: Iterable<TopicPartition>): Promise<void> {
     const { config } = this.#context;

@@ -13,7 +13,7 @@ import { RebalanceRuns } from './RebalanceRuns';
 
 export type CreateDriver = (context: Context, parts: DriverParts) => Driver;
 
-/** Runs a driver: when it rebalances, and in which order the member joins and leaves. */
+/** A group member. It schedules the rebalances of its driver, and runs the steps of joining and leaving in order. */
 export class Member implements GroupMembership {
   protected readonly runs: RebalanceRuns;
   protected readonly handover: Handover;
@@ -110,7 +110,7 @@ export class Member implements GroupMembership {
     });
   }
 
-  /** One attempt. */
+  /** Makes one rebalance attempt. */
   protected async rebalance(trigger: RebalanceTrigger): Promise<void> {
     const startedMs = performance.now();
     const result = await this.driver.rebalance(trigger);
@@ -125,7 +125,7 @@ export class Member implements GroupMembership {
     return driver;
   }
 
-  /** The reverse of joining. */
+  /** Revokes all partitions, and then leaves the group. */
   async #leave(): Promise<void> {
     const closing = this.#consumption.closeFetchSessions(this.#cluster);
     await this.handover.revoke(this.#consumption.partitions, {

@@ -12,56 +12,74 @@ import { isPending, isPosition, type OffsetStore } from '../offsets/OffsetStore'
 import type { StartEvidence } from '../stream/partition/startOf';
 import { olderThanCommits, secondLook } from './olderThanCommits';
 
-/** How many partitions each topic had when the group began to read it. Those with higher numbers were added since. */
+/**
+ * How many partitions each topic had when the group began to consume it. Partitions with higher ids were added later.
+ */
 export type PartitionCounts = ReadonlyMap<string, number>;
 
-/** The count of a topic that the brokers have not described yet. None of its partitions is new. */
+/**
+ * The placeholder count for a topic that the brokers have not described yet. It is so high that no partition counts as
+ * added later.
+ */
 const UNDESCRIBED = Number.MAX_SAFE_INTEGER;
-/** A rebalance waits while the age of partitions is looked up. */
+/** The maximum time for looking up the age of partitions. It is short because the rebalance waits for the result. */
 const MAX_LOOK_UP_MS = 5_000;
 
 /**
- * A connector's record of the partitions that existed when its group began to read each topic. Members notice a later
- * partition only after its first messages, which `auto.offset.reset` would skip.
+ * Records which partitions already existed when the group began to consume each topic. A partition that was added later
+ * must be consumed from its beginning: members notice it only after its first messages, which `auto.offset.reset` would
+ * skip.
  *
- * It begins with what this member finds at its own start. The group's commits and other members may show that the group
- * began earlier. It outlasts sessions, drivers and the sides of a migration.
+ * The record starts with the partitions that exist when this member starts. The group's commits and other members'
+ * reports may then show that the group began earlier, with fewer partitions. One instance lasts for the life of the
+ * connector, across sessions, drivers and migration phases.
  */
 export class OldPartitions {
-  /** Whether `auto.offset.reset` can skip messages, or other members need the counts. Otherwise nothing is recorded. */
+  /**
+   * True if `auto.offset.reset` could skip messages, or if other members need the partition counts. If false, nothing
+   * is recorded.
+   */
   readonly isNeeded: boolean;
   readonly #config: ResolvedConfig;
   readonly #cluster: Cluster;
-  /** Null before the first `record`. A topic that is missing has appeared since. */
+  /**
+   * The partition count of each topic. Null before the first call of `record`. A topic that is not in the map was
+   * created after that call.
+   */
   #counts: Map<string, number> | null = null;
-  /** The topics whose counts have not been compared with the group's commits yet. */
+  /** The topics whose partition counts `checkCommits` has not checked yet. */
   readonly #unchecked = new Set<string>();
-  /** For partitions that count as added only because their leaders did not respond, by {@link keyOf}. */
+  /**
+   * The partitions that count as added later only because their leaders did not respond, by {@link keyOf}. Each has a
+   * function that repeats the look-up.
+   */
   readonly #secondLooks = new Map<string, TopicPartition & Pick<StartEvidence, 'provesOld'>>();
   #hasCommitted = false;
   #hasClaimed = false;
 
   constructor(config: ResolvedConfig, cluster: Cluster) {
     const { 'auto.offset.reset': reset, 'group.membership': membership } = config;
-    // With `none`, an added partition gets no offset. Only this member's report tells a successor with `largest` to read it.
+    // With `auto.offset.reset=none`, an added partition gets no committed offset. In a coordinator group, only this
+    // member's report then tells a later owner that uses `largest` to consume it from the beginning.
     const mayReport = membership !== 'zookeeper' && membership !== 'none';
     this.isNeeded = reset === 'none' ? mayReport : reset !== 'smallest';
     this.#config = config;
     this.#cluster = cluster;
   }
 
-  /** Whether this member has taken part in an assignment. Its counts then outweigh those of a new one. */
+  /** True once this member has received an assignment. Its partition counts then take priority over a new member's. */
   get hasClaimed(): boolean {
     return this.#hasClaimed;
   }
 
-  /** Whether the next `record` is the first. */
+  /** True if partition counts are needed, but `record` has not stored any yet. */
   get isUnrecorded(): boolean {
     return this.isNeeded && this.#counts === null;
   }
 
   /**
-   * Must be called before each claim. Counts the partitions of the first topics, and of those that were named since.
+   * Records the current partition counts. The first call records all topics; later calls add only the topics in
+   * `named`, and retry topics that could not be described. Must be called before each claim of partitions.
    */
   async record(
     { topics, named }: { readonly topics: Iterable<string>; readonly named: Iterable<string> },
@@ -73,7 +91,7 @@ export class OldPartitions {
     const open = new Set([...first, ...named].filter(isOpen));
     const found = await this.#cluster.partitionsOf(open, signal);
     this.#counts ??= new Map();
-    // The other side of a migration may have been quicker.
+    // Filter again: a migrating connector has two memberships, and the other one may have recorded a topic meanwhile.
     for (const topic of [...open].filter(isOpen)) {
       const ids = found.get(topic);
       const isDescribed = ids !== undefined && !ConnectorError.is(ids);
@@ -83,10 +101,12 @@ export class OldPartitions {
   }
 
   /**
-   * Lowers the new counts to what the group's commits show. It should precede the join: after that, the first commits of a new
-   * group look like those of an earlier run. Rejects if the store is unavailable.
+   * Lowers newly recorded partition counts if the group's commits show that it began with fewer partitions. Call it
+   * before joining, because afterwards the first commits of a new group look like commits of an earlier run. Rejects if
+   * the offset store is unavailable.
    *
-   * @param partlyRead - topics of which the application selects partitions. Their commits say nothing about the others.
+   * @param partlyRead - topics of which the application consumes only selected partitions. Missing commits prove
+   *   nothing for these topics.
    */
   async checkCommits(
     store: Pick<OffsetStore, 'read' | 'mayHaveCopies'>,
@@ -100,8 +120,10 @@ export class OldPartitions {
   }
 
   /**
-   * In a topic with offsets, a partition without one was added, unless it or a later one has older messages: kafkajs, librdkafka
-   * and manual commits leave out quiet partitions. The result lacks the topics whose offsets cannot be read yet.
+   * Derives from the group's commits how many partitions each topic had when the group consumed it. If a topic has
+   * committed offsets, a partition without one counts as added later, unless it or a higher partition has messages
+   * older than those commits. That exception is needed because kafkajs, librdkafka and manual commits skip idle
+   * partitions. Topics whose offsets cannot be read yet are omitted from the result.
    */
   async beforeCommits(
     counts: PartitionCounts,
@@ -161,7 +183,10 @@ export class OldPartitions {
     return before;
   }
 
-  /** Empty if nothing is recorded. All partitions of a topic that was created again are new. */
+  /**
+   * Returns the recorded partition counts of these topics, or an empty map if nothing is recorded. A recreated topic
+   * has the count 0, because all its partitions are new.
+   */
   countsOf(topics: readonly string[]): PartitionCounts {
     const counts = this.#counts;
     if (counts === null) return new Map();
@@ -169,12 +194,18 @@ export class OldPartitions {
     return new Map(topics.map((topic) => [topic, isRecreated(topic) ? 0 : (counts.get(topic) ?? 0)]));
   }
 
-  /** The group has read the topic when it had only this many partitions. */
+  /**
+   * Lowers the recorded count, given proof that the group already consumed the topic when it had only `count`
+   * partitions.
+   */
   lower(topic: string, count: number): void {
     if (count < (this.#counts?.get(topic) ?? 0)) this.#counts?.set(topic, count);
   }
 
-  /** Takes the counts of the other members. Only a new member lets them raise its own. */
+  /**
+   * Merges in the partition counts of other members. They can raise this member's counts only before its first
+   * assignment.
+   */
   adopt(counts: PartitionCounts): void {
     for (const [topic, count] of counts) {
       if (this.#hasClaimed) this.lower(topic, count);
@@ -182,7 +213,10 @@ export class OldPartitions {
     }
   }
 
-  /** An older member has seen partitions being added beyond these counts. That outweighs the timestamps of their messages. */
+  /**
+   * Accepts that the partitions beyond these counts were added later, because an older member has seen that happen.
+   * Cancels the pending timestamp look-ups for those partitions.
+   */
   confirm(counts: PartitionCounts): void {
     for (const [key, { topic, partition }] of this.#secondLooks)
       if (partition >= (counts.get(topic) ?? UNDESCRIBED)) this.#secondLooks.delete(key);
@@ -201,7 +235,10 @@ export class OldPartitions {
     };
   }
 
-  /** The application has given up these topics. If it adds one again, this member knows no more than a new one would. */
+  /**
+   * Forgets topics that the application has unsubscribed from. If it subscribes again, they are treated as on a fresh
+   * start.
+   */
   forgetTopics(topics: ReadonlySet<string>): void {
     for (const topic of topics) {
       this.#counts?.delete(topic);
@@ -211,7 +248,7 @@ export class OldPartitions {
     for (const [key, { topic }] of this.#secondLooks) if (topics.has(topic)) this.#secondLooks.delete(key);
   }
 
-  /** The cluster was replaced, so the group starts anew. */
+  /** Forgets everything. Called when the cluster was replaced. */
   forget(): void {
     this.#counts = null;
     this.#unchecked.clear();
@@ -220,7 +257,10 @@ export class OldPartitions {
   }
 }
 
-/** Whether the store has not said if there is an offset. One that is invalid, or in an open transaction, is there. */
+/**
+ * Returns true if the store could not say whether the partition has an offset. An offset that is invalid, or part of an
+ * open transaction, is known to exist.
+ */
 function isUnknown(stored: unknown): boolean {
   return (
     ConnectorError.is(stored) && isPending(stored) && stored.context.brokerCode !== UNSTABLE_OFFSET_COMMIT

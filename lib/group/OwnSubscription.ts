@@ -5,11 +5,14 @@ import type { TopicPartition } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import { subscriptionOf, type Subscription } from './subscription';
 
-/** What this member wants to read. The application may change it at any time, so a rebalance reads it only once. */
+/** This member's subscription. The application can change it at any time, so a rebalance must read it only once. */
 export class OwnSubscription {
-  /** A new object after each change. */
+  /** The current subscription. Each change replaces the object, so changes can be detected by identity. */
   current: Subscription;
-  /** The option `partitions`; null for all. If it is used with topic names, it applies to the topics that it names. */
+  /**
+   * The value of the option `partitions`, or null to consume all partitions. With a subscription by topic names, it
+   * restricts only the topics that it mentions.
+   */
   selected: readonly TopicPartition[] | null;
 
   constructor(subscription: Subscription, selected: readonly TopicPartition[] | null) {
@@ -17,7 +20,11 @@ export class OwnSubscription {
     this.selected = selected;
   }
 
-  /** @throws ConnectorError STREAMS_EXIST or CONFIG_INVALID. Nothing has changed then. */
+  /**
+   * Adds topics to the subscription.
+   *
+   * @throws ConnectorError STREAMS_EXIST or CONFIG_INVALID, in which case the subscription is unchanged
+   */
   add({ subscription: added }: Subscription, selected: readonly TopicPartition[] | null): void {
     const counts = this.#counts('addMessageStreams');
     const topic = [...added.keys()].find((name) => counts.has(name));
@@ -29,7 +36,11 @@ export class OwnSubscription {
     if (selected !== null) this.selected = [...(this.selected ?? []), ...selected];
   }
 
-  /** @throws ConnectorError CONFIG_INVALID. Nothing has changed then. */
+  /**
+   * Removes topics from the subscription.
+   *
+   * @throws ConnectorError CONFIG_INVALID, in which case the subscription is unchanged
+   */
   remove(topics: ReadonlySet<string>): void {
     const counts = this.#counts('removeMessageStreams');
     const known = counts.size === 0 ? 'none' : shortList([...counts.keys()]);

@@ -9,35 +9,37 @@ import { untilAnyAborted } from '../common/signals';
 import type { Assignment } from './Assignor';
 import { consumerOfThread } from './consumerId';
 
-/** If `beforeStartingFetchers` takes longer, the log says why no messages arrive. */
+/** If `beforeStartingFetchers` runs longer than this, a warning explains why no messages arrive. */
 const WARN_AFTER_MS = 5_000;
 
-/** A call that the rebalance no longer waits for. */
+/** A call of the rebalance listener that is still running, although the rebalance has stopped waiting for it. */
 export interface UnfinishedCall {
-  /** Resolves with false if it throws, which is logged. Never rejects. */
+  /** Resolves with true if the listener succeeds, and with false if it throws. The error is logged. Never rejects. */
   readonly succeeds: Promise<boolean>;
 }
 
 /**
- * Calls the application's rebalance listener and waits for it. The time is limited, because all members of the group
- * wait.
+ * Calls the application's rebalance listener, and waits for it with a timeout, because the whole group is waiting too.
  */
 export class RebalanceCallbacks {
   readonly #listener: ConsumerRebalanceListener;
-  /** `rebalance.drain.timeout.ms` */
+  /** How long to wait for the listener (`rebalance.drain.timeout.ms`). */
   readonly #limitMs: number;
   readonly #logger: Logger;
   /**
-   * Recognises calls that the listener makes while we wait for it. Disabled otherwise, because it would slow down every
-   * promise.
+   * Detects connector calls that come from inside the listener. It is enabled only while we wait for the listener,
+   * because an enabled AsyncLocalStorage slows down every promise.
    */
   readonly #caller = new AsyncLocalStorage<true>();
-  /** From Node 24 on, a call that is still running keeps its store although the storage is disabled. */
+  /**
+   * True while the rebalance waits for the listener. Disabling `#caller` is not enough: from Node 24 on, a listener
+   * that is still running keeps its store.
+   */
   #isWaiting = false;
-  /** The running calls of `beforeStartingFetchers`, with their starts. Oldest first. */
+  /** The running calls of `beforeStartingFetchers` with their start times, oldest first. */
   readonly #starting = new Map<Promise<void>, MonotonicMs>();
   #lastCall: Promise<void> | null = null;
-  /** The start of the first one of the last calls that have all failed; null if the last one has succeeded. */
+  /** When the current series of failed `beforeStartingFetchers` calls began. Null if the latest call succeeded. */
   #failingSinceMs: number | null = null;
 
   constructor(listener: ConsumerRebalanceListener, limitMs: number, logger: Logger) {
@@ -47,8 +49,8 @@ export class RebalanceCallbacks {
   }
 
   /**
-   * Whether the current call comes from the listener. The rebalance waits for the listener, so such a call must not
-   * wait for the rebalance.
+   * True if the current code was called from the rebalance listener. Such code must not wait for the rebalance, which
+   * is itself waiting for the listener.
    */
   get isCaller(): boolean {
     return this.#isWaiting && this.#caller.getStore() === true;
@@ -59,20 +61,23 @@ export class RebalanceCallbacks {
     return listener.beforeReleasingPartitions !== undefined || listener.beforeStartingFetchers !== undefined;
   }
 
-  /** Since when `beforeStartingFetchers` has been running or failing; null if it is not. */
+  /** Since when `beforeStartingFetchers` has been running or failing. Null if it is doing neither. */
   get startingSinceMs(): MonotonicMs | null {
     return this.#failingSinceMs ?? this.#starting.values().next().value ?? null;
   }
 
-  /** There is nothing to start, so the partitions of a failed `beforeStartingFetchers` no longer wait for it. */
+  /**
+   * Clears the record of failed `beforeStartingFetchers` calls. Called when no partition is waiting for the listener
+   * any more.
+   */
   forgetFailure(): void {
     this.#failingSinceMs = null;
   }
 
   /**
-   * Waits until the time is over or the signal is aborted.
+   * Calls the listener's `beforeReleasingPartitions`, and waits until it finishes, times out, or the signal is aborted.
    *
-   * @throws ConnectorError REBALANCE_FAILED if the listener throws in time
+   * @throws ConnectorError REBALANCE_FAILED if the listener throws during that wait
    */
   async beforeReleasingPartitions(owned: readonly TopicPartition[], signal: AbortSignal): Promise<void> {
     const name = 'beforeReleasingPartitions';
@@ -90,10 +95,11 @@ export class RebalanceCallbacks {
   }
 
   /**
-   * Waits until the time is over or one of the signals is aborted. Returns null if no call is running by then, not even
-   * one of an earlier rebalance, which could still seek.
+   * Calls the listener's `beforeStartingFetchers`, and waits until it finishes, times out, or a signal is aborted.
+   * Returns null if no call is running any more. Calls from earlier rebalances count too, because they could still
+   * seek.
    *
-   * @throws ConnectorError REBALANCE_FAILED if the listener throws in time
+   * @throws ConnectorError REBALANCE_FAILED if the listener throws during that wait
    */
   async beforeStartingFetchers(
     consumerId: string,
@@ -129,13 +135,16 @@ export class RebalanceCallbacks {
     return { succeeds: Promise.allSettled(this.#starting.keys()).then(() => unfinished?.succeeds ?? true) };
   }
 
-  /** An AsyncLocalStorage installs hooks for all promises of the process, so this is only for methods that exist. */
+  /**
+   * Runs a listener method inside the AsyncLocalStorage. Call this only if the listener has that method, because the
+   * storage installs hooks on all promises of the process.
+   */
   async #call(method: () => unknown): Promise<void> {
     this.#isWaiting = true;
     await this.#caller.run(true, method);
   }
 
-  /** Null if the call has finished in time. */
+  /** Waits for a listener call. Returns null if it finishes in time, or else a handle for the unfinished call. */
   async #waitFor(
     name: keyof ConsumerRebalanceListener,
     call: Promise<void>,

@@ -12,9 +12,9 @@ import { asRebalanceError, growingPauses, kindOfFailure, logFailure } from './at
 import { CallWait } from './CallWait';
 
 export interface RebalanceRunsOptions {
-  /** One attempt. Rejects if it failed. */
+  /** Makes one rebalance attempt, and rejects if the attempt fails. */
   readonly rebalance: (trigger: RebalanceTrigger) => Promise<void>;
-  /** Called before the pause after a failed attempt; may shorten it. */
+  /** Called with the planned backoff after a failed attempt. Returns the backoff to use, which may be shorter. */
   readonly pauseFor: (ms: number) => Promise<number>;
 }
 
@@ -26,33 +26,38 @@ interface Request {
 }
 
 /**
- * When a member rebalances. A trigger requests a run; at most one waits, and one runs at a time. A run makes attempts until one
- * succeeds. Once the member has joined, only `close` ends this.
+ * Schedules a member's rebalances. Each trigger requests a run, which retries rebalance attempts until one succeeds.
+ * One run is active at a time, and at most one more is queued. Once the member has joined, only `close` stops the
+ * retries.
  */
 export class RebalanceRuns {
-  /** For the work of the attempts: `close` aborts its signal, and its logger drops the warnings that they repeat. */
+  /** The context for rebalance attempts. `close` aborts its signal, and its logger suppresses repeated warnings. */
   readonly context: Context;
   readonly #options: RebalanceRunsOptions;
-  /** One at a time; the last one is the work of `close`. */
+  /** Executes the runs one at a time. `close` queues leaving the group as the last task. */
   readonly #runs = new PQueue({ concurrency: 1 });
-  /** True while a run waits for its turn: another trigger adds nothing. */
+  /** True while a run is queued but has not started. Further triggers are merged into that run. */
   #isWaiting = false;
-  /** Keeps attempts from repeating their warnings. */
+  /** Suppresses warnings that the previous attempt has already logged. */
   readonly #warnings: LogDeduplicator;
-  /** The current attempt; resolves at its end, never rejects. */
+  /** Resolves when the current attempt has ended. Never rejects. */
   #attempt: Promise<void> = Promise.resolve();
-  /** Keeps the application's calls waiting between attempts; null unless the member is joining or rebalancing. */
+  /**
+   * Makes the application's commits and seeks wait between attempts. Null unless the member is joining or rebalancing.
+   */
   #callWait: CallWait | null = null;
-  /** Something that may let the next attempt succeed has happened since the current one started. */
+  /**
+   * Ends the backoff early if, since the current attempt started, something has happened that may let a retry succeed.
+   */
   #retryNow = new Wakeup();
   readonly #closing = new AbortController();
-  /** Whether triggers count already. */
+  /** True once the member has registered with its group. Until then, triggers start no run. */
   #hasRegistered = false;
-  /** Settles `join`; null before it is called and after it has settled. */
+  /** Settles the promise of `join`. Null unless `join` is waiting for the first rebalance. */
   #joining: { resolve: () => void; reject: (error: ConnectorError) => void } | null = null;
-  /** The calls of `request` that still wait. */
+  /** The calls of `request` that are still waiting. */
   readonly #requests = new Set<Request>();
-  /** Those that were made before the current attempt. */
+  /** The calls of `request` that were made before the current attempt started, and so get its result. */
   #served: readonly Request[] = [];
 
   constructor(context: Context, options: RebalanceRunsOptions) {
@@ -61,15 +66,17 @@ export class RebalanceRuns {
     this.context = { ...context, logger: this.#warnings.logger, signal: this.#closing.signal };
   }
 
-  /** Resolves when the current attempt has ended, and the further ones that `CallWait` allows for. */
+  /** Resolves when the current attempt has ended, as well as any retries for which `CallWait` keeps callers waiting. */
   get rebalanceSettled(): Promise<void> {
     const current = this.#attempt;
     return this.#callWait?.ended.then(() => current) ?? current;
   }
 
   /**
-   * Registers and rebalances. Resolves after the first successful rebalance, or after `rebalance.max.retries` attempts while more
-   * follow. Rejects if the member is refused, or cannot register within the limit: servers may still be starting.
+   * Calls `register`, and then runs the first rebalance. Resolves after the first successful attempt, or after
+   * `rebalance.max.retries` failed attempts, which then continue in the background. `register` is retried for up to
+   * `limitMs`, because the servers may still be starting. Rejects after that time, or if the member is refused
+   * permanently.
    */
   async join(register: () => Promise<void>, limitMs: number): Promise<void> {
     this.#callWait = new CallWait(this.context.config);
@@ -82,7 +89,7 @@ export class RebalanceRuns {
     await joined;
   }
 
-  /** Requests a run, unless one waits already. */
+  /** Queues a rebalance run, unless one is already queued. */
   trigger(trigger: RebalanceTrigger): void {
     this.retryNow();
     if (!this.#hasRegistered || this.#isWaiting || this.#isClosing()) return;
@@ -96,10 +103,11 @@ export class RebalanceRuns {
   }
 
   /**
-   * Requests a run, and waits for the attempts that start from now on: until one succeeds, `rebalance.max.retries` have
-   * failed, or the member closes. Resolves with the error of the last one, if any.
+   * Queues a rebalance run, and waits until a new attempt succeeds, `rebalance.max.retries` new attempts have failed,
+   * or the member closes. Resolves with the last error if the attempts failed, and otherwise with null.
    *
-   * @param isEnough - whether a failed attempt has already done what the caller needs
+   * @param isEnough - called after each failed attempt. Return true to stop waiting, because the attempt got far
+   *   enough.
    */
   request(trigger: RebalanceTrigger, isEnough = (): boolean => false): Promise<ConnectorError | null> {
     if (this.#isClosing()) return Promise.resolve(null);
@@ -117,20 +125,23 @@ export class RebalanceRuns {
     });
   }
 
-  /** Resolves `join` and the requests that the current attempt serves. An attempt that goes on may do so before its end. */
+  /**
+   * Resolves `join`, and the calls of `request` that wait for the current attempt. A long-running attempt may call this
+   * before it ends.
+   */
   releaseCallers(): void {
     this.#joined();
     for (const request of this.#served) request.resolve(null);
   }
 
-  /** Ends the pause between two attempts. */
+  /** Skips the rest of the backoff between two attempts. */
   retryNow(): void {
     this.#retryNow.wake();
   }
 
   /**
-   * Ends the current run, then runs `leave`. Each request has a time limit, but with slow servers these add up. So after
-   * `limitMs`, `giveUp` must make the remaining requests fail at once.
+   * Stops the current run, and then calls `leave`. The timeouts of individual requests add up if the servers are slow,
+   * so `giveUp` is called after `limitMs`, and must make the remaining requests fail at once.
    */
   async close(
     leave: () => Promise<void>,
@@ -148,12 +159,15 @@ export class RebalanceRuns {
     await this.#runs.add(leave).finally(() => clearTimeout(timer));
   }
 
-  /** Ends an attempt once the shutdown has begun. Slow work that starts now would use up the time of the last commit. */
+  /**
+   * Throws if the shutdown has begun, so that an attempt starts no slow work that would use up the time for the last
+   * commit.
+   */
   throwIfClosing(): void {
     if (this.#isClosing()) throw new ConnectorError('CONNECTOR_CLOSED', 'the connector is shutting down');
   }
 
-  /** Runs a step of an attempt and reports how long it took. */
+  /** Runs one step of a rebalance attempt, and emits `rebalance:step` with its duration. */
   async step<T>(step: RebalanceStep, work: () => T | Promise<T>): Promise<T> {
     this.throwIfClosing();
     const startedMs = performance.now();
@@ -162,7 +176,7 @@ export class RebalanceRuns {
     return result;
   }
 
-  /** Runs a step whose failure must not stop the next ones. */
+  /** Runs a step, and logs its error instead of throwing, so that the following steps still run. */
   async try(step: RebalanceStep, work: () => Promise<void>): Promise<void> {
     try {
       await work();
@@ -216,7 +230,8 @@ export class RebalanceRuns {
       } catch (cause) {
         if (this.#isClosing()) return;
         const error = asRebalanceError(cause);
-        // Once the member has joined, it keeps trying: someone may correct what is wrong.
+        // A permanent error fails only the initial join. Later, the member keeps retrying, because an operator may fix
+        // the cause.
         if (this.#joining !== null && kindOfFailure(error) === 'permanent') {
           this.#joining.reject(error);
           return;
@@ -236,7 +251,7 @@ export class RebalanceRuns {
     }
   }
 
-  /** Ends the wait of commits and seeks, unless another run is queued. */
+  /** Lets waiting commits and seeks proceed after a run, unless another run is queued. */
   #runEnded(): void {
     if (this.#isWaiting && this.#callWait?.hasEnded === false) return;
     this.#callWait?.end();

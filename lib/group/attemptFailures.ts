@@ -8,30 +8,35 @@ import {
   NOT_COORDINATOR,
 } from '../kafka/protocol/errorCodes';
 
-/** The longest pause between attempts that keep failing. */
+/** The maximum backoff between failed rebalance attempts. */
 const MAX_BACKOFF_MS = 30_000;
-/** Members that join or leave need less time to settle. If messages stop for longer, the log must say why. */
+/**
+ * Routine rebalance failures are logged as warnings once they have lasted this long. A healthy group settles sooner,
+ * and the log should explain a longer gap in the messages.
+ */
 const WARN_AFTER_MS = 5_000;
 /**
- * The longest pause while servers are unavailable. Members continue within a second after these are available again.
+ * The maximum backoff while the servers are unavailable. It is short so that members resume within a second of
+ * recovery.
  */
 const MAX_OUTAGE_PAUSE_MS = 500;
 
 /**
- * Why an attempt to join or rebalance has failed. None of these ends a connector that has joined, because each may be
- * temporary.
+ * The kind of error that made a join or rebalance attempt fail. Once a connector has joined, it retries after all three
+ * kinds.
  *
- * - `outage`: servers are unavailable or not ready yet, and may be available again at any moment.
- * - `permanent`: only a person can correct it, so the first join rejects with this error.
- * - `contention`: the group has not settled yet.
+ * - `outage`: the servers are unavailable or not ready yet, and may recover at any moment.
+ * - `permanent`: an operator has to fix the cause, so the initial join rejects with this error.
+ * - `contention`: the group is still changing, for example because a partition has not been released yet.
  */
 export type FailureKind = 'outage' | 'permanent' | 'contention';
 
-/** All other codes are `contention`. */
+/** The failure kind of each error code. Codes that are not listed count as `contention`. */
 const KINDS: { readonly [Code in ConnectorErrorCode]?: FailureKind } = {
   ZOOKEEPER_UNREACHABLE: 'outage',
   SESSION_LOST: 'outage',
-  // ZooKeeper may have started without data. Brokers create the chroot when they start.
+  // A missing chroot can be temporary: ZooKeeper may have started without data, and brokers create the chroot on
+  // startup.
   CHROOT_MISSING: 'outage',
   BROKER_UNREACHABLE: 'outage',
   NO_AUTH: 'permanent',
@@ -41,7 +46,7 @@ const KINDS: { readonly [Code in ConnectorErrorCode]?: FailureKind } = {
   MIGRATION_BLOCKED: 'permanent',
 };
 
-/** The broker is not the group's coordinator yet, or not any more. */
+/** The error codes that occur while a group's coordinator is moving to another broker. */
 const ELECTION_CODES: readonly unknown[] = [
   COORDINATOR_LOAD_IN_PROGRESS,
   COORDINATOR_NOT_AVAILABLE,
@@ -59,8 +64,9 @@ export function kindOfFailure({ code }: ConnectorError): FailureKind {
 type BackoffConfig = Pick<ResolvedConfig, 'rebalance.backoff.ms' | 'rebalance.max.retries'>;
 
 /**
- * `rebalance.backoff.ms` for the first `rebalance.max.retries` attempts, then twice as long each time. During an outage,
- * it doubles from the start, but only up to half a second.
+ * Returns the backoff after a failed attempt. It is `rebalance.backoff.ms` for the first `rebalance.max.retries`
+ * attempts, and then doubles each time. During an outage, it doubles from the first attempt on, but only up to half a
+ * second.
  */
 export function pauseAfter(error: ConnectorError, attempt: number, config: BackoffConfig): number {
   const firstMs = config['rebalance.backoff.ms'];
@@ -70,8 +76,8 @@ export function pauseAfter(error: ConnectorError, attempt: number, config: Backo
 }
 
 /**
- * Returns a function that gives the pause after each of a series of failures. It counts outages separately: they have many
- * attempts, after which any other failure would get the longest pause.
+ * Returns a function that computes the backoff for each failure in a series. Outages are counted separately, because
+ * their many quick retries would otherwise give the next ordinary failure the maximum backoff.
  */
 export function growingPauses(config: BackoffConfig): (error: ConnectorError) => number {
   let outages = 0;
@@ -79,12 +85,19 @@ export function growingPauses(config: BackoffConfig): (error: ConnectorError) =>
   return (error) => pauseAfter(error, kindOfFailure(error) === 'outage' ? ++outages : ++others, config);
 }
 
-/** Whether a healthy group has such failures, too: members join and leave, sessions end, and coordinators move. */
+/**
+ * Returns true for failures that also occur in a healthy group, when members join or leave, a session ends, or the
+ * coordinator moves.
+ */
 export function isRoutine(error: ConnectorError): boolean {
   return kindOfFailure(error) === 'contention' || error.code === 'SESSION_LOST' || isElection(error);
 }
 
-/** @param failingMs - time since the first of these failures in a row */
+/**
+ * Logs a failed attempt: at level info while the failure is routine and recent, and otherwise as a warning.
+ *
+ * @param failingMs - how long the attempts have been failing
+ */
 export function logFailure(logger: Logger, error: ConnectorError, failingMs: number): void {
   if (isRoutine(error) && failingMs < WARN_AFTER_MS)
     logger.info('a rebalance attempt failed; trying again', { error });

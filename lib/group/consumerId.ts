@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 
-/** The parts of a generated id; replaced in specs. */
+/** The inputs for a generated consumer id. Specs pass fixed values. */
 export interface GeneratedIdParts {
   readonly host: string;
   readonly nowMs: number;
@@ -9,8 +9,8 @@ export interface GeneratedIdParts {
 }
 
 /**
- * The name of a member in its group: `group_consumerId`, or `group_host-millis-8hex` if no consumer.id is set. Call
- * this once per connector, because the name stays the same in all its sessions.
+ * Returns a member's name in its group: `<group>_<consumer.id>`, or `<group>_<host>-<millis>-<8 hex digits>` if
+ * `consumer.id` is not set. Call this once per connector, because the name must stay the same across sessions.
  */
 export function consumerIdString(
   group: string,
@@ -24,23 +24,28 @@ export function consumerIdString(
   return `${prefix}${host}-${parts.nowMs}-${uuidPrefix(parts.uuid)}`;
 }
 
-/** The first 8 digits of the high half, as Java's Long.toHexString prints it: without leading zeros. */
+/**
+ * Returns the first 8 hex digits of the UUID's upper 64 bits, skipping leading zeros as Java's Long.toHexString does.
+ */
 function uuidPrefix(uuid: string): string {
   return uuid.replaceAll('-', '').slice(0, 16).replace(/^0+/, '').slice(0, 8);
 }
 
-/** The id of a consumer thread, which is also the content of its owner nodes. Each topic uses the same numbers. */
+/**
+ * Returns the id of a member's nth consumer thread, which is also stored in its owner znodes. Thread numbers start at 0
+ * for each topic.
+ */
 export function threadId(consumerId: string, n: number): string {
   return `${consumerId}-${n}`;
 }
 
-/** The order of threads for the assignors: by UTF-16 units, so `c-10` is before `c-2`, as in Java. */
+/** Compares thread ids by UTF-16 code units, as Java's assignors do, so `c-10` sorts before `c-2`. */
 export function compareThreadIds(a: string, b: string): number {
   if (a === b) return 0;
   return a < b ? -1 : 1;
 }
 
-/** The member that a thread belongs to. A string without a thread number is returned unchanged. */
+/** Returns the consumer id within a thread id. A string without a thread number is returned unchanged. */
 export function consumerOfThread(thread: string): string {
   const end = thread.lastIndexOf('-');
   return end === -1 ? thread : thread.slice(0, end);

@@ -8,7 +8,10 @@ import { askedTogether, isNotFound } from '../fetch/offsetSource';
 import { UNSUPPORTED_FOR_MESSAGE_FORMAT } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 
-/** A member may go on committing for this long before it notices a new partition: the default of Java and librdkafka. */
+/**
+ * How long a member may keep committing before it notices a new partition. This is the default metadata refresh
+ * interval of the Java client and librdkafka.
+ */
 const MIN_UNNOTICED_MS = 300_000;
 const BACKOFF = { firstMs: 100, maxMs: 1_000 };
 
@@ -16,21 +19,26 @@ type CommittedPartition = TopicPartition & Pick<StoredPosition, 'nextOffset' | '
 
 interface Search {
   readonly cluster: Pick<Cluster, 'lookUpOffsets' | 'metadata'>;
-  /** `metadata.max.age.ms` */
+  /** The value of `metadata.max.age.ms`. */
   readonly maxAgeMs: number;
-  /** See `OffsetStore.mayHaveCopies`. */
+  /**
+   * True if the offsets may have been copied from ZooKeeper, and so lack leader epochs; see
+   * `OffsetStore.mayHaveCopies`.
+   */
   readonly mayHaveCopies: boolean;
-  /** Ends the search with what it has found. */
+  /** At this deadline, the search returns what it has found so far. */
   readonly deadline: Deadline;
   /** Called for each partition whose leader has not responded in time. */
   readonly onUnanswered?: (at: TopicPartition) => void;
 }
 
 /**
- * Those partitions of a topic that certainly have messages from before the group's last commit. Brokers do not tell when
- * that was, but it came after the messages that it covers. What cannot be looked up in time proves nothing.
+ * Returns the partitions that certainly have messages from before the group's last commit. Brokers do not report the
+ * time of a commit, so the timestamps of the committed messages serve as a lower bound. A partition is omitted if its
+ * look-up times out.
  *
- * @param committed - the other partitions of the topic
+ * @param partitions - partitions of one topic that have no committed offset
+ * @param committed - the partitions of that topic that have one
  */
 export async function olderThanCommits(
   partitions: readonly TopicPartition[],
@@ -39,7 +47,7 @@ export async function olderThanCommits(
 ): Promise<TopicPartition[]> {
   const firsts = (await lookUp(partitions, 0, search)).sort((a, b) => a.timestampMs - b.timestampMs);
   if (firsts.length === 0) return [];
-  // An offset beyond the end belongs to an earlier topic of this name.
+  // Ignore committed offsets beyond the end offset. They belong to an earlier topic of the same name.
   const ends = await lookUp(committed, 'largest', search);
   const valid = ends.filter(({ at, offset }) => at.nextOffset <= offset).map(({ at }) => at);
   const marginMs =
@@ -47,7 +55,7 @@ export async function olderThanCommits(
       ? 0
       : Math.max(search.maxAgeMs, MIN_UNNOTICED_MS);
 
-  // A binary search, because each step asks the leaders.
+  // Use a binary search, because each step costs a request to the leaders.
   let [older, notOlder] = [0, firsts.length];
   while (older < notOlder) {
     const middle = Math.floor((older + notOlder) / 2);
@@ -58,7 +66,10 @@ export async function olderThanCommits(
   return firsts.slice(0, older).map(({ at }) => at);
 }
 
-/** Repeats the search later. A fetcher waits for it, so the partitions that ask at the same time share one, and its signal. */
+/**
+ * Returns a function that repeats `olderThanCommits` for one partition later. Fetchers wait for the result, so
+ * concurrent calls are batched into one search, which uses the first caller's signal.
+ */
 export function secondLook(
   committed: readonly CommittedPartition[],
   search: Search,
@@ -73,8 +84,9 @@ export function secondLook(
 }
 
 /**
- * Whether the commit has no leader epoch although the brokers have them, like those of kafkajs. Any other may be from a
- * member that commits all partitions it knows, and has stopped before it noticed a new one.
+ * Returns true if the commit has no leader epoch although the brokers support epochs, which is typical of kafkajs. Any
+ * other commit may come from a client that commits all partitions it knows, and that stopped before it noticed a new
+ * partition.
  */
 function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
   const leader = cluster.metadata.leaderOf(at);
@@ -84,8 +96,8 @@ function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
 }
 
 /**
- * Asks again after a failure, but leaves half of the time to the next look-ups. It takes only what the brokers find:
- * `lookUpOffset` may settle for an offset that is too early, which would make an added partition look old.
+ * Looks up offsets by timestamp, and retries failures for up to half of the remaining time, leaving the rest for later
+ * look-ups. It does not use `lookUpOffset`, whose fallback to an earlier offset would make an added partition look old.
  */
 async function lookUp<P extends TopicPartition>(
   partitions: readonly P[],
@@ -110,7 +122,7 @@ async function lookUp<P extends TopicPartition>(
   return [...found];
 }
 
-/** Whether the leader has no such message, or cannot search by time. */
+/** Returns true if a retry is pointless, for example because no message matches or the log has no timestamps. */
 function isFinal(error: unknown): boolean {
   if (!ConnectorError.is(error) || !error.retriable) return true;
   return isNotFound(error) || error.context.brokerCode === UNSUPPORTED_FOR_MESSAGE_FORMAT;

@@ -17,7 +17,10 @@ export function rangeAssignor(order: SubscriberOrder): Assignor {
   };
 }
 
-/** Divides among the threads of a ZooKeeper group, and among those of one member in a coordinator group. */
+/**
+ * The range assignor for thread ids. It assigns to all threads of a ZooKeeper group, or to one member's own threads in
+ * a coordinator group.
+ */
 export const THREAD_RANGE = rangeAssignor(compareThreadIds);
 
 function divide(partitions: readonly number[], subscribers: readonly string[]): Map<number, string> {

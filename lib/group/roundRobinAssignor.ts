@@ -2,11 +2,11 @@ import type { TopicPartition } from '../common/types';
 import { oncePerList, type Assignment, type Assignor, type SubscriberOrder } from './Assignor';
 
 /**
- * Kafka's `roundrobin` strategy: the partitions of all topics go to the subscribers in turn. One that does not read the
- * topic is skipped, and the turn continues after the one that got the partition. So it needs all topics of the group,
- * each of them once.
+ * Kafka's `roundrobin` strategy: the partitions of all topics are dealt to the subscribers in rotation, skipping
+ * subscribers that do not subscribe to the partition's topic. The rotation continues across topics, so the input must
+ * contain every topic of the group exactly once.
  *
- * @param rankOf - orders the partitions; among equal ranks, topic and partition number decide
+ * @param rankOf - the sort key of a partition. Ties are broken by topic name and partition id.
  */
 export function roundRobinAssignor(order: SubscriberOrder, rankOf: (at: TopicPartition) => number): Assignor {
   return {
@@ -40,7 +40,7 @@ function compareByName(a: TopicPartition, b: TopicPartition): number {
   return a.partition - b.partition;
 }
 
-/** The first of the candidates in the circle, starting at `turn`. */
+/** Returns the first id in `circle` that is in `candidates`, searching from the index `turn` and wrapping around. */
 function nextInCircle(
   circle: readonly string[],
   turn: number,

@@ -3,10 +3,10 @@ import type { Claim } from '../consumption/Claim';
 import { threadId } from './consumerId';
 import type { Subscription } from './subscription';
 
-/** The streams that may get partitions. */
+/** The streams of this member that can be given partitions, identified by their thread ids. */
 export interface AvailableStreams {
   readonly threadsOf: (topic: string) => readonly string[];
-  /** Whether all topics have the same streams, as those of a filter do. */
+  /** True if all topics share the same streams, which is the case with a topic filter. */
   readonly areShared: boolean;
 }
 
@@ -22,7 +22,10 @@ export function streamsOf(consumerId: string, { pattern, subscription }: Subscri
   return { threadsOf: (topic) => (areShared ? shared : (threads.get(topic) ?? [])), areShared };
 }
 
-/** Gives each new partition to the stream that has the fewest. Those that are being read stay where they are. */
+/**
+ * Assigns each partition in `added` to the stream with the fewest partitions. The partitions in `kept` count towards
+ * the load, but do not move.
+ */
 export function spreadOverStreams(
   added: readonly TopicPartition[],
   kept: Claim['partitions'],

@@ -12,25 +12,30 @@ export type SubscriptionPattern = 'static' | 'white_list' | 'black_list';
 /** The subscription of a member. */
 export interface Subscription {
   readonly pattern: SubscriptionPattern;
-  /** The number of streams per topic. With the other patterns the only key is a regex for topics. */
+  /** The number of streams, by topic name. For a whitelist or blacklist, the only key is the topic regex. */
   readonly subscription: ReadonlyMap<string, number>;
 }
 
 /**
- * The registration of a member, read from a child of `ids`. An unknown pattern counts as `static`, as for JVM members.
+ * A member's registration, read from a znode below `/consumers/[group]/ids`. An unknown pattern is treated as `static`,
+ * as JVM members do.
  */
 export interface Registration extends Subscription {
-  /** The node it was read from, for error messages. */
+  /** The path of the registration's znode, for error messages. */
   readonly path: string;
 }
 
-/** Every member keeps a thread id for each stream in memory. A larger sum is a mistake or an attack. */
+/**
+ * The maximum total number of streams of one member. Every member of the group keeps a thread id per stream in memory,
+ * so a larger number is rejected as a mistake or an attack.
+ */
 export const MAX_STREAMS_PER_MEMBER = 100_000;
 
 /**
- * Checks a subscription to topics by name. An invalid one would be registered and block everyone's rebalance.
+ * Validates a subscription by topic names. If an invalid one were registered, it would block the rebalances of all
+ * members.
  *
- * @throws ConnectorError CONFIG_INVALID with all problems
+ * @throws ConnectorError CONFIG_INVALID, listing all problems
  */
 export function subscriptionOf(
   topicCountMap: Record<string, number> | ReadonlyMap<string, number>,
@@ -70,9 +75,9 @@ export function subscriptionOf(
 }
 
 /**
- * Checks a subscription by a topic filter.
+ * Validates a subscription by topic filter.
  *
- * @throws ConnectorError CONFIG_INVALID with all problems
+ * @throws ConnectorError CONFIG_INVALID, listing all problems
  */
 export function filterSubscriptionOf(filter: TopicFilter, numStreams: number): Subscription {
   const problems: string[] = [];
@@ -104,7 +109,10 @@ export function topicsGiven(topics: Iterable<string>): ReadonlySet<string> {
   ]);
 }
 
-/** As the key of an object, a RegExp has become its text. */
+/**
+ * Returns the RegExp that the user passed instead of a topic name, or null. A RegExp used as an object key has been
+ * converted to a string like `/a.+/i`, so such strings are recognised too.
+ */
 function regExpIn(topic: unknown): RegExp | null {
   if (types.isRegExp(topic)) return topic;
   const [, source, flags] = (typeof topic === 'string' ? /^\/(.+)\/([a-z]*)$/.exec(topic) : null) ?? [];
@@ -124,7 +132,10 @@ function tooManyStreams(total: number): string {
   return `${total} streams are too many: one member can have at most ${MAX_STREAMS_PER_MEMBER}`;
 }
 
-/** Checks the tag, because objects of another realm, such as a test runner's, have a different prototype. */
+/**
+ * Returns true for a plain object or a Map. It checks the string tag, because objects from another realm, such as a
+ * test runner's, have a different prototype.
+ */
 function isRecordOrMap(given: unknown): boolean {
   return ['[object Object]', '[object Map]'].includes(Object.prototype.toString.call(given));
 }
@@ -133,7 +144,7 @@ function show(value: unknown): string {
   return typeof value === 'string' ? JSON.stringify(value) : shownValue(value);
 }
 
-/** A topic may be created later, but a misspelt name would look the same. */
+/** Warns about subscribed topics that do not exist. They may be created later, but their names may also be misspelt. */
 export function warnOfAbsentTopics(logger: Logger, topics: readonly string[]): void {
   for (const topic of topics) logger.warn(`topic "${topic}" does not exist (yet)`);
 }

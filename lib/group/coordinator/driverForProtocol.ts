@@ -10,7 +10,7 @@ const HAS_EAGER_LISTENER =
   'it has a rebalance listener, which would get only the partitions that go or come. Make sure that the listener seeks ' +
   'only those, then set rebalance.protocol=cooperative';
 
-/** The driver for a group that the brokers coordinate, by its `group.protocol`. */
+/** Creates the driver for a coordinator group, according to `group.protocol`. */
 export function driverForProtocol(context: Context, given: DriverParts, hooks?: ClassicHooks): Driver {
   const { config, logger } = context;
   const { callbacks, handover, runs, trigger } = given;

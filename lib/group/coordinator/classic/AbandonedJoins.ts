@@ -1,10 +1,10 @@
-/** How long a request may still be in flight after a later one got its response. */
+/** How long an abandoned JoinGroup request may still reach the coordinator after a later one has been answered. */
 const MAX_DELAY_MS = 120_000;
 
 /**
- * Counts the joins without a member id that got no response. If one of them arrives late, the coordinator mistakes it for a second
- * process with the same `group.instance.id`, and fences this member. Each of them explains only one such error, so two real
- * processes cannot push each other out forever.
+ * Counts the JoinGroup requests without a member id that got no response. If such a request arrives late, the
+ * coordinator mistakes it for a second process with the same `group.instance.id`, and fences this member. Each
+ * abandoned request excuses only one fencing error, so two real processes cannot keep fencing each other forever.
  */
 export class AbandonedJoins {
   #count = 0;
@@ -20,7 +20,7 @@ export class AbandonedJoins {
     this.#untilMs = performance.now() + MAX_DELAY_MS;
   }
 
-  /** Whether one of them may have fenced this member. It no longer counts afterwards. */
+  /** Returns true if an abandoned join may have caused a fencing error, and removes that join from the count. */
   takeOne(): boolean {
     if (this.#inFlight === 0) return false;
     this.#count -= 1;

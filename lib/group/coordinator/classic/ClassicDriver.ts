@@ -24,35 +24,41 @@ import { InheritedAssignment } from './InheritedAssignment';
 import { joinGroup, type JoinedGeneration } from './joinGroup';
 import { protocolsOf, reportIn } from './protocols';
 
-/** A group that keeps changing needs more. They follow in the next run, so that nobody waits for this one forever. */
+/**
+ * The maximum number of rebalance rounds (join and sync) in one attempt. If the group keeps changing, a new run
+ * continues, so that callers do not wait for this attempt forever.
+ */
 const MAX_ROUNDS = 5;
-/** Short, because this check is optional. */
+/** The timeout for checking whether the leader has withheld partitions. It is short because the check is optional. */
 const WITHHELD_CHECK_MS = 3_000;
 
-/** Where the driver's owner can add to its steps. */
+/** Hooks through which a migrating member extends the steps of the classic driver. */
 export interface ClassicHooks {
-  /** Adds to what the member tells the leader. Called right before each JoinGroup, which it prevents by throwing. */
+  /**
+   * Returns the user data for a JoinGroup request, given the default data. Called right before each JoinGroup; throwing
+   * cancels the request.
+   */
   report(bytes: Buffer): Buffer;
-  /** Called before a join as a new member, which it prevents by rejecting. */
+  /** Called before joining without a member id. Rejecting cancels the join. */
   beforeJoining(): Promise<void>;
-  /** Called before an assignment is followed, which it prevents by rejecting. */
+  /** Called before the assigned partitions are started. Rejecting keeps them from starting. */
   beforeClaiming(memberId: string): Promise<void>;
-  /** Stored with each offset. */
+  /** Returns the metadata string to commit with each offset. */
   readonly metadata: () => string;
-  /** The store for the member's own partitions. */
+  /** Wraps the offset store that the member uses for its own partitions. */
   ownStore(store: OffsetStore): OffsetStore;
 }
 
-/** This member's part of a generation. */
+/** This member's assignment in one generation. */
 interface Assigned extends Pick<
   JoinedGeneration,
   'generationId' | 'memberId' | 'mayNeedSecondRound' | 'mayBePartial' | 'isConverted'
 > {
-  /** The topics that it has joined with. */
+  /** The topics that the member subscribed to when it joined. */
   readonly topics: readonly string[];
   readonly partitions: readonly TopicPartition[];
   readonly tokens: ReadonlyMap<string, OwnershipToken>;
-  /** Whether it has claimed partitions that it must give up. */
+  /** True if the member joined with partitions that are no longer assigned to it, and so must release them. */
   readonly mustRelease: boolean;
 }
 
@@ -70,17 +76,20 @@ export class ClassicDriver extends CoordinatorDriver {
   readonly #reports: PartitionReports;
   readonly #inherited: InheritedAssignment;
   readonly #streamAssignor: StreamAssignor;
-  /** Null if this member has to join the next generation. */
+  /** The current assignment, or null if this member has to join the next generation. */
   #assigned: Assigned | null = null;
-  /** The last one, to find out which partitions have stayed with this member. */
+  /** The most recent assignment, even if it has ended. It shows which partitions have stayed with this member. */
   #lastAssigned: Assigned | null = null;
-  /** Ends what belongs to the current generation when the next one begins. */
+  /** Aborted when the current generation is over and this member has to rejoin. */
   #generationEnds = new AbortController();
-  /** Aborted when the assignment may no longer be started. That of a cooperative member outlasts its generation. */
+  /**
+   * Aborted when the assigned partitions may no longer be started. For a cooperative member, an ordinary rebalance does
+   * not abort it.
+   */
   #assignmentEnds = new AbortController();
-  /** Aborted after the last commit, or when a shutdown loses the chance of it. */
+  /** Aborted during a shutdown, once the last commit is done or has become impossible. */
   readonly #leaving = new AbortController();
-  /** Resolves when the last join has ended, which may be after its attempt. */
+  /** Resolves when the latest join has ended. During a shutdown, a join can outlive the attempt that started it. */
   #joinEnded: Promise<unknown> = Promise.resolve();
 
   constructor(context: Context, parts: CoordinatorParts, hooks: ClassicHooks | undefined) {
@@ -95,10 +104,12 @@ export class ClassicDriver extends CoordinatorDriver {
       onRebalance: () => this.#rejoin('members-changed'),
       onLost: (isRejoining) => {
         handover.abandon();
-        // Nothing can be committed any more, and another join would claim partitions that others may have by now.
+        // During a shutdown, cancel the pending join: nothing can be committed any more, and a retry would claim
+        // partitions that other members may own by now.
         if (this.context.signal.aborted) this.#leaving.abort();
-        // The pending join still brings a valid assignment. Another one could start rebalances without end: each waits for
-        // a static member that is gone, outlasts the leases of the others, and renews the session of that member.
+        // If a join is pending, keep it, because it still yields a valid assignment. Joining again could cause endless
+        // rebalances: each would wait for a dead static member until the other members time out, and would also renew
+        // the dead member's session.
         if (isRejoining) runs.trigger('session-lost');
         else this.#rejoin('session-lost');
       },
@@ -117,7 +128,10 @@ export class ClassicDriver extends CoordinatorDriver {
     this.#inherited = new InheritedAssignment(this.context, this.session, cluster.metadata);
   }
 
-  /** Brokers that assign go by topic ids, so they may have given the partitions of the new topic to others already. */
+  /**
+   * Drops the partitions of a recreated topic if the brokers compute the assignment (KIP-848). They assign by topic id,
+   * so they may already have given the new topic's partitions to other members.
+   */
   topicRecreated(topic: string): void {
     const last = this.#lastAssigned;
     if (last?.isConverted !== true || !last.partitions.some((at) => at.topic === topic)) return;
@@ -135,7 +149,10 @@ export class ClassicDriver extends CoordinatorDriver {
     this.#rejoin('session-lost');
   }
 
-  /** One attempt: all steps in this order. With `cooperative-sticky`, partitions that change their owner take two rounds. */
+  /**
+   * Makes one rebalance attempt. With `cooperative-sticky`, moving a partition takes two rounds of joining: the old
+   * owner releases it after the first, and the new owner receives it in the second.
+   */
   protected async attempt(trigger: RebalanceTrigger): Promise<AttemptResult> {
     const { handover, runs, streams } = this.parts;
     const wanted = await this.#wanted(trigger);
@@ -145,11 +162,12 @@ export class ClassicDriver extends CoordinatorDriver {
     const known = new Set(this.#lastAssigned?.topics);
     let awaited = wanted.topics.filter((topic) => !known.has(topic));
     for (let round = 1; ; round += 1) {
-      // 1. Stop, drain, commit and release: all partitions, or in a cooperative member those of other topics.
+      // 1. Stop, commit and release partitions. An eager member releases all of them, a cooperative member only those
+      // of topics that it no longer wants.
       const staying = handover.owned.filter(({ topic }) => topics.has(topic));
       await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
       if (streams.areAllSilent && handover.owned.length === 0) {
-        // Other members get the partitions until the application reads a stream again.
+        // Leave the group, so that other members get the partitions until the application reads a stream again.
         await this.session.leave();
         this.#assigned = null;
         break;
@@ -158,15 +176,15 @@ export class ClassicDriver extends CoordinatorDriver {
       this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
       await this.recordOldPartitions(wanted);
       let assigned: Assigned;
-      // If the assignment ends before the offsets are read, others may still change them. Then join again.
+      // Join again if the assignment ends before the offsets are read, because other members may still commit offsets.
       do {
         // 2. Join the next generation.
         assigned = this.#assigned ?? (await runs.step('assign', () => this.#join(wanted.topics)));
         if (!this.#generationEnds.signal.aborted) this.#assigned = assigned;
-        // 3. Give up what is no longer assigned, and start what is new.
+        // 3. Release the partitions that are no longer assigned, and start the new ones.
       } while (!(await this.#follow(assigned, wanted)));
 
-      // 4. The next round assigns what was given up.
+      // 4. Join again if released partitions still have to be reassigned.
       if (!(await this.#needsNextRound(assigned, awaited))) break;
       const received = new Set(assigned.partitions.map(({ topic }) => topic));
       awaited = awaited.filter((topic) => !received.has(topic));
@@ -193,7 +211,10 @@ export class ClassicDriver extends CoordinatorDriver {
     this.parts.runs.trigger(trigger);
   }
 
-  /** Returns false if the assignment has ended before its partitions could start. */
+  /**
+   * Releases and starts partitions to match the assignment. Returns false if the assignment ended before they could
+   * start.
+   */
   async #follow(assigned: Assigned, wanted: WantedTopics): Promise<boolean> {
     const { handover, cluster } = this.parts;
     const { signal } = this.#assignmentEnds;
@@ -203,7 +224,7 @@ export class ClassicDriver extends CoordinatorDriver {
     await this.recordOldPartitions(wanted); // it may have joined before it was allowed to claim
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
-    // What is new follows from what is being read, not from the last assignment.
+    // Compare with the partitions that are actually being consumed, not with the previous assignment.
     const partitions = without(mine, handover.owned);
     return handover.assign({
       partitions,
@@ -216,10 +237,11 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * A member that has given up partitions starts the next round at once. But it may have died, so the leader starts it, too,
-   * and so does a member that waits for its first partitions. These two give the others time to receive their assignments.
+   * Returns true if this member should start another round of a cooperative rebalance. A member that has released
+   * partitions does so at once. In case that member has died, the leader and any member that still waits for its first
+   * partitions do so too, but only after a heartbeat interval, so that the others can receive their assignments.
    *
-   * @param awaited - the topics that are new to this member
+   * @param awaited - newly subscribed topics of which this member has no partition yet
    */
   async #needsNextRound(
     { mustRelease, mayNeedSecondRound, mayBePartial }: Assigned,
@@ -240,8 +262,9 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * A broker that has just started lists no topics, so old ones would later count as new. It knows them by the time it
-   * finds the group's coordinator.
+   * Returns the topics to subscribe to. If the brokers list no topics before the first join, this waits for the
+   * coordinator and asks again. A starting broker lists no topics, so existing topics would later be mistaken for new
+   * ones; by the time it finds the coordinator, it knows them.
    */
   async #wanted(trigger: RebalanceTrigger): Promise<WantedTopics> {
     const { config, signal } = this.context;
@@ -251,7 +274,10 @@ export class ClassicDriver extends CoordinatorDriver {
     return this.parts.subscription.wanted();
   }
 
-  /** Whether there is nothing to do. If this member has to join again, nothing is assigned to it afterwards. */
+  /**
+   * Returns true if no rebalance is needed. Clears `#assigned` if the subscription or the group's partitions have
+   * changed.
+   */
   async #isUpToDate(wanted: WantedTopics): Promise<boolean> {
     if (this.#assigned === null) return this.parts.streams.areAllSilent && this.session.generation === null;
     const { topics, mustRelease, partitions } = this.#assigned;
@@ -261,7 +287,10 @@ export class ClassicDriver extends CoordinatorDriver {
     return this.parts.handover.isReading(this.#streamAssignor.assign(partitions, wanted));
   }
 
-  /** The coordinator waits until all members have joined. */
+  /**
+   * Joins the next generation and returns this member's assignment. The coordinator responds once all members have
+   * joined.
+   */
   async #join(topics: readonly string[]): Promise<Assigned> {
     const { config, logger, signal } = this.context;
     await this.#inherited.compareWithPredecessor(topics);
@@ -271,7 +300,8 @@ export class ClassicDriver extends CoordinatorDriver {
     const last = this.#lastAssigned;
     let owned: readonly TopicPartition[] = [];
     const hasPartitions = (): boolean => this.parts.handover.unreleased.length > 0;
-    // The last commit needs a generation, so during a shutdown, a join with partitions goes on in the background.
+    // If the member still has partitions, the join continues in the background during a shutdown, because the last
+    // commit needs a valid generation.
     const goesOn = hasPartitions();
     const joining = joinGroup(this.session, {
       protocols: () => {
@@ -332,7 +362,10 @@ export class ClassicDriver extends CoordinatorDriver {
     });
   }
 
-  /** Learns from the other members what a leader would have passed on. Returns false if the next rebalance hides them. */
+  /**
+   * Reads the other members' partition counts through DescribeGroups, in case the leader has not passed them on.
+   * Returns false if a new rebalance has begun, during which the coordinator does not show them.
+   */
   async #readReports(topics: readonly string[]): Promise<boolean> {
     if (this.#reports.report(topics).length === 0) return true;
     const { config, signal } = this.context;
@@ -345,8 +378,9 @@ export class ClassicDriver extends CoordinatorDriver {
 }
 
 /**
- * Nobody else has owned a partition that this member still reads, had in the generation before, too, or has had in this one.
- * A group that was deleted starts counting again, but no longer knows this member's id.
+ * Returns an ownership token for each assigned partition. A partition keeps its token if no other member can have owned
+ * it meanwhile: it is still being consumed, or was ours in this or the previous generation. The member id is compared
+ * too, because generation ids restart when a group is deleted.
  */
 function tokensOf(
   joined: Pick<Assigned, 'generationId' | 'memberId' | 'partitions'>,
@@ -366,8 +400,8 @@ function tokensOf(
 }
 
 /**
- * Whether the leader seems to have withheld partitions of these topics. An assignment does not say so, but the
- * coordinator shows those of all members. Never rejects.
+ * Returns true if the leader seems to have withheld partitions of these topics for a second round. An assignment does
+ * not show this, so the assignments of all members are read through DescribeGroups. Never rejects.
  */
 async function seemsToWithhold(
   { logger, signal }: Context,
@@ -378,7 +412,7 @@ async function seemsToWithhold(
   try {
     const response = (await session.describe(new Deadline(WITHHELD_CHECK_MS, signal)))?.response;
     if (response === undefined) return false;
-    // The next round has begun.
+    // The group is rebalancing again, so the second round has already begun.
     if (response.state !== 'Stable') return true;
     const assigned = new Set(
       response.members.flatMap(({ assignment }) => decodeAssignment(assignment).partitions.map(keyOf)),

@@ -14,16 +14,18 @@ interface ReportingMember extends SubscribedMember {
 }
 
 /**
- * The work of the member that leads its group. It assigns the partitions, and watches the topics of all members: if they change, only
- * the leader can start a rebalance.
+ * Does the work of the group leader. It assigns the partitions, and monitors the topics of all members, because only
+ * the leader can start a rebalance when their partitions change.
  */
 export class GroupLeader {
-  /** Whether this member leads, and has given partitions to nobody because their owners must release them first. */
+  /**
+   * True if this member is the leader, and has left partitions unassigned because their owners must release them first.
+   */
   hasWithheld = false;
   readonly #context: Pick<Context, 'logger' | 'signal'>;
   readonly #cluster: Pick<Cluster, 'partitionsOf'>;
   readonly #reports: PartitionReports;
-  /** What this member has assigned to the group; null while it does not lead. */
+  /** The partitions that this member distributed as the leader. Null while it is not the leader. */
   #assigned: Partitions | null = null;
 
   constructor(
@@ -36,7 +38,7 @@ export class GroupLeader {
     this.#reports = reports;
   }
 
-  /** A new generation begins, and may have another leader. */
+  /** Clears the leader state. Called before each new generation, which may have a different leader. */
   resign(): void {
     this.#assigned = null;
     this.hasWithheld = false;
@@ -66,7 +68,7 @@ export class GroupLeader {
     );
   }
 
-  /** Whether this member leads the group, and the partitions have changed since it assigned them. */
+  /** Returns true if this member is the leader, and the topics' partitions have changed since it assigned them. */
   async mustAssignAgain(): Promise<boolean> {
     const assigned = this.#assigned;
     if (assigned === null) return false;
@@ -74,7 +76,10 @@ export class GroupLeader {
     return [...assigned].some(([topic, ids]) => ids.join() !== partitions.get(topic)?.join());
   }
 
-  /** A subscription that cannot be read must not keep the others from their partitions. */
+  /**
+   * Decodes a member's subscription. An invalid one is treated as empty, so that the other members still get
+   * partitions.
+   */
   #subscriptionOf({ memberId, instanceId, metadata }: JoinedMember, protocolName: string): ReportingMember {
     try {
       const offer = readOffer(protocolName, metadata);
@@ -90,7 +95,10 @@ export class GroupLeader {
     }
   }
 
-  /** Of all these topics. A topic that cannot be described keeps the partitions that it had. */
+  /**
+   * Returns the partitions of these topics. If a topic cannot be described, its previously assigned partitions are
+   * used.
+   */
   async #partitionsOf(topics: Iterable<string>, signal: AbortSignal): Promise<Partitions> {
     const partitions = new Map<string, readonly number[]>();
     for (const [topic, found] of await this.#cluster.partitionsOf(topics, signal)) {
@@ -106,7 +114,7 @@ export class GroupLeader {
   }
 }
 
-/** The partitions of these topics that are assigned to any member. */
+/** Returns the partitions of these topics that appear in any of the encoded assignments. */
 function partitionsIn(assignments: readonly Buffer[], topics: Iterable<string>): Partitions {
   const partitions = new Map(Array.from(topics, (topic): [string, number[]] => [topic, []]));
   for (const { topic, partition } of assignments.flatMap((bytes) => decodeAssignment(bytes).partitions)) {

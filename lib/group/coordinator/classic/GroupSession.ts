@@ -23,72 +23,94 @@ import { isRemoval, reactionTo, type MemberRequest, type Reaction } from './reac
 import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
 import { REMOVED, SessionReport, whyExpired } from '../shared/SessionReport';
 
-/** How long `leave` may take in total. */
+/** The timeout for a LeaveGroup request, including retries. */
 const LEAVE_LIMIT_MS = 3_000;
-/** How long a join waits for the last heartbeat on its connection. To cancel that would cost the connection. */
+/**
+ * How long a JoinGroup waits for a heartbeat that is in flight on the same connection. Cancelling the heartbeat instead
+ * would close the connection.
+ */
 const LAST_HEARTBEAT_MS = 1_000;
-/** The pause after a heartbeat that got no response. */
+/** The backoff after a heartbeat that got no response. */
 const HEARTBEAT_RETRY_MS = 500;
-/** With fewer heartbeats per rebalance timeout, a whole rebalance could pass between two of them, so the lease would end. */
+/**
+ * The minimum number of heartbeats per rebalance timeout. With fewer, the member could miss a whole rebalance between
+ * two heartbeats, and lose its partitions.
+ */
 const MIN_HEARTBEATS = 3;
 /**
- * Withheld partitions are unread until all members have heard of the second round. So the pauses start at this. With less,
- * the heartbeats of a whole group would compete with the commits and offset look-ups of the partitions that move.
+ * The initial heartbeat interval while a second cooperative rebalance round is expected. It is short because nobody
+ * consumes the moving partitions until all members have learned of that round. If it were shorter, the group's
+ * heartbeats would compete with the commits and offset look-ups for those partitions.
  */
 const HURRIED_PAUSE_MS = 60;
-/** Older coordinators are asked for the state of the group only when this part of the lease has passed. */
+/**
+ * During a rebalance on an older coordinator, DescribeGroups is sent only after this fraction of the session timeout
+ * has passed without a renewal.
+ */
 const CONFIRM_AFTER = 1 / 4;
 
 export interface GroupSessionOptions {
   readonly cluster: Cluster;
-  /** The coordinator has started a rebalance: this member must join the next generation. */
+  /** Called when the coordinator has started a rebalance, so this member must join the next generation. */
   readonly onRebalance: () => void;
   /**
-   * Other members may own the partitions by now.
-   * @param isRejoining - whether this member has asked to join the next generation, and waits for its assignment
+   * Called when this member has lost its partitions, so other members may own them by now.
+   *
+   * @param isRejoining - true if this member has already sent a JoinGroup, and is waiting for its new assignment
    */
   readonly onLost: (isRejoining: boolean) => void;
-  /** Another process has taken the place of this static member. */
+  /** Called when another process has joined with the same `group.instance.id`. */
   readonly onFenced: (error: ConnectorError) => void;
 }
 
 /**
- * Where this member is in a generation. The phase only moves down this list.
+ * This member's progress through one generation. The phases occur in this order.
  *
- * - `syncing`: it waits for its assignment.
- * - `stable`: it has its assignment.
- * - `over`: the next rebalance has been announced.
- * - `rejoining`: it has asked to join the next generation, and still reads its partitions.
+ * - `syncing`: the member is waiting for its assignment.
+ * - `stable`: the member has its assignment.
+ * - `over`: the coordinator has announced the next rebalance.
+ * - `rejoining`: the member is joining the next generation, and still consumes its partitions.
  */
 type Phase = 'syncing' | 'stable' | 'over' | 'rejoining';
 
 /** A generation of the group that this member belongs to. */
 interface Generation {
   readonly identity: GenerationIdentity;
-  /** Cancels its heartbeats. Generations through which this member keeps its partitions share it. */
+  /**
+   * Cancels the heartbeats. Consecutive generations share this controller if the member keeps its partitions through
+   * them.
+   */
   readonly ending: AbortController;
-  /** Ends the pause before the next one. */
+  /** Wakes the heartbeat loop before its interval has passed. */
   readonly wakeup: Wakeup;
   phase: Phase;
-  /** Whether this member may be reading partitions: those of its assignment, or those that it has brought along. */
+  /**
+   * True if this member may be consuming partitions, either from this generation's assignment or kept from the previous
+   * one.
+   */
   isOwner: boolean;
-  /** Since when a second round may begin; null if this member waits for none. */
+  /**
+   * When the member began to send faster heartbeats because it expects a second rebalance round. Null if it expects
+   * none.
+   */
   hurriesSinceMs: MonotonicMs | null;
 }
 
 /**
- * This member as the coordinator of its group knows it: its member id, its generation with the heartbeats, and the lease on its
- * partitions.
+ * Manages this member's session with the coordinator: its member id, its generation, its heartbeats, and its lease (the
+ * time until which the coordinator cannot have given its partitions to others).
  *
- * It has a generation from `enter` until it is lost, or joins the next one. If it keeps partitions through that join, the old
- * generation lasts until the new one begins, and the lease spans both.
+ * A generation lasts from `enter` until the member is removed or starts to rejoin. If the member keeps partitions while
+ * it rejoins, the old generation lasts until the new one begins, and the lease continues across both.
  */
 export class GroupSession implements CommittingMember {
-  /** The last generation that this member has joined; -1 if it has been removed since. */
+  /**
+   * The id of the last generation that this member joined, or -1 if the member has been removed from the group since.
+   */
   lastGenerationId = -1;
   /**
-   * Extended by every response that accepts this member, counted from when the request was sent: the coordinator counts from when it
-   * arrived, which is later.
+   * The time until which the session cannot have expired. Each successful response extends it, counted from when the
+   * request was sent. That is safe, because the coordinator counts from the request's arrival.
    */
   readonly lease = new SessionLease({
     over: () => this.#leaseIsOver(),
@@ -97,14 +119,22 @@ export class GroupSession implements CommittingMember {
   readonly #context: Context;
   readonly #options: GroupSessionOptions;
   readonly #requests: MemberRequests;
-  /** Kept until the coordinator no longer knows it, also across generations and lost connections. */
+  /**
+   * The member id, or empty if there is none. It is kept across generations and reconnects, until the coordinator
+   * rejects it.
+   */
   #memberId = '';
-  /** An id that the coordinator has refused to know. */
+  /**
+   * A member id that the coordinator has rejected as unknown, and for which a LeaveGroup is still to be sent. Empty if
+   * none.
+   */
   #refusedId = '';
   #generation: Generation | null = null;
-  /** The current generation, and the earlier ones through which this member has kept its partitions. */
+  /**
+   * The current generation, and the earlier generations since which this member has kept its partitions without a gap.
+   */
   #unbroken = new WeakSet<GenerationIdentity>();
-  /** When the last request was sent whose response did not announce a rebalance. */
+  /** The send time of the latest request whose response showed that no rebalance was in progress. */
   #settledAt: Moment = thisMoment();
   readonly #report: SessionReport;
   readonly #closed = new AbortController();
@@ -123,7 +153,7 @@ export class GroupSession implements CommittingMember {
     });
   }
 
-  /** Null before the first generation and after a loss. */
+  /** The state of the session. Null before the first assignment, and after the session is lost. */
   get state(): SessionState | null {
     return this.#report.state;
   }
@@ -132,7 +162,7 @@ export class GroupSession implements CommittingMember {
     return this.#generation?.identity ?? null;
   }
 
-  /** This member, to join the next generation with. */
+  /** The group, member id and instance id to send in the next JoinGroup. */
   get identity(): MemberIdentity {
     const { config } = this.#context;
     return {
@@ -142,7 +172,7 @@ export class GroupSession implements CommittingMember {
     };
   }
 
-  /** Called with the member id of every JoinGroup response, even if that is an error or came late. */
+  /** Stores the member id from a JoinGroup response. This is done even if the response has an error or arrives late. */
   identify(memberId: string): void {
     this.#memberId = memberId;
   }
@@ -156,25 +186,33 @@ export class GroupSession implements CommittingMember {
     return this.#requests.send(name, request, deadline);
   }
 
-  /** Null if the coordinator does not describe groups. */
+  /**
+   * Sends DescribeGroups for this group. Resolves with null if the coordinator does not support or allow the request.
+   */
   describe(deadline: Deadline, isUrgent = false): Promise<MemberResponse<DescribedGroup> | null> {
     const request = describeGroupRequest(this.#context.config['group.id']);
     return this.#requests.send('DescribeGroups', () => request, deadline, isUrgent).catch(nullIfRefused);
   }
 
-  /** Must precede each JoinGroup. */
+  /**
+   * Prepares for a JoinGroup, and must be called before each one. Ends the current generation, unless the member keeps
+   * partitions during the join.
+   */
   async beginJoin(hasPartitions: boolean): Promise<void> {
     if (hasPartitions && this.#generation !== null) this.#generation.phase = 'rejoining';
     else await this.#exit();
   }
 
-  /** Follows the response to a JoinGroup or SyncGroup. */
+  /**
+   * Updates the session after a JoinGroup or SyncGroup response, in case the response says that this member was
+   * removed.
+   */
   joinAnswered(reaction: Reaction): void {
     if (reaction === 'join as a new member') this.#memberId = '';
     if (isRemoval(reaction) && this.#generation?.isOwner === true) this.#lose(REMOVED);
   }
 
-  /** This member belongs to the generation from now on: heartbeats keep it there. */
+  /** Enters a new generation after a successful JoinGroup, and starts sending its heartbeats. */
   enter(identity: GenerationIdentity): void {
     const last = this.#generation;
     const isOwner = last?.phase === 'rejoining';
@@ -182,7 +220,7 @@ export class GroupSession implements CommittingMember {
     else this.#end();
     const generation: Generation = {
       identity,
-      // The last heartbeat may be on its way, and to cancel it would cost the connection.
+      // Reuse the controller, because a heartbeat may be in flight, and cancelling it would close the connection.
       ending: isOwner ? last.ending : new AbortController(),
       wakeup: new Wakeup(),
       phase: 'syncing',
@@ -196,14 +234,19 @@ export class GroupSession implements CommittingMember {
     void this.#beat(generation);
   }
 
-  /** The coordinator has sent this member's assignment, in response to a request of that moment. */
+  /**
+   * Marks the generation as stable after a successful SyncGroup, and extends the lease.
+   *
+   * @param sentAt - when the SyncGroup request was sent
+   */
   async assigned(sentAt: Moment): Promise<void> {
     const generation = this.#generation;
     if (generation === null) return;
     generation.phase = 'stable';
     generation.isOwner = true;
     this.#extendLease(sentAt, true);
-    // The response came when the leader had assigned, which may have taken long. A heartbeat extends the lease.
+    // The SyncGroup response had to wait for the leader, so little of the lease may be left. If so, renew it with a
+    // heartbeat.
     const { config } = this.#context;
     const fullMs = Math.min(config['session.timeout.ms'], rebalanceTimeoutOf(config));
     if (!this.lease.isValid || this.lease.validUntilMs - performance.now() < fullMs / 2)
@@ -211,7 +254,7 @@ export class GroupSession implements CommittingMember {
     if (this.#generation === generation) this.#connected();
   }
 
-  /** Sends heartbeats more often for a while, because another member may start a second round. */
+  /** Sends heartbeats more often for a while, to learn quickly if another member starts a second rebalance round. */
   hurry(): void {
     const generation = this.#generation;
     if (generation?.hurriesSinceMs !== null) return;
@@ -226,22 +269,27 @@ export class GroupSession implements CommittingMember {
   mayRepeat(errorCode: number, identity: GenerationIdentity): boolean {
     if (!isCooperative(this.#context.config) || !this.hasOwnedSince(identity)) return false;
     const reaction = reactionTo('OffsetCommit', errorCode);
-    // The coordinator accepts commits while it collects the members. It refuses them only until the leader has assigned.
+    // Retry after REBALANCE_IN_PROGRESS. The coordinator accepts commits while members are joining, and refuses them
+    // only while it waits for the leader's assignment.
     if (reaction === 'rejoin') return true;
     const isReplaced = this.#generation?.identity !== identity || this.#generation.phase === 'rejoining';
     return reaction === 'rejoin without partitions' && isReplaced;
   }
 
-  /** A commit was refused: that says as much about this member as the response to a heartbeat. */
+  /** Handles the error code of a refused commit like the same error in a heartbeat response. */
   commitRefused(errorCode: number, identity: GenerationIdentity): void {
     const generation = this.#generation;
     if (generation?.identity !== identity) return;
-    // The heartbeat tells whether another process has taken the place of this static member, or its own late join has.
+    // A static member may have been fenced by another process, or just by its own delayed JoinGroup. A heartbeat shows
+    // which.
     if (this.#isStatic) void this.#heartbeat();
     else this.#react(reactionTo('OffsetCommit', errorCode), generation);
   }
 
-  /** Gives the partitions to the other members at once. A static member keeps them until its session ends. Never rejects. */
+  /**
+   * Leaves the group, so that other members get the partitions at once. A static member sends no LeaveGroup, so its
+   * partitions stay reserved until its session times out. Never rejects.
+   */
   async leave(): Promise<void> {
     await this.#exit();
     this.#report.left();
@@ -251,7 +299,7 @@ export class GroupSession implements CommittingMember {
     await this.#sendLeave(memberId);
   }
 
-  /** The coordinator belonged to a cluster that was replaced. */
+  /** Drops the session and the member id. Called when the cluster was replaced. */
   forget(): void {
     this.#lose('the cluster was replaced');
     this.#memberId = this.#refusedId = '';
@@ -267,8 +315,8 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Ends the generation. The coordinator may still know an id that it has refused, if it was wrong, and would wait for it in the
-   * rebalance. So that id leaves the group first.
+   * Ends the generation, and sends a LeaveGroup for a member id that the coordinator has rejected as unknown. If that
+   * rejection was mistaken, the coordinator would otherwise wait for the old id in the next rebalance.
    */
   async #exit(): Promise<void> {
     this.#end();
@@ -295,7 +343,7 @@ export class GroupSession implements CommittingMember {
     }
   }
 
-  /** The next heartbeat follows whatever became of the last one. */
+  /** Sends heartbeats until the generation ends, even after failures. */
   async #beat(generation: Generation): Promise<void> {
     const { signal } = generation.ending;
     const { config } = this.#context;
@@ -307,14 +355,17 @@ export class GroupSession implements CommittingMember {
       await generation.wakeup.wait(signal, pauseMs);
       if (this.#generation !== generation) return;
       const startedMs = performance.now();
-      // A hurry only shortens the pause: no member can have released its partitions yet.
+      // Skip the heartbeat if `hurry` has just woken the loop. It is too early for any member to have released its
+      // partitions.
       const hasResponse = generation.hurriesSinceMs !== sinceMs || (await this.#heartbeat());
-      // If a blocked event loop has delayed the response, even the shortest timer may fire only after the next block.
+      // If the heartbeat took a whole interval, the event loop may be blocking. Send the next heartbeat without a
+      // timer, because even the shortest timer may not fire until after the next block.
       if (performance.now() - startedMs >= intervalMs) generation.wakeup.wake();
       const { phase, hurriesSinceMs } = generation;
       const waitedMs =
         phase === 'stable' && hurriesSinceMs !== null ? performance.now() - hurriesSinceMs : Infinity;
-      // All members enter a generation at the same time, and a rebalance waits for the last. So they stay in step.
+      // Align heartbeats to the start of the generation, which is the same for all members. They then all notice a
+      // rebalance at about the same time, which matters because it waits for the slowest member.
       pauseMs = Math.min(
         Math.ceil(intervalMs - ((performance.now() - enteredMs) % intervalMs)),
         hasResponse ? Math.max(HURRIED_PAUSE_MS, waitedMs / 2) : HEARTBEAT_RETRY_MS,
@@ -322,12 +373,15 @@ export class GroupSession implements CommittingMember {
     }
   }
 
-  /** If a response is lost, there is time for more heartbeats before the session ends. */
+  /**
+   * Returns the deadline for one heartbeat: a third of the session timeout, which leaves time to retry if a response is
+   * lost.
+   */
   #heartbeatDeadline({ ending }: Generation): Deadline {
     return new Deadline(this.#context.config['session.timeout.ms'] / 3, ending.signal);
   }
 
-  /** Resolves with whether there was a response. */
+  /** Sends one heartbeat and handles its response. Resolves with false if the request failed. */
   async #heartbeat(): Promise<boolean> {
     const generation = this.#generation;
     if (generation === null) return true;
@@ -356,7 +410,8 @@ export class GroupSession implements CommittingMember {
       }
       if ((outcome === 'accept' || outcome === 'rejoin') && generation.isOwner && this.lease.isValid)
         this.#connected();
-      // Before the assignment, older coordinators announce the rebalance that is just ending.
+      // Ignore REBALANCE_IN_PROGRESS for a heartbeat sent before the assignment arrived. Older coordinators return it
+      // for the rebalance that is just finishing.
       if (outcome !== 'rejoin' || sentIn !== 'syncing') this.#react(outcome, generation);
       return true;
     } catch (error) {
@@ -368,8 +423,11 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * For older coordinators: a moment at which the group was still collecting its members; null if there is none, or no need
-   * for one. After it, either the next heartbeat renews the session, or the end of the collection has done so.
+   * Checks with DescribeGroups that the group is still in PreparingRebalance, and returns when that request was sent.
+   * Returns null if the group is in another state or no check is needed.
+   *
+   * Older coordinators do not renew the session for every heartbeat during a rebalance. But after the returned time,
+   * either the next heartbeat or the end of PreparingRebalance is certain to renew it.
    */
   async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
     const { config } = this.#context;
@@ -381,29 +439,34 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * The coordinator removes a member that it has not heard from for the session timeout, and one that has not joined the next generation
-   * within the rebalance timeout, whatever its heartbeats.
+   * Extends the lease up to the earliest time at which the coordinator could remove this member. That is either the
+   * session timeout after `sentAt`, or the rebalance timeout after the group was last seen stable, regardless of
+   * heartbeats.
    */
   #extendLease(sentAt: Moment, isSettled: boolean): void {
     const { config } = this.#context;
     const sessionMs = config['session.timeout.ms'];
     const rebalanceMs = this.#requests.supportsRebalanceTimeout ? rebalanceTimeoutOf(config) : sessionMs;
-    // Responses on two connections may overtake each other.
+    // Compare the times, because responses on the two connections can arrive out of order.
     if (isSettled && sentAt.ms > this.#settledAt.ms) this.#settledAt = sentAt;
     const validMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
-    // A response that took longer cannot extend the lease, but does not end the session either.
+    // Ignore a response that is too late to extend the lease. It must not shorten or end the lease either.
     const untilMs = sentAt.ms + validMs;
     if (untilMs > performance.now() && untilMs >= this.lease.validUntilMs) this.lease.extend(sentAt, validMs);
   }
 
-  /** An error that belongs to an earlier generation says nothing about this one. Without partitions, SyncGroup reports them all. */
+  /**
+   * Handles the outcome of a heartbeat or commit. Errors from an earlier generation are ignored. So are errors while
+   * the member has no partitions, because SyncGroup will report them.
+   */
   #react(reaction: Reaction, generation: Generation): void {
     if (this.#generation !== generation || !generation.isOwner) return;
     if (reaction === 'rejoin' && generation.phase === 'stable') {
       generation.phase = 'over';
       this.#options.onRebalance();
     }
-    // The new generation may be the one that this member is joining. If it is not, the lease runs out.
+    // Ignore ILLEGAL_GENERATION while rejoining, because the new generation may include this member. If it does not,
+    // the lease expires.
     if (reaction === 'rejoin without partitions' && generation.phase === 'rejoining') return;
     if (reaction === 'join as a new member') {
       this.#refusedId = this.#isStatic ? '' : this.#memberId;
@@ -420,7 +483,8 @@ export class GroupSession implements CommittingMember {
     const setting = isSessionShorter ? 'session.timeout.ms' : 'max.poll.interval.ms';
     const syncing = this.#generation?.phase === 'syncing' ? this.#generation : null;
     this.#lose(whyExpired(this.lease, setting, config[setting]), syncing !== null);
-    // The lease was for the partitions of the last generation. SyncGroup tells whether this member is still in the new one.
+    // The expired lease covered the previous generation's partitions. Stay in the new generation, and let SyncGroup
+    // show whether this member still belongs to it.
     if (syncing !== null) this.enter({ ...syncing.identity });
   }
 

@@ -12,14 +12,20 @@ import { isOfInstance } from './joinGroup';
  * topics. This finds out when that assignment is outdated, and makes the next join start a rebalance.
  */
 export class InheritedAssignment {
-  /** A follower starts a rebalance only if the bytes of its subscription have changed. The version changes nothing else. */
+  /**
+   * The subscription version to send. It is toggled to force a rebalance, because a follower's JoinGroup starts one
+   * only if its subscription bytes have changed. The version has no other effect.
+   */
   subscriptionVersion: 0 | 1 = 0;
   readonly #context: Context;
   readonly #session: GroupSession;
   readonly #metadata: MetadataCache;
-  /** Kept across failed joins, after which the coordinator may already show the new subscription. */
+  /**
+   * True if the previous process with this instance id subscribed to different topics. The value is kept across failed
+   * joins, after which the coordinator may already show the new subscription.
+   */
   #hasOtherTopics = false;
-  /** The member id of the last assignment. */
+  /** The member id under which the last assignment was received. */
   #memberId = '';
 
   constructor(context: Context, session: GroupSession, metadata: MetadataCache) {
@@ -28,7 +34,10 @@ export class InheritedAssignment {
     this.#metadata = metadata;
   }
 
-  /** Must precede a join, which replaces the predecessor's subscription. An assignment does not show that a topic is missing. */
+  /**
+   * Checks whether the previous process with this instance id subscribed to different topics. The inherited assignment
+   * alone would not show that a topic is missing. Call this before joining, which overwrites the old subscription.
+   */
   async compareWithPredecessor(topics: readonly string[]): Promise<void> {
     const { config, signal } = this.#context;
     const { instanceId, memberId } = this.#session.identity;
@@ -47,8 +56,9 @@ export class InheritedAssignment {
   }
 
   /**
-   * Whether this member must join again instead of using the assignment. That happens once per member id: kafkajs assigns
-   * all topics to all members, so more joins would never end.
+   * Returns true if the assignment was inherited and is outdated, so this member must join again. It returns true at
+   * most once per member id, because a kafkajs leader assigns all topics to all members, which would cause endless
+   * joins.
    */
   refuse(
     assigned: { readonly memberId: string; readonly partitions: readonly TopicPartition[] },
@@ -66,7 +76,10 @@ export class InheritedAssignment {
     return true;
   }
 
-  /** The predecessor may have subscribed to them without starting a rebalance. */
+  /**
+   * Returns true if every existing topic in `topics` is assigned to some member. The previous process may have
+   * subscribed to a topic without causing a rebalance.
+   */
   #areRead(topics: readonly string[], { members }: DescribedGroup): boolean {
     const assigned = members.flatMap(({ assignment }) => decodeAssignment(assignment).partitions);
     const read = new Set(assigned.map(({ topic }) => topic));

@@ -28,15 +28,18 @@ import { AbandonedJoins } from './AbandonedJoins';
 import { reactionTo, type MemberRequest, type Outcome, type Reaction } from './reactions';
 
 const BACKOFF = { firstMs: 50, maxMs: 1_000 };
-/** Errors that should be temporary are reported after this time, and the caller starts over. */
+/** How long a request is retried after temporary errors. Then the error is thrown, and the caller starts over. */
 const RETRY_LIMIT_MS = 10_000;
 
-/** The coordinator responds to these when other members have sent theirs. Until then the group is in one of these states. */
+/**
+ * The requests that the coordinator answers only after other members have sent theirs, each with the states that the
+ * group is in during that wait.
+ */
 const HELD_BACK_IN: Readonly<Partial<Record<MemberRequest, readonly string[]>>> = {
   JoinGroup: ['PreparingRebalance'],
   SyncGroup: ['CompletingRebalance', 'AwaitingSync'],
 };
-/** The longest session that Kafka 0.9 allows by default, and a margin for the network. */
+/** The default maximum session timeout of Kafka 0.9. `MARGIN_MS` is added to it for network latency. */
 const MAX_SESSION_OF_09_MS = 30_000;
 const MARGIN_MS = 5_000;
 
@@ -50,18 +53,21 @@ interface Response {
 
 export interface MemberRequestsOptions {
   readonly cluster: Cluster;
-  /** Empty if this member has none. */
+  /** Returns the current member id, or an empty string if there is none. */
   readonly memberId: () => string;
-  /** Another process has joined with the same `group.instance.id`. */
+  /** Called when another process has joined with the same `group.instance.id`. */
   readonly onFenced: (error: ConnectorError) => void;
 }
 
-/** Sends the requests of a classic member to its coordinator. Repeats them after temporary errors, and if they get lost. */
+/** Sends a classic member's requests to its coordinator, and retries them after temporary errors or lost responses. */
 export class MemberRequests {
   readonly #context: Context;
   readonly #options: MemberRequestsOptions;
   readonly #main: GroupCoordinator;
-  /** A cooperative member needs its lease while its join waits, so its heartbeats have a second connection. */
+  /**
+   * The connection for heartbeats. A cooperative member has a separate one, because it must keep its session alive
+   * while a JoinGroup blocks the main connection. For an eager member, this is `#main`.
+   */
   readonly #urgent: GroupCoordinator;
   readonly #abandoned = new AbandonedJoins();
 
@@ -74,30 +80,33 @@ export class MemberRequests {
     this.#urgent = isCooperative(config) ? coordinator() : this.#main;
   }
 
-  /** Whether the coordinator knows `group.instance.id` (Kafka 2.3 and later). */
+  /** True if the coordinator supports `group.instance.id` (Kafka 2.3 and later). */
   get supportsStaticMembers(): boolean {
     return this.#joinVersion >= 5;
   }
 
   /**
-   * Whether each heartbeat that gets REBALANCE_IN_PROGRESS renews the session. Up to Kafka 2.6.0, those between JoinGroup and
-   * SyncGroup do not. The first later version of JoinGroup came with 3.2.
+   * True if the coordinator renews the session for every heartbeat that it answers with REBALANCE_IN_PROGRESS. Up to
+   * Kafka 2.6.0, it does not do so between JoinGroup and SyncGroup. The fix can only be detected from Kafka 3.2 on,
+   * which introduced JoinGroup version 8.
    */
   get renewsInEveryRebalance(): boolean {
     return this.#joinVersion >= 8;
   }
 
-  /** Kafka 0.9 and 0.10.0 wait for members in a rebalance for the session timeout. */
+  /** True if the coordinator has a separate rebalance timeout. Kafka 0.9 and 0.10.0 use the session timeout instead. */
   get supportsRebalanceTimeout(): boolean {
     return this.#joinVersion >= 1;
   }
 
   /**
-   * Rejects with BROKER_UNREACHABLE if there is no usable response in time, with BROKER_ERROR if a person must change something.
+   * Sends a request, and retries after temporary errors. Rejects with BROKER_UNREACHABLE if there is no usable response
+   * in time, or with BROKER_ERROR if the error is permanent.
    *
-   * @param request - called right before the request is sent
-   * @param deadline - starts again for each request. A rebalance that waits for other members may take longer.
-   * @param isUrgent - whether it must not wait for a JoinGroup or SyncGroup of a cooperative member
+   * @param request - builds the request right before it is sent
+   * @param deadline - restarts for each retry. JoinGroup and SyncGroup may exceed it while they wait for other members.
+   * @param isUrgent - if true, a cooperative member uses its heartbeat connection, which no JoinGroup or SyncGroup
+   *   blocks
    */
   send<R extends Response>(
     name: MemberRequest,
@@ -131,8 +140,9 @@ export class MemberRequests {
   }
 
   /**
-   * Opens the second connection in the background, before the first message. Later, work that blocks the event loop could
-   * delay each of its round trips. If this fails, the first heartbeat tries again.
+   * Opens a cooperative member's heartbeat connection in the background, before messages are delivered. Later, the
+   * application may block the event loop and delay each round trip of the handshake. If this fails, the first heartbeat
+   * tries again.
    */
   prepareHeartbeats(deadline: Deadline): void {
     if (this.#urgent !== this.#main) this.#urgent.prepare(deadline);
@@ -170,9 +180,9 @@ export class MemberRequests {
   }
 
   /**
-   * A request that the coordinator holds back may never get a response: older coordinators forget the join of a member
-   * that they remove, 0.9 loses requests that it reads together with ApiVersions, and connections die in silence. So it
-   * is repeated on a new connection, instead of waiting for `max.poll.interval.ms`.
+   * Sends a JoinGroup or SyncGroup, and resends it on a new connection if it seems lost, instead of waiting for
+   * `max.poll.interval.ms`. Such requests do get lost: older coordinators drop the join of a member that they remove,
+   * Kafka 0.9 loses requests that it reads together with ApiVersions, and connections die silently.
    */
   async #sendHeldBack<R extends Response>(
     turn: CoordinatorTurn,
@@ -198,7 +208,8 @@ export class MemberRequests {
       };
       try {
         return await untilAnyAborted([signal, lost.signal], (ending) =>
-          // The coordinator waits for the longest rebalance timeout in the group, which may not be ours.
+          // With a member id, wait without a deadline: the coordinator uses the longest rebalance timeout of all
+          // members, which may exceed ours.
           turn.send(
             watched,
             new Deadline(hasId ? MAX_INT : deadline.leftMs, ending),
@@ -217,9 +228,10 @@ export class MemberRequests {
   }
 
   /**
-   * A request is not lost while the group has this member and is in one of these states. Repeating it then would replace
-   * it: the broker would never respond to it, and so never close its connection. If it has not arrived, the coordinator
-   * removes this member after its session timeout.
+   * Polls the group while a JoinGroup or SyncGroup is pending, and calls `onLost` once the group has left `states` or
+   * no longer lists this member. Resending earlier would replace the pending request, which the broker would then never
+   * answer, so it would never close that connection. If the request never arrived, the coordinator removes this member
+   * after the session timeout.
    */
   async #watch(
     states: readonly string[],
@@ -245,8 +257,9 @@ export class MemberRequests {
   }
 
   /**
-   * Without a member id, a second request would add a second member, so it is sent only if the first is certainly lost:
-   * 0.9 holds a response back only for the longest session in the group.
+   * Returns how long to wait before resending a JoinGroup that has no member id. A duplicate would add a second member,
+   * so it is resent only when it is certainly lost. That is known only on Kafka 0.9, which delays a response for at
+   * most the longest session timeout in the group.
    */
   #firstJoinLostAfterMs({ legacy }: BrokerVersions): number {
     if (legacy !== '0.9') return MAX_INT;
@@ -259,7 +272,7 @@ function tooOld(name: MemberRequest): ConnectorError {
   return new ConnectorError('BROKER_ERROR', text);
 }
 
-/** What to change, by error code. */
+/** Advice for the user on how to fix each permanent error, by error code. */
 const ADVICE: Readonly<Record<number, (config: ResolvedConfig) => string>> = {
   [INCONSISTENT_GROUP_PROTOCOL]: (config) =>
     `no assignor is common to all members: this one offers ${config['partition.assignment.strategy'].join(', ')}. Add one that the ` +
@@ -275,7 +288,7 @@ const ADVICE: Readonly<Record<number, (config: ResolvedConfig) => string>> = {
     `another process has joined with the same group.instance.id "${config['group.instance.id'] ?? ''}", which must be unique in the group`,
 };
 
-/** An error that only a person can correct. */
+/** Creates the BROKER_ERROR for a permanent error code, with advice on how to fix it. */
 function groupFailure(
   request: MemberRequest,
   code: number,

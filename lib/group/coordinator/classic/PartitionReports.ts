@@ -7,14 +7,15 @@ import type { OldPartitions, PartitionCounts } from '../../OldPartitions';
 import { decodeReport, encodeReport, mergeReports, type PartitionReport } from './knownPartitions';
 
 /**
- * Shares `OldPartitions` in a classic group. Each member tells the leader its counts when it joins, and the leader passes on what the
- * oldest of them knows. Leaders of other clients ignore this; then each member uses what it knows itself.
+ * Shares the partition counts of `OldPartitions` among the members of a classic group, so that all agree on which
+ * partitions were added later. Each member reports its counts in JoinGroup, and the leader passes on the counts of the
+ * oldest member. Leaders from other client libraries ignore the reports, and each member then uses its own counts.
  */
 export class PartitionReports {
   readonly #context: Context;
   readonly #old: OldPartitions;
   readonly #store: OffsetStore;
-  /** Those of this member's last report. */
+  /** The topics in this member's latest report. */
   #topics: ReadonlySet<string> = new Set();
 
   constructor(context: Context, old: OldPartitions, store: OffsetStore) {
@@ -23,21 +24,22 @@ export class PartitionReports {
     this.#store = store;
   }
 
-  /** What this member tells the leader. */
+  /** Encodes this member's partition counts, to be sent to the leader as JoinGroup user data. */
   report(topics: readonly string[]): Buffer {
     this.#topics = new Set(topics);
     return encodeReport({ known: this.#old.countsOf(topics), hasJoinedBefore: this.#old.hasClaimed });
   }
 
   /**
-   * As the leader: what to tell the members that would start a partition at the wrong place, by member id. The others are told nothing,
-   * because brokers refuse consumers with `group.protocol=consumer` while any assignment of the group has user data.
+   * Runs on the leader. Returns the merged partition counts for each member that would otherwise start a partition at
+   * the wrong offset, by member id. Other members get no user data, because brokers refuse consumers with
+   * `group.protocol=consumer` while any assignment in the group has user data.
    */
   async corrections(
     userData: ReadonlyMap<string, Buffer>,
     existing: ReadonlyMap<string, readonly number[]>,
   ): Promise<ReadonlyMap<string, Buffer>> {
-    // The group waits, and may be large. Most of its members send the same report.
+    // Decode identical reports only once. The group is waiting and may be large, and most members send the same report.
     const alike = groupBy(userData, ([, bytes]) => bytes.toString('latin1')).values();
     const reports = [...alike].flatMap((members) => {
       const report = decodeReport(members[0][1]);
@@ -58,9 +60,12 @@ export class PartitionReports {
     return new Map(outdated.flatMap(({ memberIds }) => memberIds.map((id) => [id, correction])));
   }
 
-  /** As a static leader that has restarted: partitions that it had not assigned were added while it was away. */
+  /**
+   * Called when a static leader has restarted and inherits the group's assignment. Records that partitions missing from
+   * that assignment were added while the leader was down.
+   */
   inherit(assigned: ReadonlyMap<string, readonly number[]>): void {
-    // A topic without any may be an old one that the group did not subscribe to.
+    // Skip topics with no assigned partitions. They may be old topics that the group did not subscribe to.
     const counts = new Map(
       [...assigned].flatMap(([topic, { length }]) => (length > 0 ? [[topic, length]] : [])),
     );
@@ -68,15 +73,20 @@ export class PartitionReports {
     this.#old.confirm(counts);
   }
 
-  /** Takes what the leader has told this member, or the reports of all members. */
+  /**
+   * Merges partition counts from the leader's user data, or from the reports of all members, into this member's own.
+   */
   adopt(reports: readonly Buffer[]): void {
     const { known, hasJoinedBefore } = mergeReports(reports.flatMap((bytes) => decodeReport(bytes) ?? []));
-    // After its first claim, the older member may be this one.
+    // Trust an experienced member's report only before our own first assignment. After that, the report may be our own.
     if (hasJoinedBefore && !this.#old.hasClaimed) this.#old.confirm(known);
     this.#old.adopt(new Map([...known].filter(([topic]) => this.#topics.has(topic))));
   }
 
-  /** What all members together know. New members of earlier releases leave it to the leader to check the commits. */
+  /**
+   * Merges the reports of all members. Also checks the counts against the group's commits where no member has done so,
+   * because new members of earlier releases leave that to the leader.
+   */
   async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
     const merged = mergeReports(reports);
     const isChecked = (topic: string): boolean =>
@@ -87,7 +97,7 @@ export class PartitionReports {
     return { ...merged, known: new Map([...merged.known, ...checked]) };
   }
 
-  /** All of them if the offsets cannot be read. */
+  /** Returns the partitions that have no committed offset, or all partitions if the offsets cannot be read. */
   async #withoutOffset(partitions: readonly TopicPartition[]): Promise<readonly TopicPartition[]> {
     if (partitions.length === 0) return partitions;
     const offsets = await this.#store.read(partitions, this.#context.signal).catch(() => null);

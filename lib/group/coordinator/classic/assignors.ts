@@ -19,8 +19,8 @@ export interface SubscribedMember extends Claims {
 export type Partitions = ReadonlyMap<string, readonly number[]>;
 
 /**
- * The only assignor that kafkajs supports by default, a kind of `roundrobin`. Members offer it last, so that a group
- * uses it only if they have nothing else in common.
+ * The name of kafkajs's only default assignor, a variant of `roundrobin`. Members offer it last, so that a group uses
+ * it only if its members have no other assignor in common.
  */
 export const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 export const STICKY = 'sticky';
@@ -29,7 +29,9 @@ export const COOPERATIVE_STICKY = 'cooperative-sticky';
 const AS_TEXT: SubscriberOrder = (a, b) => Number(a > b) - Number(a < b);
 const ROUND_ROBIN = roundRobinAssignor(AS_TEXT, () => 0);
 
-/** Java's RangeAssignor and RoundRobinAssignor, by their names in JoinGroup. They count members, not threads. */
+/**
+ * Equivalents of Java's RangeAssignor and RoundRobinAssignor, by protocol name. They assign to members, not threads.
+ */
 const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
   ['range', rangeAssignor(AS_TEXT)],
   ['roundrobin', ROUND_ROBIN],
@@ -37,7 +39,7 @@ const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
 ]);
 
 /**
- * The partitions of each member, by member id. Members without partitions are included.
+ * Runs an assignor, and returns each member's partitions by member id. Members without partitions are included.
  *
  * @param protocolName - the assignor that the coordinator has chosen
  */
@@ -64,7 +66,10 @@ export async function assignToMembers(
   return new Map(members.map((member) => [member.memberId, byOwner.get(sortKeyOf(member)) ?? []]));
 }
 
-/** Static members keep their place in the order, and so their partitions, when they return with another member id. */
+/**
+ * Returns a member's sort key. Static members sort by instance id, so they keep their partitions when they restart with
+ * a new member id.
+ */
 function sortKeyOf({ memberId, instanceId }: SubscribedMember): string {
   return instanceId === null ? `1${memberId}` : `0${instanceId}`;
 }

@@ -12,60 +12,68 @@ import { COOPERATIVE_STICKY, STICKY } from './assignors';
 import type { GroupSession } from './GroupSession';
 import type { MemberResponse } from './MemberRequests';
 
-/** The coordinator responds to JoinGroup after the rebalance timeout at the latest; this is a margin for network latency. */
+/**
+ * Added to the rebalance timeout to allow for network latency. The coordinator answers JoinGroup within that timeout.
+ */
 const MARGIN_MS = 5_000;
 /**
- * How long a shutdown waits for the response to the first join. Only that contains the member id, without which this member cannot
- * leave the group, and others would wait for it until its session ends.
+ * How long a shutdown waits for the response to the first JoinGroup. The member needs the member id in that response to
+ * leave the group; otherwise the other members would wait for its session to time out.
  */
 const LEAVE_GRACE_MS = 3_000;
-/** Between joins. The first repeat needs no pause, because a rebalance often follows another. */
+/** The backoff between join retries. The first retry is immediate, because one rebalance often follows another. */
 const BACKOFF = { firstMs: 100, maxMs: 700 };
-/** After this many joins in a row without an assignment, the attempt fails and is reported. */
+/** After this many consecutive joins without an assignment, the rebalance attempt fails. */
 const MAX_JOINS = 10;
-/** The member id of a static member is its `group.instance.id`, followed by this. */
+/** Matches the suffix that the coordinator appends to `group.instance.id` to form a static member's id. */
 const UUID_SUFFIX = /-[\da-f-]{36}$/;
 
-/** What the leader knows about its group. */
+/** The information that the group leader needs to assign partitions. */
 export interface LedGroup extends Pick<JoinGroupResponse, 'members' | 'protocolName'> {
-  /** Only for a static leader that has restarted: the assignments of all members, which stay as they are. */
+  /** The existing assignments of all members, which stay unchanged. Set only for a static leader that has restarted. */
   readonly inherited?: readonly Buffer[];
-  /** Ends the join. */
+  /** Aborted when the join is cancelled. */
   readonly signal: AbortSignal;
 }
 
 export interface JoinOptions {
-  /** What this member offers. Called for each request, because it may have lost its partitions since the last one. */
+  /**
+   * Returns the protocols for a JoinGroup request. It is called for each request, because the member may have lost its
+   * partitions since the previous one.
+   */
   readonly protocols: () => readonly { readonly name: string; readonly metadata: Buffer }[];
-  /** Whether it still has any. */
+  /** Returns true if the member still owns partitions. */
   readonly hasPartitions: () => boolean;
-  /** Called before each join without a member id, which creates the group if it is missing. */
+  /** Called before each JoinGroup without a member id. Such a request creates the group if it does not exist. */
   readonly beforeNewJoin?: () => Promise<void>;
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
-  /** Divides the partitions among all members, by member id. Called if this member is the leader. */
+  /** Returns the encoded assignment of each member, by member id. Called only if this member is the leader. */
   readonly assign: (group: LedGroup) => Promise<ReadonlyMap<string, Buffer>>;
   readonly signal: AbortSignal;
 }
 
-/** This member's part of a new generation. */
+/** The result of a successful JoinGroup and SyncGroup. */
 export interface JoinedGeneration {
   readonly generationId: number;
   readonly memberId: string;
   readonly assignment: Buffer;
-  /** Whether the group's strategy may need a second round. */
+  /** True if the group uses `cooperative-sticky`, which may need a second rebalance round. */
   readonly mayNeedSecondRound: boolean;
-  /** Whether another member has assigned, and may have withheld partitions for a second round. */
+  /** True if another member is the leader, and may have withheld partitions until a second round. */
   readonly mayBePartial: boolean;
-  /** Whether another member has assigned with `sticky`. A leader of an earlier release finds no report in such a subscription. */
+  /**
+   * True if another member is the leader and uses `sticky`. A leader from an earlier release of this library does not
+   * find our partition counts in a `sticky` subscription.
+   */
   readonly reportMayBeIgnored: boolean;
-  /** Whether the brokers have assigned, because the group has members with `group.protocol=consumer`. */
+  /** True if the brokers computed the assignment, because the group has members with `group.protocol=consumer`. */
   readonly isConverted: boolean;
 }
 
 /**
- * Joins the next generation of the group: join, assign if this member is the leader, sync. After an error in either request it
- * joins again, as the coordinator's response demands.
+ * Joins the next generation of the group: sends JoinGroup, assigns the partitions if this member is the leader, and
+ * sends SyncGroup. Starts over if either response has an error that calls for a rejoin.
  */
 export async function joinGroup(session: GroupSession, options: JoinOptions): Promise<JoinedGeneration> {
   const { protocols, hasPartitions, sessionTimeoutMs, rebalanceTimeoutMs, assign, signal } = options;
@@ -107,7 +115,7 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     const generation = { ...session.identity, generationId };
     session.enter(generation);
 
-    // 2. The leader assigns the partitions. Everyone else syncs at once, and waits for that.
+    // 2. The leader assigns the partitions. Followers send SyncGroup at once, and wait there for the leader.
     const led = await groupToLead(session, joined, new Deadline(sessionTimeoutMs, signal));
     const assignments = led === null ? new Map<string, Buffer>() : await assign(led);
 
@@ -138,16 +146,16 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
   throw new ConnectorError('REBALANCE_FAILED', `the group has not settled after ${MAX_JOINS} joins`);
 }
 
-/** Whether a member id looks like one that the coordinator gives to this static member. */
+/** Returns true if the member id has the form that the coordinator generates for this `group.instance.id`. */
 export function isOfInstance(memberId: string, instanceId: string | null): boolean {
   return memberId.replace(UUID_SUFFIX, '') === instanceId;
 }
 
 /**
- * Null if another member leads, or the brokers assign.
+ * Returns the information for assigning partitions, or null if another member is the leader or the brokers assign.
  *
- * A static leader that has restarted still leads, but has forgotten what it assigned. It asks the coordinator, because
- * partitions may have been added while it was away.
+ * A static leader that has restarted is still the leader, but has forgotten what it assigned. It reads the assignments
+ * from the coordinator, so that it can detect partitions that were added while it was down.
  */
 async function groupToLead(
   session: GroupSession,
@@ -158,15 +166,16 @@ async function groupToLead(
   const { instanceId } = session.identity;
   const { signal } = deadline;
   if (leaderId === memberId && !skipAssignment) return { ...joined, signal };
-  // Brokers before Kafka 3.2 name the id that the leader had before its restart.
+  // Also compare the instance id, because brokers before Kafka 3.2 return the leader's member id from before its
+  // restart.
   if (leaderId !== memberId && !isOfInstance(leaderId, instanceId)) return null;
 
   const response = (await session.describe(deadline))?.response;
-  // The leader then assumes that no partition is assigned, so its next check starts a rebalance.
+  // The group cannot be described. Assume that nothing is assigned, so that the leader's next check starts a rebalance.
   if (response === undefined) return { ...joined, inherited: [], signal };
   // The next rebalance has begun, which SyncGroup will report.
   if (response.state !== 'Stable') return null;
-  // The id only looked like that of this member.
+  // The leader is another member, whose id only looks as if it were made from our instance id.
   if (leaderId !== memberId && response.members.some((member) => member.memberId === leaderId)) return null;
   return {
     protocolName,

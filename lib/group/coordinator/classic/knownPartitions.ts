@@ -1,9 +1,9 @@
 import type { PartitionCounts } from '../../OldPartitions';
 
-/** What a member tells the leader when it joins. */
+/** The partition counts that a member sends to the leader when it joins; see `OldPartitions`. */
 export interface PartitionReport {
   readonly known: PartitionCounts;
-  /** Whether it has been a member before. Otherwise it knows only what it found when it started. */
+  /** True if the member has had an assignment before. Otherwise its counts are only what it found at startup. */
   readonly hasJoinedBefore: boolean;
 }
 
@@ -11,13 +11,13 @@ const NONE = Buffer.alloc(0);
 
 export function encodeReport({ known, hasJoinedBefore }: PartitionReport): Buffer {
   if (known.size === 0) return NONE;
-  // Members of other releases read these field names.
+  // Do not rename these JSON fields, because members of other releases read them.
   return Buffer.from(
     JSON.stringify({ isExperienced: hasJoinedBefore, knownPartitions: Object.fromEntries(known) }),
   );
 }
 
-/** Null if the bytes are not from a client of this kind. */
+/** Decodes a report. Returns null if the bytes are not a report from this library. */
 export function decodeReport(bytes: Buffer): PartitionReport | null {
   let report: unknown;
   try {
@@ -37,10 +37,10 @@ export function decodeReport(bytes: Buffer): PartitionReport | null {
   };
 }
 
-/** The reports of all members of a group as one. The member that has been there for longest knows the smallest number. */
+/** Merges the reports of all members by taking each topic's smallest count, which comes from the oldest member. */
 export function mergeReports(reports: readonly PartitionReport[]): PartitionReport {
   const older = reports.filter(({ hasJoinedBefore }) => hasJoinedBefore);
-  // New members count only for the topics that nobody else reads.
+  // Use the counts of new members only for topics that no older member reports.
   return {
     known: new Map([...smallestIn(reports), ...smallestIn(older)]),
     hasJoinedBefore: older.length > 0,

@@ -10,36 +10,37 @@ import {
 } from '../../../kafka/protocol/consumerProtocol';
 import { COOPERATIVE_STICKY, KAFKAJS_ASSIGNOR, STICKY } from './assignors';
 
-/*
- * What a member tells the leader, for each strategy that it offers. The user data is what Java's assignor of
- * that name expects, and has our report where other clients ignore it.
+/**
+ * Encodes and decodes the subscription that a member sends in JoinGroup for each assignor. The user data has the format
+ * that Java's assignor of the same name expects, with our partition report added where other clients ignore it.
  */
 
 const GENERATION_BYTES = 4;
 
 export interface Offer {
   readonly topics: readonly string[];
-  /** See `PartitionReports`. */
+  /** The member's encoded partition counts; see `PartitionReports`. */
   readonly report: Buffer;
-  /** The partitions that this member goes on reading while it joins. */
+  /** The partitions that this member keeps consuming while it joins. */
   readonly owned: readonly TopicPartition[];
-  /** The last generation that it has joined; -1 if it has been removed since. */
+  /** The last generation that this member joined, or -1 if it has been removed from the group since. */
   readonly generation: number;
-  /** Its last assignment, which it may have released. */
+  /** This member's previous assignment, even if it has released those partitions. */
   readonly last: Claims;
-  /** See `InheritedAssignment`. */
+  /** The subscription version to encode. `InheritedAssignment` toggles it to force a rebalance. */
   readonly version: 0 | 1;
 }
 
-/** The protocols of a JoinGroup request. */
+/** Returns the protocols for a JoinGroup request. */
 export function protocolsOf(config: ResolvedConfig, offer: Offer): { name: string; metadata: Buffer }[] {
   const names = config['partition.assignment.strategy'];
-  // The leader of an eager strategy would give away partitions that a cooperative member is still reading.
+  // A cooperative member does not offer the kafkajs assignor. It is eager, so its leader would reassign partitions that
+  // this member is still consuming.
   const offered = isCooperative(config) ? names : [...names, KAFKAJS_ASSIGNOR];
   return offered.map((name) => ({ name, metadata: subscriptionFor(name, offer) }));
 }
 
-/** What a member of any client has offered for this strategy. */
+/** Decodes the subscription that a member, from any client library, has sent for the assignor `name`. */
 export function readOffer(name: string, bytes: Buffer): Pick<Offer, 'topics' | 'report'> & Claims {
   const { topics, userData, owned, generation } = decodeSubscription(bytes);
   if (name === STICKY) return { topics, ...decodeStickyData(userData) };
@@ -48,7 +49,7 @@ export function readOffer(name: string, bytes: Buffer): Pick<Offer, 'topics' | '
   return { topics, report, owned, generation: generation >= 0 ? generation : generationIn(userData) };
 }
 
-/** Empty if the subscription has none, or cannot be read. */
+/** Returns the partition report in a subscription, or an empty buffer if it has none or cannot be decoded. */
 export function reportIn(name: string, subscription: Buffer): Buffer {
   try {
     return readOffer(name, subscription).report;
@@ -67,7 +68,10 @@ function subscriptionFor(name: string, { topics, report, owned, generation, last
   return encodeSubscription({ topics, userData }, version);
 }
 
-/** Before version 2 of the subscription, Java sends only the generation here, and other clients the data of `sticky`. */
+/**
+ * Reads the generation from `cooperative-sticky` user data, for subscriptions before version 2. Java sends only the
+ * generation there, while other clients use the format of `sticky`.
+ */
 function generationIn(userData: Buffer): number {
   return userData.length === GENERATION_BYTES
     ? userData.readInt32BE()

@@ -17,16 +17,16 @@ export type MemberRequest =
   'JoinGroup' | 'SyncGroup' | 'Heartbeat' | 'LeaveGroup' | 'OffsetCommit' | 'DescribeGroups';
 
 /**
- * What a member does when the coordinator responds with an error.
+ * What a member does in reaction to the error code in a coordinator's response.
  *
- * - `accept`: nothing.
- * - `retry`: repeat the request after a pause.
+ * - `accept`: treat the request as successful.
+ * - `retry`: resend the request after a backoff.
  * - `use the new id`: join again at once with the member id in the response.
- * - `rejoin`: join the next generation. The partitions are still this member's until it has joined.
+ * - `rejoin`: join the next generation. The member keeps its partitions until it has joined.
  * - `rejoin without partitions`: a new generation has formed without this member, so its partitions are lost.
- * - `join as a new member`: the coordinator has removed this member. Its partitions are lost, and so is its member id.
- * - `stop`: another process uses the same `group.instance.id`. Rejoining would only push that one out.
- * - `fail`: a person must change something.
+ * - `join as a new member`: the coordinator has removed this member, so its partitions and its member id are lost.
+ * - `stop`: another process uses the same `group.instance.id`. Rejoining would only fence that process.
+ * - `fail`: the error is permanent, and an operator has to fix it.
  */
 export type Reaction =
   | 'accept'
@@ -38,10 +38,10 @@ export type Reaction =
   | 'stop'
   | 'fail';
 
-/** The reactions that `MemberRequests` leaves to its callers. */
+/** The reactions that `MemberRequests` returns to its callers instead of handling them itself. */
 export type Outcome = Exclude<Reaction, 'retry' | 'stop' | 'fail'>;
 
-/** The same for every request. */
+/** The reactions that apply to all request types, by error code. */
 const ALWAYS: Readonly<Record<number, Reaction>> = {
   [NONE]: 'accept',
   [UNKNOWN_MEMBER_ID]: 'join as a new member',
@@ -63,19 +63,22 @@ const REACTIONS: Readonly<Record<MemberRequest, Readonly<Record<number, Reaction
   },
   SyncGroup: { ...ALWAYS, [INCONSISTENT_GROUP_PROTOCOL]: 'rejoin' },
   Heartbeat: ALWAYS,
-  // The member leaves anyway.
+  // Treat these errors as success, because the member is leaving anyway.
   LeaveGroup: { ...ALWAYS, [UNKNOWN_MEMBER_ID]: 'accept', [FENCED_INSTANCE_ID]: 'accept' },
-  // The next owner continues from the last commit that was accepted.
+  // A refused commit needs no special handling. The next owner continues from the last accepted commit.
   OffsetCommit: ALWAYS,
   DescribeGroups: ALWAYS,
 };
 
-/** All other errors, such as those of a coordinator that is loading or has moved, may be temporary. */
+/**
+ * Returns the reaction to an error code. Unlisted codes, such as those of a coordinator that is loading or has moved,
+ * are retried.
+ */
 export function reactionTo(request: MemberRequest, errorCode: number): Reaction {
   return REACTIONS[request][errorCode] ?? 'retry';
 }
 
-/** Whether other members may own the partitions. */
+/** Returns true if the reaction means that this member was removed, so other members may own its partitions. */
 export function isRemoval(reaction: Reaction): boolean {
   return reaction === 'join as a new member' || reaction === 'rejoin without partitions';
 }

@@ -2,12 +2,14 @@ import type { Holder, Holding } from './Holder';
 import type { MemberBits } from './pools';
 
 /**
- * Moves partitions along chains of members, in which each takes one partition and gives one. Only the loads at the two
- * ends change. A member reaches itself, and those to which such a chain leads.
+ * Balances load by moving partitions along chains of members. Each member in the middle of a chain takes one partition
+ * and gives one, so only the loads at the two ends change. A member "reaches" itself, and every member to which such a
+ * chain leads.
  *
- * The floors spare most of the searching. A move leaves them true: it opens new ways only for those who reached the
- * chain, and only to members that the giver reached. The former reached the taker already, and none of the latter is
- * lighter than the taker was.
+ * Each member has a floor: a lower bound on the loads of the members that it reaches. Floors avoid most of the
+ * searching, and stay valid after a move. A move creates new chains only from members that already reached the moved
+ * chain, and so its taker, and only to members that the giver reached, none of which has a smaller load than the taker
+ * had.
  */
 export class Chains {
   readonly #holders: readonly Holder[];
@@ -22,8 +24,8 @@ export class Chains {
   }
 
   /**
-   * Moves one partition from the giver to the nearest member whose load is the giver's floor, and which is therefore
-   * the lightest that it reaches. If there is none, the floor rises.
+   * Moves one partition from `giver` along the shortest chain to a member whose load equals `giver.floor`, the lowest
+   * load that it could reach. If there is no such member, raises the floor instead.
    */
   giveOrRaiseFloor(giver: Holder): void {
     let taker = this.#search(giver);
@@ -35,7 +37,10 @@ export class Chains {
     }
   }
 
-  /** Breadth first. If it finds nobody, it raises the floors of all that it went through. */
+  /**
+   * Searches breadth-first for a reachable member whose load equals `giver.floor`. If there is none, raises the floors
+   * of all visited members and returns undefined.
+   */
   #search(giver: Holder): Holder | undefined {
     const seen = this.#seen.fill(0);
     const search = Symbol();
@@ -56,7 +61,8 @@ export class Chains {
             if (next === undefined) continue;
             next.from = holding;
             if (next.load === goal) return next;
-            // The search need not go on behind a member with a higher floor.
+            // Do not search beyond a member whose floor is above the goal, because it reaches no member with a load
+            // that low.
             if (next.floor <= goal && next !== giver) reached.push(next);
             floor = Math.min(floor, next.floor <= goal ? next.load : next.floor);
           }

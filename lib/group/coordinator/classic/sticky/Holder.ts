@@ -1,33 +1,36 @@
 import type { MemberBits } from './pools';
 
-/** A pool of topics, as the balancing sees it. */
+/** A set of topics with the same subscribers, reduced to the numbers that the balancing needs. */
 export interface Pool {
   readonly subscribers: MemberBits;
   readonly subscriberCount: number;
   /** The number of partitions without an owner. */
   readonly free: number;
-  /** For `Chains`: the last search that came here. */
+  /** Identifies the last search in `Chains` that visited this pool. */
   lastSearch: symbol | undefined;
 }
 
-/** How many partitions of a pool a member has. */
+/** How many partitions a member has from one pool (a set of topics with the same subscribers). */
 export interface Holding {
   readonly pool: Pool;
   readonly holder: Holder;
-  /** Before the balancing. */
+  /** How many of the pool's partitions the member owned before the balancing. */
   readonly owned: number;
   count: number;
 }
 
-/** A member, as the balancing sees it: numbers of partitions. */
+/** A group member during balancing. It tracks only how many partitions the member has, not which ones. */
 export class Holder {
-  /** Of the pools in which it has or owned partitions. */
+  /** The member's partition counts, for each pool in which it has or previously owned partitions. */
   readonly holdings = new Map<Pool, Holding>();
-  /** The sum of its holdings. */
+  /** The member's total number of partitions. */
   load = 0;
-  /** For `Chains`: nobody that this member reaches has a smaller load. */
+  /**
+   * A lower bound on the load of every member to which this member could pass a partition, directly or through others.
+   * Used by `Chains`.
+   */
   floor = 0;
-  /** For `Chains`: the holding through which the search came here. */
+  /** The holding through which the current search in `Chains` reached this member. */
   from: Holding | undefined = undefined;
 
   own(pool: Pool, owned: number): void {
@@ -39,7 +42,8 @@ export class Holder {
     const holding = this.holdings.get(pool) ?? { pool, holder: this, owned: 0, count: 0 };
     holding.count += count;
     this.load += count;
-    // A search tries the holdings in their order. This one goes last, so that a member gives from its pools in turn.
+    // Move this holding to the end of the map. Searches try holdings in order, so the member gives from its pools in
+    // rotation.
     this.holdings.delete(pool);
     if (holding.count > 0 || holding.owned > 0) this.holdings.set(pool, holding);
   }

@@ -6,7 +6,7 @@ export interface ClaimingMember {
   readonly memberId: string;
   readonly topics: ReadonlySet<string>;
   readonly owned: readonly TopicPartition[];
-  /** The generation in which it got them. -1: unknown. */
+  /** The generation in which the member received `owned`, or -1 if it is unknown. */
   readonly generation: number;
 }
 
@@ -14,8 +14,9 @@ export interface ClaimingMember {
 export type Plan = ReadonlyMap<string, readonly TopicPartition[]>;
 
 /**
- * For each claimed partition, by its key: the id of the claimant with the highest generation, or null if several have
- * that generation. A sole claim counts however old it is, because its member may only have missed a SyncGroup.
+ * Resolves conflicting ownership claims. Maps each claimed partition's key to the claiming member with the highest
+ * generation, or to null if there is a tie. An uncontested claim counts however old it is, because its member may only
+ * have missed a SyncGroup.
  */
 export function rightfulOwners(members: readonly ClaimingMember[]): ReadonlyMap<string, string | null> {
   const owners = new Map<string, string | null>();

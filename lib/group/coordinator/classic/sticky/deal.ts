@@ -2,24 +2,26 @@ import { groupBy } from '../../../../common/groupBy';
 import type { TopicPartition } from '../../../../common/types';
 import type { WorkSlice } from '../../../../common/WorkSlice';
 
-/** A partition, and the id of the member that has it so far. */
+/** A partition, with the id of the member that it is currently assigned to, if any. */
 export interface Placement extends TopicPartition {
   owner: string | undefined;
 }
 
 interface Taker {
   readonly memberId: string;
-  /** How many more it gets. */
+  /** How many more partitions the member should get. */
   room: number;
-  /** How many it has of the topic that is being dealt. */
+  /** How many partitions the member has of the topic that is currently being distributed. */
   ofTopic: number;
 }
 
 /**
- * Changes as few owners as possible so that each member has its number of a pool's partitions.
+ * Sets the owners in `placements` so that each member gets its target number of partitions, changing as few owners as
+ * possible.
  *
- * @param placements - the pool's partitions, sorted by topic and number
- * @param counts - by member id; they add up to the number of partitions, and every owner has one
+ * @param placements - the partitions of topics with the same subscribers, sorted by topic and partition id
+ * @param counts - the target numbers, by member id. They add up to the number of partitions, and include every current
+ *   owner.
  */
 export async function deal(
   placements: readonly Placement[],
@@ -52,8 +54,9 @@ export async function deal(
 }
 
 /**
- * Takes the same fraction from each topic, the highest numbers first. The member's streams got them in turn, so they
- * stay balanced. In a tie, the topic of which the others have released least goes first, so that takers get a mix.
+ * Takes `count` partitions away from one member: the same fraction of each topic, highest partition ids first. This
+ * keeps the member's streams balanced, because they received the partitions in rotation. Ties go to the topic that
+ * other members have released least, so that the receiving members get a mix of topics.
  */
 function release(owned: readonly Placement[], count: number, released: Map<string, number>): void {
   const ranked = [...groupBy(owned, ({ topic }) => topic)].flatMap(([topic, ofTopic]) =>
@@ -71,8 +74,8 @@ function release(owned: readonly Placement[], count: number, released: Map<strin
 }
 
 /**
- * The one with room whose `(ofTopic + 1/2) / (ofTopic + room)` is lower, or the first. Choosing so divides a topic in
- * proportion to the room that each has.
+ * Returns the member that should get the next partition: the one that still has room and has the lower
+ * `(ofTopic + 1/2) / (ofTopic + room)`, or `a` in a tie. This divides each topic in proportion to the members' room.
  */
 function preferredTaker(a: Taker, b: Taker): Taker {
   if (a.room === 0 || b.room === 0) return a.room === 0 ? b : a;

@@ -2,18 +2,18 @@ import type { WorkSlice } from '../../../../common/WorkSlice';
 import type { ClaimingMember } from './claims';
 
 /**
- * A set of members: bit `index % 32` of word `index / 32`. A large group has millions of pairs of a member and a topic,
- * and this handles 32 at once.
+ * A bit set of members: member `index` is bit `index % 32` of word `index / 32`. A large group has millions of
+ * member-topic pairs, and a bit set processes 32 of them at once.
  */
 export type MemberBits = Int32Array;
 
-/** Topics with the same subscribers. For the balance, any of their partitions is as good as another. */
+/** A set of topics with the same subscribers. For balancing, all their partitions are interchangeable. */
 export interface TopicPool {
   readonly topics: string[];
   readonly subscribers: MemberBits;
 }
 
-/** Keeps the order of the topics, and leaves out those without a subscriber. */
+/** Groups the topics by their subscribers. Keeps the order of the topics, and omits topics without subscribers. */
 export async function poolsOf(
   members: readonly ClaimingMember[],
   topics: readonly string[],

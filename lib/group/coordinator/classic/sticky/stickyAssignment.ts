@@ -11,9 +11,9 @@ import { poolsOf, sizeOf } from './pools';
 export type { ClaimingMember };
 
 /**
- * Divides the partitions as evenly as the subscriptions allow, and takes few from their owners: with equal
- * subscriptions, as few as possible. The plan includes every member, and does not depend on the order of the input. The
- * event loop keeps turning meanwhile, so that heartbeats go on.
+ * Divides the partitions as evenly as the subscriptions allow, while moving few partitions from their owners (the
+ * minimum, if all subscriptions are equal). The result includes every member, and does not depend on the order of the
+ * input. The function yields to the event loop regularly, so that heartbeats continue.
  */
 export async function stickyAssignment(
   members: readonly ClaimingMember[],
@@ -55,7 +55,10 @@ export async function stickyAssignment(
   return plan;
 }
 
-/** The partitions that exist, sorted, each with its rightful owner if that still subscribes to the topic. */
+/**
+ * Returns the existing partitions by topic, sorted. Each has its current owner, if that member still subscribes to the
+ * topic.
+ */
 async function placementsOf(
   members: readonly ClaimingMember[],
   partitions: ReadonlyMap<string, readonly number[]>,
@@ -79,13 +82,13 @@ async function placementsOf(
 /**
  * Decides how many partitions of each pool each member gets.
  *
- * The best plans are those with the smallest sum of squared loads. A plan is one of them exactly if no member reaches
- * another that has at least two partitions fewer: the difference to a better plan consists of chains, and one of them
- * must lower the sum. The second step below ends in that state.
+ * A plan is optimal if it minimises the sum of the squared loads. That is the case exactly if no member can pass a
+ * partition, directly or along a chain (see `Chains`), to a member with at least two fewer. Proof: the difference from
+ * a better plan consists of chains, and one of them must lower the sum. `takeFromHeaviest` ends in that state.
  *
- * If a best plan exists that takes nothing from an owner, the first step finds one, and the second does nothing. So an
- * unchanged group moves nothing. Nor does the second round of a cooperative rebalance, because the plan of the first
- * round is such a plan.
+ * If an optimal plan exists that takes no partition from its owner, `placeFree` finds one, and `takeFromHeaviest` does
+ * nothing. So nothing moves in an unchanged group. Nothing moves in the second round of a cooperative rebalance either,
+ * because the first round's plan is such a plan.
  */
 async function balance(holders: readonly Holder[], pools: readonly Pool[], slice: WorkSlice): Promise<void> {
   await placeFree(holders, pools, slice);
@@ -93,8 +96,9 @@ async function balance(holders: readonly Holder[], pools: readonly Pool[], slice
 }
 
 /**
- * Gives each free partition to the lightest member that it reaches while all owned partitions stay. These are the
- * cheapest augmenting paths of a flow, so the result is the most even one that takes nothing from an owner.
+ * Gives each unowned partition to the least loaded member that can receive it, directly or along a chain, without
+ * moving any previously owned partition. The chains are the cheapest augmenting paths of a flow, so the result is the
+ * most even plan that takes nothing from an owner.
  */
 async function placeFree(
   holders: readonly Holder[],
@@ -102,7 +106,7 @@ async function placeFree(
   slice: WorkSlice,
 ): Promise<void> {
   const chains = new Chains(holders, ({ count, owned }) => count > owned);
-  // Those with little choice come first, so that few have to make room later.
+  // Place the pools with the fewest subscribers first, so that fewer partitions have to be moved again later.
   for (const pool of pools.toSorted((a, b) => a.subscriberCount - b.subscriberCount)) {
     const nobody = new Holder();
     nobody.add(pool, pool.free);
@@ -114,8 +118,9 @@ async function placeFree(
 }
 
 /**
- * Lets each member, from the heaviest down, give to the lightest that it reaches, if that has at least two fewer. Each
- * move lowers the sum of squares. Floors only rise, so a member that cannot give never can later: one pass is enough.
+ * Goes through the members from the highest load down. Each passes partitions to the least loaded member that it can
+ * reach, if that member has at least two fewer. Every move lowers the sum of the squared loads. One pass is enough,
+ * because floors only rise, so a member that cannot give now cannot give later.
  */
 async function takeFromHeaviest(holders: readonly Holder[], slice: WorkSlice): Promise<void> {
   const chains = new Chains(holders, ({ count }) => count > 0);

@@ -2,8 +2,8 @@ import { keyOf } from '../../../../common/partitionNames';
 import { type ClaimingMember, type Plan, rightfulOwners } from './claims';
 
 /**
- * The plan without the partitions that another member may still be reading. That member misses them in its own
- * assignment, releases them and joins again; the next round gives them out.
+ * Returns the plan without the partitions that a different member may still be consuming. That member sees them missing
+ * from its assignment, releases them and rejoins, and the next rebalance round assigns them.
  */
 export function withhold(plan: Plan, members: readonly ClaimingMember[]): Plan {
   const owners = rightfulOwners(members);
