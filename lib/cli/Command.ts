@@ -5,29 +5,29 @@ import type { Terminal } from './Terminal';
 
 export const EXIT = {
   ok: 0,
-  /** The command has failed or was refused, or `verify` or `migrate status` has found something. */
+  /** The command failed or was refused, or `verify` or `migrate status` found a problem. */
   failed: 1,
   usage: 2,
-  /** The output is correct, but something could not be read. */
+  /** The output is correct but incomplete, because some data could not be read. */
   incomplete: 3,
   interrupted: 130,
 } as const;
 
 export interface Invocation {
   readonly values: Values;
-  /** From `--command-config` and from options. Not validated yet. */
+  /** The settings from the `--command-config` file and from command-line options. They are not validated yet. */
   readonly settings: Readonly<Record<string, unknown>>;
   readonly admin: (options?: AdminOptions) => GroupAdmin;
   readonly terminal: Terminal;
-  /** Aborted by Ctrl-C, and when printed text finds the pipe closed. */
+  /** Aborted on Ctrl-C, and when printing finds that the pipe of standard output has been closed. */
   readonly signal: AbortSignal;
 }
 
 export interface Command {
   readonly summary: string;
-  /** In addition to the common options. */
+  /** The options that the command accepts in addition to `COMMON_OPTIONS`. */
   readonly options: readonly OptionName[];
-  /** The arguments after the command's name. */
+  /** Examples for the help text. Each consists of the arguments that follow the command's name. */
   readonly examples: readonly [string, ...string[]];
   /** Resolves with the exit code. */
   run(invocation: Invocation): Promise<number>;

@@ -18,25 +18,34 @@ export interface Streams {
 
 const CLEAR_LINE = '\r\u001b[K';
 const CLEAR_SCREEN = '\u001b[H\u001b[J';
-/** How often progress is shown: in place on a terminal, and as lines in a log. Quick commands show none. */
+/**
+ * How often progress is updated: in place on a terminal, or as new lines in a log. A command that finishes within the
+ * first interval shows no progress.
+ */
 const PROGRESS_MS = { terminal: 250, log: 3_000 };
 const MAX_NOTES = 20;
 
-/** Data goes to standard output, and everything else to standard error. Text is escaped here. */
+/**
+ * The output of the command-line tool. Data goes to standard output, and everything else to standard error. Control
+ * characters in text are escaped by this class.
+ */
 export class Terminal {
   readonly logger: Logger = {
     ...silentLogger,
     warn: (message, fields) => this.noteProblem(`Warning: ${messageLine(message, fields)}`),
     error: (message, fields) => this.noteProblem(`Error: ${messageLine(message, fields)}`),
   };
-  /** Node opens standard input when it is first used. */
+  /**
+   * Holds the streams object rather than `stdin` itself, because Node opens standard input when that property is first
+   * read.
+   */
   readonly #streams: Pick<Streams, 'stdin'>;
   readonly #stdout: Output;
   readonly #stderr: Output;
   readonly #closedPipe = new AbortController();
   #progress = '';
   #timer: NodeJS.Timeout | undefined;
-  /** Whether the cursor is at the end of the progress line. */
+  /** True while a progress line is on the terminal, with the cursor at its end. */
   #isDrawn = false;
 
   constructor(streams: Streams) {
@@ -44,11 +53,11 @@ export class Terminal {
     this.#streams = streams;
     this.#stdout = stdout;
     this.#stderr = stderr;
-    // `write` rejects with the same error.
+    // Ignore `error` events, which would crash the process. `write` reports the same error by rejecting.
     for (const output of [stdout, stderr]) output.on('error', () => undefined);
   }
 
-  /** Aborted when printed text finds that its reader has gone. */
+  /** Aborted when printing fails because the process that reads standard output has closed the pipe. */
   get closedPipe(): AbortSignal {
     return this.#closedPipe.signal;
   }
@@ -57,7 +66,7 @@ export class Terminal {
     return this.#stdout.isTTY === true;
   }
 
-  /** Of standard output, as of now. */
+  /** The current width of standard output in columns, or Infinity if it is not a terminal. */
   get width(): number {
     return widthOf(this.#stdout);
   }
@@ -68,7 +77,7 @@ export class Terminal {
     return addAbortSignal(signal, stdin);
   }
 
-  /** Writes data as it is. Resolves when it has been flushed. */
+  /** Writes data to standard output without escaping it. Resolves when the data has been flushed. */
   write(data: Buffer | string): Promise<void> {
     this.endProgress();
     return new Promise((resolve, reject) =>
@@ -80,12 +89,12 @@ export class Terminal {
     return this.#show(lines.map((line) => `${printable(line)}\n`).join(''));
   }
 
-  /** On one line, so that the rounds of a watch can be read line by line. */
+  /** Prints a value as a single line of JSON, so that the output of `--watch` can be parsed line by line. */
   printJson(value: object): Promise<void> {
     return this.print([JSON.stringify(value)]);
   }
 
-  /** Starts the next round of a watch. */
+  /** Starts the next update of `--watch`: clears the screen (or prints a blank line), then prints the time. */
   newPage(): Promise<void> {
     return this.#show(`${this.isInteractive ? CLEAR_SCREEN : '\n'}${new Date().toISOString()}\n`);
   }
@@ -95,7 +104,7 @@ export class Terminal {
     this.#stderr.write(`${wrapped(printable(line), widthOf(this.#stderr)).join('\n')}\n`);
   }
 
-  /** For the library's errors and warnings, which name settings. */
+  /** Prints an error or warning from the library, adding the command-line option to each setting that it names. */
   noteProblem(line: string): void {
     this.note(withOptionNames(line));
   }
@@ -106,7 +115,7 @@ export class Terminal {
       this.note(`... and ${errors.length - MAX_NOTES} more; ${fullList} lists all.`);
   }
 
-  /** Shows the progress until there is output. */
+  /** Shows progress on standard error, until the command writes its output. */
   readonly progress = ({ step, done, total }: Progress): void => {
     this.#progress = printable(total > 1 ? `${step}: ${done} of ${total}` : step);
     if (this.#timer !== undefined) return;
@@ -126,7 +135,10 @@ export class Terminal {
     this.#clearLine();
   }
 
-  /** Unlike `write`, this resolves if the reader has closed the pipe, as `head` does. */
+  /**
+   * Writes text to standard output. Unlike `write`, it does not reject if the reader has closed the pipe, as `head`
+   * does.
+   */
   async #show(text: string): Promise<void> {
     if (this.closedPipe.aborted) return;
     try {
@@ -143,7 +155,10 @@ export class Terminal {
   }
 }
 
-/** Pipes and files have no limit. Some terminals report 0 columns. */
+/**
+ * Returns the width of an output in columns. It is Infinity for pipes and files, and for terminals that report 0
+ * columns.
+ */
 function widthOf({ isTTY = false, columns = 0 }: Output): number {
   return isTTY && columns > 0 ? columns : Infinity;
 }

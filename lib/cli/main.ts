@@ -3,11 +3,12 @@ import { setFlagsFromString } from 'node:v8';
 
 import { runCommandLine } from './runCommandLine';
 
-// On a machine with much memory, V8 lets the heap grow to several times its content before it collects garbage.
+// Limit heap growth. On a machine with plenty of memory, V8 otherwise lets the heap reach several times the size of the
+// live data before it collects garbage.
 setFlagsFromString('--heap-growing-percent=30');
 
 const stopping = new AbortController();
-// A second signal ends the process at once.
+// The first signal stops the command gracefully. The listener is then removed, so a repeated signal kills the process.
 for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => stopping.abort());
 
 void runCommandLine(process.argv.slice(2), process, stopping.signal).then(

@@ -95,7 +95,8 @@ function envelopeOf({
     offset,
     tstype: timestampType === 'append' ? 'logappend' : (timestampType ?? 'unknown'),
     ts: timestamp ?? -1,
-    // Names and values alternate, because a name may repeat.
+    // Headers are a flat list of alternating names and values rather than an object, because a name may occur more than
+    // once.
     ...(headers.length > 0 && { headers: headers.flatMap((header) => [header.key, text(header.value)]) }),
     key: text(key),
     payload: text(value),

@@ -1,21 +1,25 @@
-/** The settings that name the cluster, with their options. */
+/** The command-line options that give the cluster's address, each with the setting that it sets. */
 const ADDRESSES = [
   ['zookeeper', 'zookeeper.connect'],
   ['bootstrap-server', 'bootstrap.servers'],
 ] as const;
 
-/** The settings that options stand for. They take precedence over the file. */
+/** All command-line options that set a setting. They take precedence over the `--command-config` file. */
 export const OPTION_SETTINGS = [...ADDRESSES, ['offsets-storage', 'offsets.storage']] as const;
 
-/** As a word of its own, so not in a quoted name or a path, and with its option if that follows already. */
+/**
+ * Patterns that find the name of an address setting in a message. The name must be a separate word, not part of a
+ * quoted name or a path. If the option already follows the name, it is matched too, so that it is not added twice.
+ */
 const MENTIONS = ADDRESSES.map(([option, setting]) => ({
   pattern: new RegExp(`(?<!\\S)${setting.replace('.', '\\.')}(?=[:;,.]?(?:\\s|$))(?: \\(--${option}\\))?`),
   replacement: `${setting} (--${option})`,
 }));
 
 /**
- * The code that `GroupAdmin` shares with the connector knows no options. This makes its errors name them as those of
- * `GroupAdmin` do: `zookeeper.connect (--zookeeper)`. The setting stays, since its value may come from `--command-config`.
+ * Adds the command-line option after a setting's name in an error message, as in `zookeeper.connect (--zookeeper)`.
+ * `GroupAdmin`'s own errors already do this, but the code that it shares with the connector knows nothing of the
+ * command line. The setting's name is kept, because its value may come from `--command-config`.
  */
 export function withOptionNames(error: string): string {
   return MENTIONS.reduce((text, { pattern, replacement }) => text.replace(pattern, replacement), error);

@@ -41,7 +41,7 @@ export function portNumber(text: string): number {
   throw invalidValue('port', text, 'a port from 1 to 65535, or 0 for a free one');
 }
 
-/** In lower case, and without the brackets of an IPv6 address. */
+/** Validates a host name or IP address, and returns it in lower case and without the brackets of an IPv6 address. */
 export function hostName(name: OptionName, text: string): string {
   const host = text
     .trim()
@@ -73,14 +73,15 @@ export function maxWaitMs(text: string): number {
   throw invalidValue('max-wait', text, 'a duration such as 90s, 10m or PT1H, of at most 24 days');
 }
 
-/** The values of kcat's `-o`. */
+/** Parses the value of `--offset`, which has the same syntax as kcat's `-o`. */
 export function startPosition(text: string): Start {
   if (text === 'beginning') return 'smallest';
   if (text === 'end') return 'largest';
   const number = Math.abs(Number(text));
   if (/^-?\d+$/.test(text) && Number.isSafeInteger(number))
     return text.startsWith('-') ? { last: number } : { offset: number };
-  // As milliseconds, these are in January 1970, and would select everything.
+  // Reject what looks like a time in seconds. Read as milliseconds, it would be in January 1970 and select all
+  // messages.
   if (/^s@\d{9,10}$/.test(text)) throw invalidValue('offset', text, `milliseconds, not seconds: ${text}000`);
   const timeMs = text.startsWith('s@') ? timeIn(text.slice(2)) : Number.NaN;
   if (!Number.isNaN(timeMs)) return { timeMs: Math.max(0, timeMs) };
@@ -91,18 +92,23 @@ export function startPosition(text: string): Start {
   );
 }
 
-/** Milliseconds since 1970, a date, or a duration before now. NaN for anything else. */
+/**
+ * Parses a Unix time in milliseconds, a date, or a duration before now, and returns the time in milliseconds. Returns
+ * NaN for other text.
+ */
 function timeIn(text: string): number {
   if (/^\d+$/.test(text)) return new Date(Number(text)).getTime();
   return (dateIn(text) ?? new Date(Date.now() - (durationIn(text) ?? Number.NaN))).getTime();
 }
 
-/** Without a zone it is UTC, as in kafka-consumer-groups.sh. */
+/**
+ * Parses a date with an optional time, or returns null. The default time zone is UTC, as in kafka-consumer-groups.sh.
+ */
 function dateIn(text: string): Date | null {
   const [, day = '', time = '00:00', zoneHours = '+00', zoneMinutes = '00'] =
     DATE_TIME.exec(text.trim()) ?? [];
   const date = new Date(`${day}T${time}${zoneHours}:${zoneMinutes}`);
-  // Date would turn 30 February into 2 March.
+  // Check that the day exists, because `Date` would silently turn 30 February into 2 March.
   return day !== '' && !Number.isNaN(date.getTime()) && new Date(day).toISOString().startsWith(day)
     ? date
     : null;
@@ -115,7 +121,7 @@ function durationIn(text: string): number | null {
   return match && UNITS_MS.reduce((sum, unitMs, n) => sum + unitMs * Number(match[n + 1] ?? 0), 0);
 }
 
-/** `orders`, `orders,payments`, or `orders:0,1` for some partitions. */
+/** Parses a `--topic` value: `orders`, `orders,payments`, or `orders:0,1` to select partitions. */
 export function topicSelection(text: string): (string | TopicPartition)[] {
   if (!text.includes(':')) return topicNames(text);
   const [, topic, partitions] = /^([^:,]+):(\d{1,9}(?:, ?\d{1,9})*)$/.exec(text.trim()) ?? [];

@@ -5,7 +5,7 @@ import { didYouMean } from '../common/unknownNames';
 import { wrongArguments } from '../common/wrongArguments';
 
 export interface Option {
-  /** What its value is called in the help; a flag has none. */
+  /** The placeholder for the option's value in the help text. It is omitted for flags, which take no value. */
   readonly value?: string;
   readonly short?: string;
   readonly multiple?: true;
@@ -120,7 +120,10 @@ export function executeOf({ execute, 'dry-run': dryRun }: Values): boolean | und
   return dryRun ? false : execute;
 }
 
-/** Not in the strict mode of parseArgs, which refuses `--shift-by -5` and lets a second `--group` replace the first. */
+/**
+ * Parses and validates the arguments. The strict mode of `parseArgs` is not used, because it rejects `--shift-by -5`
+ * and silently lets a second `--group` replace the first.
+ */
 export function parseCommandLine(args: readonly string[]): {
   readonly words: readonly string[];
   readonly values: Values;

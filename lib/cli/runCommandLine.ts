@@ -41,7 +41,10 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map([
   ['consume', consume],
 ]);
 
-/** In kafka-consumer-groups.sh, the commands are options. */
+/**
+ * Maps the options that select an action in kafka-consumer-groups.sh to the equivalent commands, for a hint in the
+ * error message.
+ */
 const JVM_COMMANDS = new Map([
   ['--list', 'groups'],
   ['--members', 'members'],
@@ -59,7 +62,8 @@ export async function runCommandLine(
 ): Promise<number> {
   const terminal = new Terminal(streams);
   try {
-    // A watch ends with its reader. Other commands have done their work when they print, and keep their exit code.
+    // A closed output pipe aborts the command, which ends `--watch`. Other commands have finished their work by the
+    // time they print, so they keep their exit code.
     return await untilAnyAborted([signal, terminal.closedPipe], (ending) => run(args, terminal, ending));
   } catch (error) {
     if (signal.aborted && error === signal.reason) return EXIT.interrupted;

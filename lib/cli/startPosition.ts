@@ -7,10 +7,10 @@ import type { ZookeeperConsumerConnector } from '../ZookeeperConsumerConnector';
 import type { Start } from './optionValues';
 
 /**
- * Moves the partitions that exist at the start to this position, before they are fetched. Later ones are read from their
- * first message.
+ * Seeks the initially assigned partitions to `start` before they are fetched. Partitions that are created later are
+ * read from their first message.
  *
- * @param onFailure - gets an error that another attempt would only repeat
+ * @param onFailure - called with an error that is not retriable
  */
 export function seekAtStart(
   connector: ZookeeperConsumerConnector,
@@ -39,8 +39,8 @@ export function seekAtStart(
 }
 
 /**
- * Whether a message is at or after the start, for the messages of each partition in their order. An offset or a time may
- * lie beyond the end of the log, where no seek leads.
+ * Returns a filter that drops each partition's messages until `start` is reached. It must be called in offset order.
+ * Seeking alone is not enough, because an offset or time may lie beyond the current end of the log.
  */
 export function fromStart(start: Start): (message: Message) => boolean {
   if (typeof start === 'string' || 'last' in start) return () => true;
@@ -58,10 +58,14 @@ async function seekAll(
   partitions: readonly TopicPartition[],
   start: Start,
 ): Promise<void> {
-  // The first seek in a topic looks up all its leaders. If they ran together, each seek would do that.
+  // Seek one partition of each topic first, which looks up all leaders of that topic. If all seeks ran at once, each
+  // would repeat that lookup.
   const topics = [...groupBy(partitions, ({ topic }) => topic).values()];
   const rounds = [topics.map(([first]) => first), topics.flatMap((all) => all.slice(1))];
-  /** Resolves with the new positions. No seek may still be running when a failed attempt is repeated. */
+  /**
+   * Seeks all partitions, and resolves with their new positions. It waits for all running seeks to settle before it
+   * rejects, so that none is still in flight during a retry.
+   */
   const seekTo = async (to: (key: string) => SeekTarget['nextOffset']): Promise<Map<string, number>> => {
     for (const round of rounds) {
       const seeks = round.map((at) => connector.seek({ ...at, nextOffset: to(keyOf(at)) }));

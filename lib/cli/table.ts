@@ -4,33 +4,47 @@ import { shortened, textWidth, wrapped } from './textWidth';
 
 export interface Column<Row> {
   readonly title: string;
-  /** For a narrow terminal, as are the next two. */
+  /** A shorter title for narrow terminals. `overflow` and `dropped` also apply only if the table is too wide. */
   readonly shortTitle?: string;
   /**
-   * What happens to a text that is too long: a name gets a line `above` its row, an id is `shortened`, and the remarks of
-   * the last column go `below`. Without it, the column keeps its width.
+   * How to handle text that does not fit: print it on a line `above` its row (for names), print it `shortened` (for
+   * ids), or print it `below` the row (for remarks in the last column). If this is omitted, the column is never
+   * narrowed.
    */
   readonly overflow?: 'above' | 'shortened' | 'below';
-  /** When the column is left out: `first` if all its values are the same, or `last`, if nothing else helps. */
+  /**
+   * When the column may be dropped to save space: `first` as soon as all its values are the same, or `last` as a last
+   * resort.
+   */
   readonly dropped?: 'first' | 'last';
   readonly isNumber?: true;
-  /** Null and empty cells become `-`, so that each row has all its fields. */
+  /**
+   * Returns the content of a row's cell. Null and empty values are printed as `-`, so that every row has the same
+   * number of fields.
+   */
   readonly cell: (row: Row) => string | number | null;
 }
 
 interface Filled extends Omit<Column<never>, 'cell'> {
   readonly texts: readonly string[];
-  /** Of the cells, without the title. */
+  /** The width of the widest cell, not counting the title. */
   readonly cellWidth: number;
 }
 
-/** A longer name shifts only its own row. */
+/**
+ * In output of unlimited width, a cell wider than this does not widen its column. It only shifts the rest of its own
+ * row.
+ */
 const MAX_WIDTH = 100;
 const MIN_WIDTHS = { above: 10, shortened: 13, below: 0 };
 const EMPTY = '-';
 const GAP = '  ';
 
-/** @param width - of the terminal; Infinity for all columns in full, and one line per row */
+/**
+ * Formats rows as the lines of a text table.
+ *
+ * @param width - the width of the terminal, or Infinity to print all columns in full with one line per row
+ */
 export function tableLines<Row>(
   columns: readonly Column<Row>[],
   rows: readonly Row[],
@@ -63,7 +77,10 @@ export function tableLines<Row>(
   return [header.join(GAP), ...body].map((line) => line.trimEnd());
 }
 
-/** Gives up as little as possible: first what is the same in each row, then long titles, and at last figures. */
+/**
+ * Chooses the columns and titles that fit into `width`. It first drops columns that are the same in every row, then
+ * shortens titles, and only then drops columns with real data.
+ */
 function columnsWithin(width: number, all: readonly Filled[]): readonly Filled[] {
   if (totalOf(all.map(fullWidth)) <= width) return all;
   let columns = all.filter(({ dropped, texts }) => dropped !== 'first' || new Set(texts).add(EMPTY).size > 2);
@@ -75,13 +92,17 @@ function columnsWithin(width: number, all: readonly Filled[]): readonly Filled[]
   return columns;
 }
 
-/** Shares the room that is left among the columns that want more: names first, ids last. */
+/**
+ * Computes the column widths. Each column gets its minimum, and the remaining space goes to names first, then remarks,
+ * then ids.
+ */
 function widthsWithin(width: number, columns: readonly Filled[]): number[] {
   const widths = new Map(columns.map((column) => [column, minWidth(column)]));
   for (const kind of ['above', 'below', 'shortened']) {
     for (const column of columns.filter(({ overflow }) => overflow === kind)) {
       const room = minWidth(column) + Math.max(0, width - totalOf([...widths.values()]));
-      // Room that is too small for the longest text is better spent on the next column.
+      // Widen a column only as far as the longest text that fits completely. The rest of the space is more useful to
+      // the next column.
       const fitting = column.texts.map(textWidth).filter((one) => kind === 'shortened' || one <= room);
       const wanted = fitting.reduce((max, one) => Math.max(max, one), minWidth(column));
       widths.set(column, width === Infinity ? fullWidth(column) : Math.min(wanted, room));
@@ -111,7 +132,7 @@ function padded({ isNumber }: Filled, text: string, width: number): string {
   return isNumber ? padding + text : text + padding;
 }
 
-/** `1 member`, `2 members` */
+/** Formats a count with its noun, such as `1 member` or `2 members`. */
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

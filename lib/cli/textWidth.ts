@@ -10,7 +10,7 @@ export function textWidth(text: string): number {
     .replace(/./gu, '.').length;
 }
 
-/** Breaks at spaces. A word that is too long stays whole, so that it can be copied. */
+/** Wraps text at spaces. A word that is longer than `width` is not split, so that it can still be copied. */
 export function wrapped(text: string, width: number): string[] {
   if (textWidth(text) <= width) return [text];
   const lines: string[] = [];
@@ -23,7 +23,9 @@ export function wrapped(text: string, width: number): string[] {
   return lines;
 }
 
-/** Leaves out the middle, because ids differ at their start or at their end. */
+/**
+ * Shortens text to `width` by replacing its middle with an ellipsis, because ids differ at their start or at their end.
+ */
 export function shortened(text: string, width: number): string {
   if (textWidth(text) <= width) return text;
   const chars = Array.from(text);

@@ -10,7 +10,10 @@ import { required, usageError, type Values } from '../options';
 import { startPosition, topicNames, wholeNumber, type Start } from '../optionValues';
 import { fromStart, seekAtStart } from '../startPosition';
 
-/** The file of any consumer will do: what it says about its group is left out. */
+/**
+ * Overrides for running without `--group`. They unset all group settings, so that any consumer's properties file can be
+ * used.
+ */
 const WITHOUT_GROUP = {
   ...Object.fromEntries(
     [...ONLY_FOR_MEMBERS, 'auto.commit.enable', 'enable.auto.commit'].map((name) => [name, undefined]),
@@ -64,7 +67,7 @@ export const consume: Command = {
     }
     try {
       terminal.progress({ step: isMember ? 'joining the group' : 'connecting', done: 0, total: 0 });
-      // A missing topic would look like an empty one.
+      // With --exit-at-end, check that the topics exist, because a missing topic would look like an empty one.
       if (values['exit-at-end']) await assertTopicsExist(settings, { topics, partitions: ids }, signal);
       const partitions = topics.flatMap((topic) => ids.map((partition) => ({ topic, partition })));
       const streams = await connector.createMessageStreams(
@@ -74,7 +77,7 @@ export const consume: Command = {
       terminal.endProgress();
       await Promise.all([...streams.values()].flat().map(print));
     } catch (error) {
-      // The reader has closed the pipe, as `head` does.
+      // EPIPE is not a failure: the reader of our output has closed the pipe, as `head` does.
       if (errorCode(error) !== 'EPIPE') throw error;
     } finally {
       await connector.shutdown();
@@ -84,7 +87,7 @@ export const consume: Command = {
   },
 };
 
-/** The partitions of `-p`, and the position of `-o`. */
+/** Parses the partitions given with `-p`, and the start position given with `-o`. */
 function selectionOf(values: Values): { readonly ids: number[]; readonly start: Start | undefined } {
   const { group, partition = [], offset } = values;
   if (group !== undefined && partition.length > 0)
@@ -100,7 +103,7 @@ function selectionOf(values: Values): { readonly ids: number[]; readonly start: 
 }
 
 function settingsOf({ settings, values }: Invocation): ConnectorSettings {
-  // The connector checks them.
+  // The cast is safe, because the connector validates the settings.
   return {
     'group.membership': settings['zookeeper.connect'] === undefined ? 'coordinator' : 'zookeeper',
     ...settings,
@@ -110,7 +113,10 @@ function settingsOf({ settings, values }: Invocation): ConnectorSettings {
   } as ConnectorSettings;
 }
 
-/** Returns the loop for each stream. Exactly the messages that were written count as processed. */
+/**
+ * Returns a function that prints the messages of one stream. A message counts as processed, and so is committed, only
+ * if it was written.
+ */
 function printer(
   { values, terminal }: Invocation,
   isWanted: (message: Message) => boolean,
@@ -126,7 +132,7 @@ function printer(
   };
   return async (stream) => {
     for await (const batch of stream.batches(options)) {
-      if (left === 0) break; // another stream has printed the last one
+      if (left === 0) break; // Another stream has already reached --max-messages.
       const messages = batch.messages.filter(isWanted);
       left -= messages.length;
       await terminal.write(Buffer.concat(messages.flatMap(format)));

@@ -28,7 +28,10 @@ const PROTOCOL: Column<GroupSummary> = {
 
 const VERDICT: Column<GroupSummary> = { title: 'VERDICT', cell: ({ verdict }) => verdict };
 
-/** What one round prints without `--json`, and what it notes in any case. */
+/**
+ * The output of one update: `lines` go to standard output unless `--json` is given, and `notes` always go to standard
+ * error.
+ */
 interface Page {
   readonly lines: readonly string[];
   readonly notes: readonly string[];
@@ -149,7 +152,10 @@ function groupPage(description: GroupDescription, { values, terminal }: Invocati
   return { lines: tableLines(columns, description.partitions, terminal.width), notes };
 }
 
-/** What a rolling change of the protocol, or a restart, still waits for. */
+/**
+ * Returns notes that list the members still on the classic protocol in a KIP-848 group, and the static members that are
+ * down.
+ */
 function memberNotes({ protocol, consumers }: GroupDescription): string[] {
   const namesOf = (members: typeof consumers): string =>
     shortList(

@@ -52,7 +52,7 @@ export const removeMember: Command = {
   },
 };
 
-/** `orders:0,1;payments:0`, as in kafka-consumer-groups.sh. */
+/** Formats a member's partitions like `orders:0,1;payments:0`, as kafka-consumer-groups.sh does. */
 function assignmentOf({ partitions }: AssignedMember): string {
   return Array.from(
     groupBy(partitions, ({ topic }) => topic),

@@ -55,7 +55,7 @@ export const migrateStatus: Command = {
       ...(members.length === 0 ? [] : ['', ...tableLines(MEMBERS, members, terminal.width)]),
       ...(offsets.length === 0 ? [] : ['', ...tableLines(OFFSETS, offsets, terminal.width)]),
     ];
-    // On the way, members come and go.
+    // Do not show obstacles during a switch, because members are then expected to join and leave.
     const refusal = status.phase === status.goal ? refusalLines(status) : [];
     await print(status, invocation, [...tables, ...fitted(refusal, terminal.width)]);
     if (status.ok) return EXIT.ok;

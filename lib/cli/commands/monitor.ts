@@ -17,13 +17,16 @@ import { hostName, intervalMs, portNumber } from '../optionValues';
 import { filterOf } from './lag';
 
 const DEFAULT_HOST = '127.0.0.1';
-/** That of kafka_exporter. */
+/** The same default port as kafka_exporter. */
 const DEFAULT_PORT = '9308';
 const DEFAULT_INTERVAL = '5';
-/** Curves cover an hour, so more is probably meant as milliseconds. */
+/**
+ * The largest allowed `--interval`. The charts cover only an hour, so a larger value was probably meant as
+ * milliseconds.
+ */
 const MAX_INTERVAL_SECONDS = 900;
 
-/** The addresses that stand for all of this machine, and one that a browser can open instead. */
+/** Maps each wildcard listen address to a loopback address that a browser can open. */
 const WILDCARDS = new Map([
   ['0.0.0.0', '127.0.0.1'],
   ['::', '::1'],

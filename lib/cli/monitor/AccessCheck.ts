@@ -14,15 +14,15 @@ export function isLoopback(address: string): boolean {
   return family !== 0 && LOOPBACK.check(address, family === 6 ? 'ipv6' : 'ipv4');
 }
 
-/** Decides which requests get an answer. */
+/** Checks the host, password and method of each HTTP request to the monitor. */
 export class AccessCheck {
   readonly #isLocal: boolean;
   readonly #names: ReadonlySet<string>;
   readonly #password: Password | null;
 
   /**
-   * @param address - where the server listens
-   * @param names - its host names besides `localhost`, in lower case
+   * @param address - the IP address that the server listens on
+   * @param names - the allowed host names besides `localhost`, in lower case
    */
   constructor(address: string, names: readonly string[], password: Password | null) {
     this.#isLocal = isLoopback(address);
@@ -30,7 +30,7 @@ export class AccessCheck {
     this.#password = password;
   }
 
-  /** Null if the request may pass. */
+  /** Returns the error response for a request that is not allowed, or null if it is allowed. */
   refusalOf({ method, headers }: Pick<IncomingMessage, 'method' | 'headers'>): Reply | null {
     const { host = '', authorization } = headers;
     if (!this.#isOwn(host))
@@ -48,8 +48,9 @@ export class AccessCheck {
   }
 
   /**
-   * Any web site can point a name of its own at this server, and then read its answers in a visitor's browser. It cannot
-   * do that with an IP address. The port is not checked, because tunnels and containers change it.
+   * True if the Host header names this server. The check prevents DNS rebinding, in which a web site points its own
+   * host name at this server and reads the responses in a visitor's browser. IP addresses cannot be abused that way.
+   * The port is not checked, because tunnels and containers change it.
    */
   #isOwn(header: string): boolean {
     const [, inBrackets, plain = ''] = /^(?:\[([^\]]+)]|([^:]+))(?::\d*)?$/.exec(header.toLowerCase()) ?? [];

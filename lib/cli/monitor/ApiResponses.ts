@@ -17,10 +17,13 @@ export function plainReply(status: number, text: string, headers: Reply['headers
   return { status, type: 'text/plain; charset=utf-8', body: `${text}\n`, headers };
 }
 
-/** What the API and the metrics say after one round. Unlike the page, they never show the figures of an earlier one. */
+/**
+ * The responses of the JSON API and of `/metrics` for one poll of the cluster. Unlike the web page, they never fall
+ * back on data from an earlier poll.
+ */
 export class ApiResponses {
   readonly #result: Survey | ConnectorError;
-  /** The large answers are encoded once, and shared by all responses. */
+  /** A cache of encoded response bodies, so that each large body is encoded only once per poll. */
   readonly #encoded = new Map<string, Buffer>();
 
   constructor(result: Survey | ConnectorError) {

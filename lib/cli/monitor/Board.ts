@@ -10,13 +10,16 @@ import { needsHelp, type Events, type GroupsView, type Status } from './views';
 const CHART_POINTS = 360;
 const SPARKLINE_POINTS = 60;
 
-/** What the page shows: the groups of the latest rounds, with their history. */
+/** The state behind the monitor's web page: the groups from the latest polls, with their history. */
 export class Board {
   readonly #setup: Pick<Status, 'cluster' | 'intervalMs'>;
   readonly #groups = new Map<string, TrackedGroup>();
-  /** The curves must stay in order when the system clock is set. */
+  /**
+   * When the first successful poll arrived. It uses the monotonic clock, so that changing the system time cannot
+   * reorder the charts.
+   */
   #firstRoundMs: MonotonicMs | undefined;
-  /** The last one that has brought figures. */
+  /** The last successful poll, or null before the first one. */
   #round: Round | null = null;
   #failure: string | null = null;
 
@@ -57,7 +60,7 @@ export class Board {
     };
   }
 
-  /** Null until the cluster has been read. So is the next one. */
+  /** Returns the list of all groups. Like `groupView`, it returns null until the cluster has been read once. */
   groupsView(): GroupsView | null {
     if (this.#round === null) return null;
     const groups = Array.from(this.#groups.values(), (group) => group.row());

@@ -2,9 +2,9 @@ import type { TimeAxis } from './views';
 
 export const HISTORY_MS = 3_600_000;
 
-/** The stretch of time that curves cover, divided into steps. */
+/** The time range that a lag chart covers, divided into equal steps with one point each. */
 export interface Span extends TimeAxis {
-  /** The room for points, and how many of them are in use. */
+  /** `capacity` is the maximum number of points, and `length` is the number in use. */
   readonly capacity: number;
   readonly length: number;
   /** The number of steps from the start of the monitor to the first point. */
@@ -12,8 +12,9 @@ export interface Span extends TimeAxis {
 }
 
 /**
- * The steps start about as short as a round, so that there is something to see in the first minutes. They double whenever
- * the points are used up, until these cover an hour.
+ * Returns the time range of a chart when the monitor has run for `ageMs`. The step starts at about the poll interval,
+ * so that the chart shows something in the first minutes. It doubles whenever all points are in use, until they cover
+ * an hour.
  */
 export function spanAt(nowMs: number, ageMs: number, capacity: number, intervalMs: number): Span {
   let stepMs = HISTORY_MS / capacity;
@@ -23,11 +24,11 @@ export function spanAt(nowMs: number, ageMs: number, capacity: number, intervalM
   return { endMs: nowMs, stepMs, capacity, length, first: steps - length };
 }
 
-/** The largest lag in each step of a span; NaN where it was unknown. Its size is fixed. */
+/** A fixed-size lag history. Each point is the largest lag seen in its time step, or NaN if the lag was unknown. */
 export class Curve {
   readonly #lags: Float32Array;
   #span: Span;
-  /** Whether the last round knew the lag. */
+  /** True if the previous poll had a value for the lag. */
   #isUnbroken = false;
 
   constructor(span: Span) {
@@ -35,27 +36,27 @@ export class Curve {
     this.#lags = new Float32Array(span.capacity).fill(Number.NaN);
   }
 
-  /** Oldest first. */
+  /** The points of the curve, oldest first. */
   get lags(): number[] {
     return Array.from(this.#lags.subarray(0, this.#span.length));
   }
 
-  /** Sets the last point. A span never lies before the one of the previous call. */
+  /** Records the lag in the newest point. `span` must not be earlier than the span of the previous call. */
   record(span: Span, lag: number | null): void {
     const previous = this.#moveTo(span);
     const last = span.length - 1;
-    // A round may take longer than a step, which is not a gap in the figures.
+    // If a poll took longer than a step, fill the skipped points, so that they do not look like an outage.
     if (lag !== null && this.#isUnbroken) this.#lags.fill(lag, Math.max(0, previous + 1), last);
     if (lag !== null) this.#raise(last, lag);
     this.#isUnbroken = lag !== null;
   }
 
-  /** Notes that a round has brought nothing. */
+  /** Records that a poll failed, which leaves a gap in the curve. */
   interrupt(): void {
     this.#isUnbroken = false;
   }
 
-  /** Returns the new index of the point that was the last. */
+  /** Shifts or merges the points to fit a new span. Returns the new index of the point that was the newest. */
   #moveTo(span: Span): number {
     const { first, length, stepMs } = this.#span;
     const indexOf = (n: number): number => Math.floor(((first + n) * stepMs) / span.stepMs) - span.first;

@@ -2,10 +2,10 @@ import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
 import type { Terminal } from '../Terminal';
 
-/** Tells on standard error when errors begin and end. One that lasts is noted once. */
+/** Reports on standard error when errors begin and end. An error that persists across polls is reported only once. */
 export class ErrorNotes {
   readonly #terminal: Terminal;
-  /** Of the last round that has brought figures. */
+  /** The errors of the last successful poll, normalized by `gistOf`. */
   #known = new Set<string>();
   #isWell = true;
 
@@ -14,13 +14,13 @@ export class ErrorNotes {
   }
 
   update(result: Survey | ConnectorError): void {
-    // The watch logs a failed round itself.
+    // A failed poll is not reported here, because `watchCluster` already logs it.
     const isWell = !ConnectorError.is(result) && this.#noteNew(result.errors);
     if (isWell && !this.#isWell) this.#terminal.note('All figures are up to date again.');
     this.#isWell = isWell;
   }
 
-  /** Returns whether there are no errors. */
+  /** Prints the errors that are new since the last successful poll. Returns true if `errors` is empty. */
   #noteNew(errors: readonly string[]): boolean {
     const added = errors.filter((error) => !this.#known.has(gistOf(error)));
     this.#terminal.noteErrors(added, '/api/groups');
@@ -29,7 +29,10 @@ export class ErrorNotes {
   }
 }
 
-/** From round to round, the same problem has other times, and names its servers in another order. */
+/**
+ * Normalizes an error message for comparison. Between polls, the same error can mention different durations and list
+ * its servers in a different order.
+ */
 function gistOf(error: string): string {
   return [...new Set(error.replace(/\d+ ms/g, '').match(/[^\s;,]+/g))].sort().join(' ');
 }

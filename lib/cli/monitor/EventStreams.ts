@@ -4,29 +4,29 @@ import type { Board } from './Board';
 import { STATUS_INTERVAL_MS, type Events } from './views';
 
 const MAX_STREAMS = 200;
-/** A page that has not taken an event after this time loses its connection. It reconnects when it runs again. */
+/** A browser that has not read an event within this time is disconnected. It reconnects when its tab runs again. */
 const STUCK_MS = 60_000;
 /** Tells browsers how many milliseconds to wait before they reconnect. */
 const PREAMBLE = 'retry: 2000\n\n';
 
 interface Stream {
   readonly output: Writable;
-  /** Null for the list of groups. */
+  /** The group that the browser is showing, or null for the list of all groups. */
   readonly group: string | null;
-  /** Whether it has yet to get the latest view. */
+  /** True if the latest view has not been sent to this browser yet. */
   isBehind: boolean;
-  /** Runs while events wait to be taken. */
+  /** The timer that disconnects a stuck browser. It is set while a write is pending, and null otherwise. */
   deadline: NodeJS.Timeout | null;
 }
 
 /**
- * Sends the board to pages, as server-sent events. Each view is encoded once per round. Nothing queues up for a slow page:
- * it gets the latest view when it has taken the one before.
+ * Sends updates to browsers as server-sent events. Each view is encoded once per poll. Nothing is queued for a slow
+ * browser: when it has read one update, it gets the latest one.
  */
 export class EventStreams {
   readonly #board: Board;
   readonly #streams = new Set<Stream>();
-  /** The views of this round. */
+  /** The encoded views of the current poll, keyed by group name (null for the list of groups). */
   readonly #encoded = new Map<string | null, Buffer>();
   readonly #pulse = setInterval(() => this.#sendAll(), STATUS_INTERVAL_MS);
 
@@ -38,7 +38,7 @@ export class EventStreams {
     return this.#streams.size >= MAX_STREAMS;
   }
 
-  /** Returns the function to call when the connection has closed. */
+  /** Starts sending events to a browser. Returns a function that must be called when the connection closes. */
   open(output: Writable, group: string | null): () => void {
     const stream: Stream = { output, group, isBehind: true, deadline: null };
     this.#streams.add(stream);
@@ -47,7 +47,11 @@ export class EventStreams {
     return () => this.#drop(stream);
   }
 
-  /** @param hasFigures - false after a failed round, which changes only the status */
+  /**
+   * Sends the result of a poll to all browsers.
+   *
+   * @param hasFigures - false if the poll failed, in which case only the status is sent
+   */
   publish(hasFigures: boolean): void {
     if (hasFigures) {
       this.#encoded.clear();
@@ -86,7 +90,7 @@ export class EventStreams {
     const view = group === null ? this.#board.groupsView() : this.#board.groupView(group);
     if (view === null) return null;
     const event = encode(group === null ? 'groups' : 'group', view);
-    // A request can name any number of groups that do not exist.
+    // Cache only groups that exist, because requests can name any number of groups that do not.
     if (!('exists' in view) || view.exists) this.#encoded.set(group, event);
     return event;
   }
@@ -98,7 +102,7 @@ export class EventStreams {
   }
 }
 
-/** JSON has no line breaks, so a name cannot end the event. */
+/** Encodes a server-sent event. JSON escapes line breaks, so a group's name cannot end the event early. */
 function encode<Name extends keyof Events>(name: Name, data: Events[Name]): Buffer {
   return Buffer.from(`event: ${name}\ndata: ${JSON.stringify(data)}\n\n`);
 }

@@ -14,11 +14,11 @@ import type { AccessCheck } from './AccessCheck';
 import { EVENTS_PATH, GROUP_PARAMETER } from './views';
 
 const API_PATH = '/api/groups';
-/** It tells only that the process answers, so anybody may ask. */
+/** The liveness endpoint. It needs no password, because it only reveals that the process is responding. */
 const HEALTH_PATH = '/healthz';
 const MAX_CONNECTIONS = 500;
 const MIN_GZIP_BYTES = 500;
-/** How long a client may take to send a request, and to read a response. */
+/** The timeouts for a client to send its request, and to read the response. */
 const REQUEST_MS = 10_000;
 const REPLY_MS = 60_000;
 
@@ -45,19 +45,19 @@ const HEADERS = {
 interface Parts {
   readonly board: Board;
   readonly accessCheck: AccessCheck;
-  /** The files of the page, by their paths. */
+  /** The static files of the web page, keyed by URL path. */
   readonly assets: ReadonlyMap<string, Pick<Reply, 'type' | 'body'>>;
   readonly logger: Logger;
 }
 
-/** Serves the results of the rounds over HTTP. A request never causes one to the cluster. */
+/** Serves the results of polling the cluster over HTTP. An HTTP request never triggers a request to the cluster. */
 export class MonitorServer {
   readonly #parts: Parts;
   readonly #server: Server;
   readonly #streams: EventStreams;
-  /** Null until the first round has ended. */
+  /** The API responses for the latest poll. Null until the first poll has ended. */
   #api: ApiResponses | null = null;
-  /** The requests that wait for it. */
+  /** Callbacks of the API requests that are waiting for the first poll. */
   readonly #waiting = new Set<(api: ApiResponses) => void>();
 
   constructor(parts: Parts) {
@@ -77,7 +77,7 @@ export class MonitorServer {
     this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
-  /** Resolves with the port. */
+  /** Starts listening, and resolves with the actual port. */
   async listen(address: string, port: number): Promise<number> {
     await once(this.#server.listen(port, address), 'listening');
     this.#server.on('error', (error) => this.#parts.logger.warn('a connection was not accepted', { error }));
@@ -100,7 +100,8 @@ export class MonitorServer {
   }
 
   #handle({ method, headers, url = '' }: IncomingMessage, response: ServerResponse): void {
-    // Not with `URL`, which would drop the names `.` and `..` from the path. An absolute target overrides the header Host.
+    // Parse the target by hand, because `URL` would remove groups named `.` or `..` from the path. The host in an
+    // absolute target overrides the Host header.
     const [, host = headers.host, given = '', query] =
       /^(?:https?:\/\/([^/?]*))?([^?]*)(.*)$/is.exec(url) ?? [];
     const path = given || '/';
@@ -144,7 +145,7 @@ export class MonitorServer {
       send(response, plainReply(503, 'Too many pages are open.', { 'Retry-After': '10' }));
       return;
     }
-    // The last header keeps nginx from holding events back.
+    // X-Accel-Buffering stops nginx from buffering the events.
     response.writeHead(200, { ...HEADERS, 'Content-Type': 'text/event-stream', 'X-Accel-Buffering': 'no' });
     if (response.req.method === 'HEAD') response.end();
     else response.req.socket.once('close', this.#streams.open(response, group));
@@ -156,7 +157,7 @@ function acceptsGzip({ headers }: IncomingMessage): boolean {
   return found !== null && Number(found[1] ?? 1) > 0;
 }
 
-/** The answers of a round are shared buffers, so each is compressed once. */
+/** A cache of gzipped bodies. Responses for the same poll share a buffer, so each body is compressed only once. */
 const compressed = new WeakMap<Buffer, Buffer>();
 
 function gzipped(body: Reply['body']): Buffer {
@@ -177,7 +178,7 @@ function send(response: ServerResponse, { status, type, body: plain, headers }: 
     'Content-Type': type,
     'Content-Length': Buffer.byteLength(body),
   });
-  // A response that nobody reads would stay in memory.
+  // Close the connection if the client does not read the response, which would otherwise stay in memory.
   const deadline = setTimeout(() => response.destroy(), REPLY_MS).unref();
   response.once('close', () => clearTimeout(deadline)).end(body);
 }

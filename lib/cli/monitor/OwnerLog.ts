@@ -4,15 +4,15 @@ import { keyOf, without } from '../../common/partitionNames';
 import { HISTORY_MS } from './Curve';
 import type { Move, OwnerChange } from './views';
 
-/** The room for one change and for all changes of a group, in characters of JSON. */
+/** The size limits for one change and for all changes of a group, in characters of JSON. */
 const CHANGE_CHARS = 4_000;
 const LOG_CHARS = 20_000;
 
 type Owners = Pick<GroupDescription, 'consumers' | 'partitions'>;
 
-/** How the members and owners of a group have changed in the last hour, as far as there is room. */
+/** A size-limited log of the changes to a group's members and partition owners in the last hour. */
 export class OwnerLog {
-  /** The latest first. */
+  /** The logged changes, newest first. */
   #entries: { readonly change: OwnerChange; readonly chars: number }[] = [];
 
   get changes(): OwnerChange[] {
@@ -56,7 +56,8 @@ function newMembers(before: Owners, now: Owners): string[] {
 
 function movesOf(before: Owners, now: Owners): Move[] {
   const owners = new Map(before.partitions.map((row) => [keyOf(row), row.owner]));
-  // A group forgets a partition without an offset when its owner leaves.
+  // A partition without a committed offset disappears from the group when its owner leaves. Treat that as a move to no
+  // owner.
   const dropped = without(before.partitions, now.partitions).map((row) => ({ ...row, owner: null }));
   const moved = [...now.partitions, ...dropped].flatMap((row) => {
     const from = owners.get(keyOf(row)) ?? null;

@@ -12,19 +12,22 @@ import { sparklineOf, type GroupRow, type GroupView, type PartitionRow, type Tim
 const MAX_ERRORS = 20;
 const MAX_FINDINGS = 100;
 
-/** A round that has brought figures. */
+/** A successful poll of the cluster. */
 export interface Round {
   readonly survey: Survey;
-  /** The spans of the chart of a group, and of sparklines. */
+  /** The time ranges of a group's large chart (`fine`) and of the sparklines (`coarse`). */
   readonly fine: Span;
   readonly coarse: Span;
 }
 
-/** A group with its history. While a source of its figures is silent, it keeps the last ones, for up to an hour. */
+/**
+ * A group with its history. If a server that has its data stops responding, the last known data is kept for up to an
+ * hour.
+ */
 export class TrackedGroup {
   #report: GroupReport;
   #readAtMs: number;
-  /** Why the figures are old; null if they are those of the last round. */
+  /** The errors that explain why the data is stale. Null if the data comes from the latest poll. */
   #staleness: readonly string[] | null = null;
   readonly #chart: Curve;
   readonly #sparkline: Curve;
@@ -40,8 +43,10 @@ export class TrackedGroup {
   }
 
   /**
-   * @param report - undefined if the round has not found the group
-   * @returns false if the group is gone
+   * Updates the group with the result of a poll.
+   *
+   * @param report - undefined if the poll did not find the group
+   * @returns false if the group no longer exists
    */
   update(report: GroupReport | undefined, round: Round): boolean {
     const { atMs, unlisted, errors } = round.survey;
@@ -61,7 +66,7 @@ export class TrackedGroup {
     return true;
   }
 
-  /** Notes that a round has brought nothing. */
+  /** Records that a poll failed, which leaves a gap in all of the group's curves. */
   interrupt(): void {
     this.#chart.interrupt();
     this.#sparkline.interrupt();
@@ -106,7 +111,7 @@ export class TrackedGroup {
       partitions: [...groupBy(partitions, keyOf)]
         .sort(([, [a]], [, [b]]) => urgencyOf(b) - urgencyOf(a) || (b.lag ?? -1) - (a.lag ?? -1))
         .flatMap(([key, rows]) =>
-          // The curve is that of the offset that counts.
+          // If a partition has two rows, only the first gets the curve, because it has the offset that is in effect.
           rows.map((row, n) =>
             partitionRow(row, owners.get(row.owner), n === 0 ? this.#partitions.get(key) : undefined),
           ),
@@ -148,7 +153,10 @@ export function shownErrors(errors: readonly string[]): string[] {
   return errors.slice(0, MAX_ERRORS).map(withOptionNames);
 }
 
-/** Members that come into sight have not joined, and those that go out of sight have not left. */
+/**
+ * True if report `one` has data from ZooKeeper or the coordinator that `other` failed to get. The members of such
+ * reports must not be compared, because an outage would look like members leaving and joining.
+ */
 function seesMore(one: GroupReport, other: GroupReport): boolean {
   return one.sources.some((source) => source !== 'logs' && other.silent.includes(source));
 }
@@ -161,7 +169,7 @@ function catchUpSeconds({ lag, trend, verdict }: GroupSummary): number | null {
 }
 
 function urgencyOf({ marks }: PartitionDescription): number {
-  // All partitions of a job without members are unowned, so each further mark counts.
+  // Count the flags rather than test for any, because in a group without members every partition is flagged as unowned.
   return marks.filter((mark) => mark !== 'stale-offset' && mark !== 'stores-differ').length;
 }
 

@@ -10,7 +10,7 @@ export interface Asset {
   readonly body: string;
 }
 
-/** By the path in their URL. */
+/** The static files of the web page, keyed by URL path. */
 export type Assets = ReadonlyMap<string, Asset>;
 
 const FILES = [
@@ -20,11 +20,17 @@ const FILES = [
   { url: '/icon.svg', name: 'icon.svg', type: 'image/svg+xml' },
 ];
 
-/** The sources in a clone, and their bundle in the package. */
+/**
+ * The directory of the web page. It holds the sources in a clone of the repository, and the bundle in the published
+ * package.
+ */
 const PAGE = path.join(__dirname, 'page');
 const BUNDLE_LIMIT_MS = 120_000;
 
-/** Reads the files of the page. Where the TypeScript sources run, it bundles them first, as `npm run build` does. */
+/**
+ * Reads the files of the web page. When running from the TypeScript sources, it bundles them first, as `npm run build`
+ * does.
+ */
 export async function loadAssets(): Promise<Assets> {
   if (path.extname(__filename) !== '.ts') return readAssets(PAGE);
   const folder = await mkdtemp(path.join(tmpdir(), 'zkconsumer-page-'));

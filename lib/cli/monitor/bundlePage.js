@@ -1,4 +1,4 @@
-/** `node bundlePage.js FOLDER`: writes the files that the browser gets. It is not part of the package. */
+/** `node bundlePage.js FOLDER` bundles the web page into FOLDER. This script is not part of the published package. */
 const { readFileSync } = require('node:fs');
 const path = require('node:path');
 

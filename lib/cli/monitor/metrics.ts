@@ -4,7 +4,10 @@ import type { GroupDescription } from '../../admin/types';
 import { groupBy } from '../../common/groupBy';
 import { keyOf } from '../../common/partitionNames';
 
-/** Those that start with `kafka_` have the names and labels of kafka_exporter. All are gauges. */
+/**
+ * The help text of each metric. All are gauges. The `kafka_*` metrics have the same names and labels as in
+ * kafka_exporter.
+ */
 const HELP = {
   zkconsumer_up: 'Whether the last round has reached ZooKeeper or the brokers.',
   zkconsumer_errors: 'The number of reasons why figures of the last round are missing.',
@@ -28,13 +31,17 @@ const HELP = {
 
 type Name = keyof typeof HELP;
 
-/** Leaves out a value that is unknown. */
+/** Adds a sample to the output. A null value is skipped. */
 type Add = (name: Name, labels: string, value: number | null) => void;
 
-/** The text format of Prometheus. */
+/** The Content-Type of the Prometheus text format. */
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** @param survey - null after a failed round, since old figures would hide a growing lag from alerts */
+/**
+ * Formats the result of a poll in the Prometheus text format.
+ *
+ * @param survey - null after a failed poll. Older data is not served, because it would hide a growing lag from alerts.
+ */
 export function metricsOf(survey: Survey | null): string {
   const lines = new Map<string, string[]>(Object.keys(HELP).map((name) => [name, []]));
   const add: Add = (name, labels, value) => {
@@ -76,7 +83,8 @@ function addGroup(add: Add, description: GroupDescription): void {
     );
   const current = partitions.filter(({ marks }) => !marks.includes('stale-offset'));
   for (const [topic, ofTopic] of groupBy(current, (row) => row.topic)) {
-    // If the stores differ, a partition has two rows, and the first one counts.
+    // If ZooKeeper and Kafka hold different offsets, a partition has two rows. The first has the offset that is in
+    // effect.
     const counted = Array.from(groupBy(ofTopic, keyOf).values(), ([row, second]) => {
       const labels = labelsOf({ consumergroup, partition: row.partition, topic });
       add('kafka_consumergroup_current_offset', labels, row.currentOffset);

@@ -10,11 +10,11 @@ import { usageError } from '../options';
 export const PASSWORD_VARIABLE = 'ZKCONSUMER_PASSWORD';
 const MAX_FILE_BYTES = 1024;
 
-/** Keeps only a hash, so that nothing can print the password. */
+/** The monitor's password. Only a hash is stored, so that the password cannot be printed by accident. */
 export class Password {
   readonly #hash: Buffer;
 
-  /** @param source - for errors, which never show the text */
+  /** @param source - where the password came from, for error messages, which never show the password itself */
   constructor(text: string, source: string) {
     const password = text.trim();
     if (password === '') throw usageError(`${source} is empty; expected a password`);
@@ -24,7 +24,9 @@ export class Password {
     this.#hash = hashOf(password);
   }
 
-  /** Whether a header `Authorization` has the password, with any user name. The time does not depend on the password. */
+  /**
+   * True if an `Authorization` header contains the password, with any user name. The comparison takes constant time.
+   */
   isIn(authorization: string | undefined): boolean {
     const [, encoded = ''] = /^Basic +(\S+)$/i.exec(authorization ?? '') ?? [];
     const pair = textOf(Buffer.from(encoded, 'base64'));
@@ -32,7 +34,9 @@ export class Password {
   }
 }
 
-/** From the file, which may be a pipe, or else from the environment. Null if there is none. */
+/**
+ * Reads the password from `file` (which may be a pipe), or else from the environment. Returns null if neither is given.
+ */
 export async function loadPassword(file: string | undefined, signal: AbortSignal): Promise<Password | null> {
   if (file === undefined) {
     const text = process.env[PASSWORD_VARIABLE];
@@ -50,19 +54,25 @@ export async function loadPassword(file: string | undefined, signal: AbortSignal
   return new Password(textOfFile(bytes), source);
 }
 
-/** PowerShell and Notepad write UTF-16 with a byte order mark. `trim` removes the mark. */
+/**
+ * Decodes the password file, which PowerShell and Notepad may write as UTF-16 with a byte order mark. The mark is left
+ * in the result, and is removed later by `trim`.
+ */
 function textOfFile(bytes: Buffer): string {
   const mark = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : '';
   if (mark === 'feff') return bytes.swap16().toString('utf16le');
   return mark === 'fffe' ? bytes.toString('utf16le') : textOf(bytes);
 }
 
-/** Older editors and HTTP clients use ISO-8859-1. */
+/**
+ * Decodes bytes as UTF-8, or as ISO-8859-1 if they are not valid UTF-8, because older editors and HTTP clients use that
+ * encoding.
+ */
 function textOf(bytes: Buffer): string {
   return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
 }
 
-/** Systems differ in whether `é` is one character or two. */
+/** Hashes text after Unicode normalization, because systems differ in whether `é` is one code point or two. */
 function hashOf(text: string): Buffer {
   return createHash('sha256').update(text.normalize()).digest();
 }

@@ -1,20 +1,27 @@
 import type { Finding, GroupSummary, MemberDescription, PartitionDescription } from '../../admin/types';
 
 /*
- * What the server of `zkconsumer monitor` and its page agree on. The browser runs this file, so it imports only types.
+ * The types and constants shared by the server of `zkconsumer monitor` and its web page. This file also runs in the
+ * browser, so it may import only types.
  *
- * Each event carries a whole view. So a page that is slow, or has lost its connection, needs only the latest one.
- * Times are milliseconds since 1970 on the server's clock.
+ * Each event carries a complete view, so a browser that is slow or has reconnected needs only the latest event. Times
+ * are milliseconds since the Unix epoch, on the server's clock.
  */
 
-/** `/` shows all groups, and `/?group=NAME` one. In a path, browsers would drop the names `.` and `..`. */
+/**
+ * The query parameter that selects a group, as in `/?group=NAME`. The name is not part of the path, because browsers
+ * would remove the names `.` and `..` from it.
+ */
 export const GROUP_PARAMETER = 'group';
-/** The server-sent events of a view. It takes the same parameter. */
+/** The path of the server-sent events. It also takes `GROUP_PARAMETER`, to select the view. */
 export const EVENTS_PATH = '/events';
-/** The longest pause between two events `status`. A much longer one means that the connection is dead. */
+/** The longest interval between two `status` events. A much longer silence means that the connection is dead. */
 export const STATUS_INTERVAL_MS = 5_000;
 
-/** The data of each event, as one line of JSON. A stream starts with `status`, followed by its view once the cluster was read. */
+/**
+ * The payload of each event, sent as one line of JSON. A stream starts with `status`. The `groups` or `group` event
+ * follows as soon as the cluster has been read.
+ */
 export interface Events {
   readonly status: Status;
   readonly groups: GroupsView;
@@ -23,46 +30,61 @@ export interface Events {
 
 export interface Status {
   readonly nowMs: number;
-  /** When the last round that brought figures began; null before the first one. */
+  /** When the last successful poll of the cluster began, or null if there has been none. */
   readonly readAtMs: number | null;
-  /** The pause between two rounds. */
+  /** The pause between two polls of the cluster. */
   readonly intervalMs: number;
-  /** The addresses of ZooKeeper and the brokers, as they were given, and the filters. */
+  /**
+   * A label for the header: the addresses of ZooKeeper and the brokers as the user gave them, and any group or topic
+   * filter.
+   */
   readonly cluster: string;
-  /** Why the last round has brought nothing; null if it has brought figures. */
+  /** The error message if the last poll failed completely, and otherwise null. */
   readonly failure: string | null;
-  /** Why some figures of the last round are missing or old. At most 20. */
+  /** The errors that made some data of the last poll missing or stale. At most 20 are listed. */
   readonly errors: readonly string[];
 }
 
-/** The times of the points of curves. They span the last hour, or less if the server is younger. */
+/** The time axis of a lag curve. It covers the last hour, or less if the server has not been running that long. */
 export interface TimeAxis {
-  /** Of the last point. */
+  /** The time of the last point. */
   readonly endMs: number;
   readonly stepMs: number;
 }
 
-/** The lag at up to 60 points, oldest first, as one character each. {@link fractionsOf} reads it. */
+/**
+ * A compact lag history of up to 60 points, oldest first, encoded as one character each. {@link fractionsOf} decodes
+ * it.
+ */
 export type Sparkline = readonly [max: number, levels: string];
 
 export interface GroupRow extends GroupSummary {
   readonly topics: readonly string[];
-  /** Those that a running group has offsets in, but that no member subscribes to. */
+  /** The topics that a running group has offsets in, but that no member subscribes to. */
   readonly unsubscribed: readonly string[];
-  /** Its lag is only what arrives between two commits. Then the trend says nothing. */
+  /** True if the group's lag is only what arrives between two commits. The trend is then meaningless. */
   readonly isKeepingUp: boolean;
-  /** When the lag will be 0 at the present trend. 0 without lag; null unless the group is catching up. */
+  /**
+   * The seconds until the lag reaches 0 at the current trend. It is 0 if there is no lag, and otherwise null unless the
+   * group is catching up.
+   */
   readonly catchUpSeconds: number | null;
-  /** How many partitions have the marks `unowned` and `standing-still`, and how many findings `verify` has. */
+  /**
+   * The numbers of partitions that are flagged `unowned` and `standing-still` (stalled), and the number of findings of
+   * `verify`.
+   */
   readonly unowned: number;
   readonly stalled: number;
   readonly findings: number;
-  /** Null if the figures are those of the last round. Otherwise the group cannot be read now, and they are from this time. */
+  /**
+   * If the group cannot be read at the moment, the time at which its data was last read. Null if the data is from the
+   * latest poll.
+   */
   readonly staleSinceMs: number | null;
   readonly curve: Sparkline;
 }
 
-/** Whether the page shows something of the group in red. */
+/** True if the group has a problem that the page shows in red. */
 export function needsHelp({ verdict, outOfRange, unowned, state }: GroupRow): boolean {
   return (
     verdict === 'stalled' ||
@@ -73,16 +95,19 @@ export function needsHelp({ verdict, outOfRange, unowned, state }: GroupRow): bo
 }
 
 export interface GroupsView {
-  /** The worst first. */
+  /** The groups, in the worst condition first. */
   readonly groups: readonly GroupRow[];
   readonly axis: TimeAxis;
 }
 
-/** The fields of a `PartitionDescription`. A list, because a group may have thousands. */
+/**
+ * The fields of a `PartitionDescription` as a tuple, which keeps the JSON small for groups with thousands of
+ * partitions.
+ */
 export type PartitionRow = readonly [
   topic: string,
   partition: number,
-  /** An index of `owners`. */
+  /** An index into `GroupView.owners`, or null if the partition has no owner. */
   owner: number | null,
   currentOffset: number | null,
   logEndOffset: number | null,
@@ -96,29 +121,29 @@ export type PartitionRow = readonly [
 ];
 
 export interface Owner {
-  /** A consumer thread in ZooKeeper groups, a member id in coordinator groups. */
+  /** The owner's name: a consumer thread id in ZooKeeper groups, or a member id in coordinator groups. */
   readonly name: string;
-  /** An index of `members`; null if no live member is behind it. */
+  /** An index into `GroupView.members`, or null if the owner is not a live member. */
   readonly member: number | null;
 }
 
-/** What has happened between two rounds. */
+/** The changes to a group's members and partition owners between two polls. */
 export interface OwnerChange {
   readonly atMs: number;
-  /** The ids of members. */
+  /** The ids of the members that joined, and of those that left. */
   readonly joined: readonly string[];
   readonly left: readonly string[];
   readonly moves: readonly Move[];
-  /** How many more joins, leaves and moves there were than these lists have room for. */
+  /** The number of further joins, leaves and moves that were omitted to limit the size. */
   readonly omitted: number;
 }
 
-/** Partitions of one topic that went from one owner to another. Null is nobody. */
+/** Partitions of one topic that moved from one owner to another. A null `from` or `to` means no owner. */
 export interface Move {
   readonly from: string | null;
   readonly to: string | null;
   readonly topic: string;
-  /** Such as `0-3, 7`. */
+  /** The partition numbers as ranges, such as `0-3, 7`. */
   readonly partitions: string;
 }
 
@@ -129,32 +154,45 @@ export interface GroupView {
   readonly history: TimeAxis & { readonly lags: readonly (number | null)[] };
   readonly members: readonly MemberDescription[];
   readonly owners: readonly Owner[];
-  /** Those that are unowned, stalled or out of range first, then the largest lag. If the stores differ, a partition has a row for each. */
+  /**
+   * The partitions: first those that are unowned, stalled or out of range, then by descending lag. If ZooKeeper and
+   * Kafka hold different offsets, a partition has a row for each.
+   */
   readonly partitions: readonly PartitionRow[];
-  /** Of the sparklines. */
+  /** The time axis of the partitions' sparklines. */
   readonly axis: TimeAxis;
-  /** Those of the last hour, the latest first. */
+  /** The changes of members and owners in the last hour, newest first. */
   readonly changes: readonly OwnerChange[];
   readonly assignor: string | null;
-  /** The first 100; `summary.findings` counts all. */
+  /** The first 100 findings of `verify`. `summary.findings` has the total number. */
   readonly findings: readonly Finding[];
   /** Where the group's offsets are; null if it has none. */
   readonly store: PartitionDescription['store'];
-  /** Why something is missing or old. At most 20. */
+  /** The errors that made some of the group's data missing or stale. At most 20 are listed. */
   readonly errors: readonly string[];
 }
 
-/** The stream stays open, and sends the group when it appears. */
+/**
+ * Sent instead of a `GroupView` if the group does not exist. The event stream stays open, and sends the group once it
+ * appears.
+ */
 export interface MissingGroup {
   readonly exists: false;
 }
 
-/** The characters from `0` to `o` stand for 64 levels from no lag to `max`. */
+/**
+ * Sparklines are encoded with the characters `0` (code 48) to `o`, which stand for 64 levels from no lag to the
+ * maximum.
+ */
 const LOWEST = 48;
 const TOP_LEVEL = 63;
 const UNKNOWN = ' ';
 
-/** @param lags - NaN where the lag was unknown */
+/**
+ * Encodes a lag history as a `Sparkline`.
+ *
+ * @param lags - the points, oldest first, with NaN where the lag was unknown
+ */
 export function sparklineOf(lags: readonly number[]): Sparkline {
   const max = lags.reduce((largest, lag) => (lag > largest ? lag : largest), 0);
   const levelOf = (lag: number): string =>

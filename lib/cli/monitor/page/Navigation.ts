@@ -1,22 +1,25 @@
 import { queryOf, routeOf, urlOf, withSearch, type Route } from './route';
 
-/** Where the user was in a view. */
+/** The scroll position and focus that the user had in a view, to be restored on going back. */
 interface Place {
   readonly scrollY: number;
-  /** The target of the link that had the focus. */
+  /** The `href` of the focused link, or null if no link had the focus. */
   readonly link: string | null;
 }
 
-/** Follows links and the browser's history without loading the page again, and keeps the URL up to date. */
+/** Handles link clicks and the browser's history without reloading the page, and keeps the URL up to date. */
 export class Navigation {
   #route = routeOf(location.search);
-  /** By the query of their view. */
+  /** The saved scroll position and focus of each visited view, keyed by its query string. */
   readonly #places = new Map<string, Place>();
-  /** What is left to do when the view has its content. */
+  /**
+   * The pending action that sets the focus and scroll position once the new view has been rendered. Null if there is
+   * none.
+   */
   #arrival: (() => void) | null = location.hash === '' ? null : showTarget;
 
   constructor(onChange: () => void) {
-    // The browser would scroll before the figures are there.
+    // Restore the scroll position ourselves, because the browser would do it before the data has loaded.
     history.scrollRestoration = 'manual';
     document.addEventListener('click', (event) => {
       const url = followedUrl(event);
@@ -49,7 +52,10 @@ export class Navigation {
     return this.#route;
   }
 
-  /** Call it when the view has its content. The first call after a step sets the focus and the scroll position. */
+  /**
+   * Call this when the view has been rendered with data. The first call after a navigation sets the focus and scroll
+   * position.
+   */
   arrive(): void {
     this.#arrival?.();
     this.#arrival = null;
@@ -62,7 +68,10 @@ export class Navigation {
   }
 }
 
-/** Null unless this is a plain click on a link to a view. */
+/**
+ * Returns the URL of the clicked link. Returns null unless the click is on a link within the page, without modifier
+ * keys.
+ */
 function followedUrl({ target, ctrlKey, metaKey, shiftKey, altKey }: MouseEvent): string | null {
   if (ctrlKey || metaKey || shiftKey || altKey || !(target instanceof Element)) return null;
   return target.closest('a[href^="./"]')?.getAttribute('href') ?? null;

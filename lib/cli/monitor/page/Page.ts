@@ -14,7 +14,7 @@ import { sorted } from './parts/sorting';
 import { SteadyOrder } from './parts/SteadyOrder';
 import { emptyState } from './parts/text';
 
-/** Shows the view that the URL names, with the latest figures. */
+/** Renders the view that the URL selects, with the latest data. */
 export class Page {
   readonly #root: Element;
   readonly #content = document.createElement('div');
@@ -57,7 +57,7 @@ export class Page {
     if (this.#figures.hasView) this.#navigation.arrive();
   }
 
-  /** All but the view: this changes with each second. */
+  /** Renders the header and warnings around the view. It runs every second, because they show the age of the data. */
   #drawFrame(): void {
     const figures = this.#figures;
     const main = h(

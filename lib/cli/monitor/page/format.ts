@@ -1,4 +1,4 @@
-/** Stands for a figure that is unknown. */
+/** The text shown for an unknown value. */
 export const UNKNOWN = '–';
 
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
@@ -9,22 +9,22 @@ export function count(value: number | null): string {
   return value === null ? UNKNOWN : WHOLE.format(value);
 }
 
-/** Such as `12.3K`. */
+/** Formats a number compactly, such as `12.3K`. */
 export function shortCount(value: number): string {
   return SHORT.format(value);
 }
 
-/** In full as long as that fits into a column. */
+/** Formats a lag with all its digits, or compactly if it is too large for a table column. */
 export function lagCount(lag: number | null): string {
   return lag !== null && lag >= 1e8 ? shortCount(lag) : count(lag);
 }
 
-/** Such as `1 member` and `2 members`. */
+/** Formats a count with its noun, such as `1 member` or `2 members`. */
 export function counted(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
 }
 
-/** Such as `45 s`, `12 min` and `3 h 5 min`. */
+/** Formats a duration, such as `45 s`, `12 min` or `3 h 5 min`. */
 export function duration(seconds: number | null): string {
   if (seconds === null) return UNKNOWN;
   const whole = Math.max(0, Math.round(seconds));
@@ -35,13 +35,13 @@ export function duration(seconds: number | null): string {
   return `${count(minutes / (24 * 60))} days`;
 }
 
-/** Messages per second, with their sign. */
+/** Formats a rate in messages per second with its sign, such as `+12/s`. */
 export function rate(perSecond: number): string {
   const size = Math.abs(perSecond);
   return `${perSecond < 0 ? '−' : '+'}${size < 10 ? String(Number(size.toPrecision(2))) : shortCount(Math.round(size))}/s`;
 }
 
-/** Such as `14:05:09`, in the browser's time zone. */
+/** Formats a time of day in the browser's time zone, such as `14:05:09`. */
 export function clock(ms: number): string {
   return CLOCK.format(ms);
 }

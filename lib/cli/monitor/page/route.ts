@@ -1,6 +1,6 @@
 import { GROUP_PARAMETER } from '../views';
 
-/** The lists that come in pages. Each name is a parameter of the URL, and the id of the list's heading. */
+/** The paginated lists. Each name is both the URL parameter for the page number and the id of the list's heading. */
 const LISTS = ['groups', 'members', 'partitions', 'changes'] as const;
 const SEARCH_PARAMETER = 'search';
 const SORT_PARAMETER = 'sort';
@@ -8,15 +8,18 @@ const HIDE_PARAMETER = 'hide';
 
 export type List = (typeof LISTS)[number];
 
-/** All that a URL says. */
+/** The state of the page that is encoded in its URL. */
 export interface Route {
-  /** Null for the list of all groups. */
+  /** The group to show, or null for the list of all groups. */
   readonly group: string | null;
   readonly search: string;
-  /** A column of the view's table, after a `-` for the largest first. Empty for the worst first. */
+  /**
+   * The column to sort by, prefixed with `-` for descending order. An empty string means the default order, worst
+   * first.
+   */
   readonly sort: string;
   readonly hidesStopped: boolean;
-  /** From 1, which is the default. */
+  /** The page number of each list, starting at 1, which is the default. */
   readonly pages: Readonly<Partial<Record<List, number>>>;
 }
 
@@ -36,7 +39,7 @@ export function routeOf(query: string): Route {
   };
 }
 
-/** With its question mark, unless it is empty. */
+/** Returns the query string for a route, including the leading `?`, or an empty string if there are no parameters. */
 export function queryOf({ group, search, sort, hidesStopped, pages }: Route): string {
   const parameters = new URLSearchParams();
   if (group !== null) parameters.set(GROUP_PARAMETER, group);
@@ -47,12 +50,12 @@ export function queryOf({ group, search, sort, hidesStopped, pages }: Route): st
   return String(parameters).replace(/^./, '?$&');
 }
 
-/** Relative, so that the page also works below the path of a proxy. */
+/** Returns the URL of a route. It is relative, so that the page also works under a reverse proxy's path prefix. */
 export function urlOf(route: Route, list?: List): string {
   return `./${queryOf(route)}${list === undefined ? '' : `#${list}`}`;
 }
 
-/** A new search starts at the first page of its results. */
+/** Returns the route with a new search text, and resets the searchable lists to their first page. */
 export function withSearch(route: Route, search: string): Route {
   return { ...route, search, pages: { ...route.pages, groups: 1, partitions: 1 } };
 }

@@ -2,11 +2,14 @@ import type { Attributes, Child, Markup } from './markup';
 
 const SVG_TAGS = new Set(['svg', 'path']);
 
-/** What each element was last made to look like. */
+/** The attributes and children that each element got in the previous render. */
 const attributesOf = new WeakMap<Element, Attributes>();
 const childrenOf = new WeakMap<Element, ReadonlyMap<string, ChildNode>>();
 
-/** Gives an element these children. It changes only what differs, so the focus and selected text stay. */
+/**
+ * Updates the children of an element to match `children`. Only differences are applied, so focus and text selection are
+ * preserved.
+ */
 export function patch(parent: Element, children: readonly Child[]): void {
   const before = childrenOf.get(parent);
   const after = new Map<string, ChildNode>();
@@ -58,7 +61,7 @@ function setAttributes(element: HTMLElement | SVGElement, attributes: Attributes
   attributesOf.set(element, attributes);
 }
 
-/** Setting the text that was just typed would disturb the caret. */
+/** Sets the value of an input only if it differs, because assigning it could move the caret while the user types. */
 function setValue(input: HTMLInputElement, value: string): void {
   if (input.value !== value) input.value = value;
 }
@@ -66,7 +69,7 @@ function setValue(input: HTMLInputElement, value: string): void {
 function arrange(parent: Element, nodes: Iterable<ChildNode>): void {
   let next = parent.firstChild;
   for (const node of nodes) {
-    // A node that is moved loses the focus, so the others move past it.
+    // Never move the node that has the focus, because it would lose it. Move the other nodes around it instead.
     if (node === next || node.contains(document.activeElement)) next = node.nextSibling;
     else parent.insertBefore(node, next);
   }

@@ -5,16 +5,16 @@ import { clock, count, shortCount } from '../format';
 import { curveText } from '../parts/sparkline';
 
 const FONT = '12px system-ui, sans-serif';
-/** Lags are whole numbers. */
+/** The allowed distances between ticks on the lag axis. None is below 1, because lags are whole numbers. */
 const LAG_STEPS = Array.from({ length: 15 }, (_, power) =>
   [1, 2, 5].map((step) => step * 10 ** power),
 ).flat();
 const TIME_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
 
-/** The curve of a group's total lag, with a line at each change of owners. */
+/** A chart of a group's total lag over time, with a vertical line wherever partition owners changed. */
 export class LagChart {
   readonly element = document.createElement('div');
-  /** The figure under the pointer. */
+  /** The element that shows the lag and time under the mouse pointer. */
   readonly readout = document.createElement('span');
   #view: GroupView | null = null;
   #plot: uPlot | null = null;
@@ -33,7 +33,10 @@ export class LagChart {
     this.#plot?.setData(dataOf(view));
   }
 
-  /** The size is known only when the element is in the page. */
+  /**
+   * Creates or resizes the plot. It cannot be created earlier, because the element has no size until it is in the
+   * document.
+   */
   #fit(): void {
     const size = { width: this.element.clientWidth, height: this.element.clientHeight };
     if (size.width === 0 || this.#view === null) return;
@@ -101,7 +104,10 @@ function dataOf({ history: { endMs, stepMs, lags } }: GroupView): uPlot.AlignedD
   return [lags.map((_, index) => (endMs - (lags.length - 1 - index) * stepMs) / 1000), [...lags]];
 }
 
-/** A canvas knows nothing of styles, so each drawing asks for the colors of the current scheme. */
+/**
+ * Returns a function that reads a CSS color variable. A canvas does not follow CSS, so every redraw must look up the
+ * colors of the current light or dark scheme.
+ */
 function color(property: string): () => string {
   return () => getComputedStyle(document.body).getPropertyValue(property);
 }

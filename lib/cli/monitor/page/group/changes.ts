@@ -7,7 +7,7 @@ import { badge, emptyState, name } from '../parts/text';
 import type { Route } from '../route';
 import { memberName } from './memberName';
 
-/** Who has joined and left, and which partitions have moved. */
+/** Renders the section that lists which members joined and left, and which partitions moved. */
 export function changes(view: GroupView, route: Route, nowMs: number): Markup {
   const { items, pager } = pageOf('changes', view.changes, route);
   return section(

@@ -32,7 +32,7 @@ const PHASES: Readonly<Record<MigrationPhase, string>> = {
   restoring: 'Paused, while the offsets are copied to Kafka again.',
 };
 
-/** The four figures at the top. */
+/** Renders the four key numbers at the top of a group's page. */
 export function keyFigures(summary: GroupRow): Markup {
   const figure = (title: string, value: Child, detail: string): Markup =>
     h('div.panel', {}, h('dt', {}, title), h('dd.value', {}, value), h('dd.detail', {}, detail));
@@ -48,7 +48,7 @@ export function keyFigures(summary: GroupRow): Markup {
   );
 }
 
-/** How the group is set up. */
+/** Renders the "Setup" section: the group's kind, protocol, offset store, assignor and topics. */
 export function setup({ summary, store, assignor, findings, errors }: GroupView): Markup {
   const { kind, protocol, topics, migrationPhase: phase } = summary;
   const fact = (title: string, ...value: readonly Child[]): Markup =>
@@ -67,7 +67,8 @@ export function setup({ summary, store, assignor, findings, errors }: GroupView)
       assignor === null ? null : fact('Assignor', assignor),
       fact('Topics', ...(topics.length === 0 ? [UNKNOWN] : someOf(topics, TOPICS_SHOWN))),
       phase === null ? null : fact('Migration', phase, h('div.detail', {}, PHASES[phase])),
-      // The owners of a group in trouble may be right, but "none" would read as if all were well.
+      // Show "Findings: none" only for a healthy group. A stalled group may have correct owners, but "none" would
+      // suggest that all is well.
       isVerified && !needsHelp(summary) ? fact('Findings', 'none') : null,
     ),
   );

@@ -5,10 +5,10 @@ import { count } from '../format';
 import { section } from '../parts/section';
 import { badge } from '../parts/text';
 
-/** More of them would push the rest of the view out of sight. */
+/** How many findings are shown without expanding the list. More would push the rest of the page off the screen. */
 const OPEN_FINDINGS = 3;
 
-/** What `zkconsumer verify` would print. */
+/** Renders the problems that `zkconsumer verify` would report for the group. */
 export function findings({ findings: listed, summary }: GroupView): Child {
   if (listed.length === 0) return null;
   const unlisted = summary.findings - listed.length;

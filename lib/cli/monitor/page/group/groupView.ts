@@ -16,7 +16,7 @@ import { memberPicture } from './memberPicture';
 import { partitionsOf, type Partition } from './partitions';
 import { PARTITION_KEYS, partitionTable } from './partitionTable';
 
-/** What outlasts an update. */
+/** The stateful objects of a group's page, which are kept from one render to the next. */
 interface Lasting {
   readonly chart: LagChart;
   readonly order: SteadyOrder<Partition>;
@@ -44,7 +44,7 @@ export function groupView(view: GroupView, route: Route, nowMs: number, { chart,
   ];
 }
 
-/** What the list has told about a group. */
+/** Renders a reduced page for a group from its row in the list of groups, for when its details are not available. */
 export function groupOutline(summary: GroupRow, nowMs: number): Child[] {
   return [
     groupTitle(summary.group, [state(summary), ...badges(summary, nowMs)]),

@@ -1,20 +1,20 @@
 import { h, type Markup } from '../dom/markup';
 
-/** Its last characters, which tell threads and random ids apart, and all before them. */
+/** Splits an id into its start and its last six characters, which are what distinguishes threads and random ids. */
 const HEAD_AND_TAIL = /^(.*?)(.{0,6})$/su;
 
-/** The id of a member or thread. */
+/** Renders the id of a member or consumer thread. */
 export function memberName(id: string, group: string): Markup {
   return h('bdi.name', { title: id }, withoutGroup(id, group));
 }
 
-/** The same in two parts, so that a narrow column can leave out the middle. */
+/** Renders a member's id in two parts, so that a narrow column can truncate the middle and keep the end. */
 export function shrinkingMemberName(id: string, group: string): Markup {
   const [, head = '', tail = ''] = HEAD_AND_TAIL.exec(withoutGroup(id, group)) ?? [];
   return h('bdi.name', { title: id }, h('span.head', {}, head), tail);
 }
 
-/** In ZooKeeper, all ids start with the group's name. */
+/** Removes the group's name from the start of an id. In ZooKeeper groups, every id has that prefix. */
 function withoutGroup(id: string, group: string): string {
   const prefix = `${group}_`;
   return id.startsWith(prefix) && id !== prefix ? id.slice(prefix.length) : id;

@@ -11,10 +11,10 @@ import { memberName } from './memberName';
 import type { Partition } from './partitions';
 import { legend, tiles } from './tiles';
 
-/** The cards share them. More would make an update slow. */
+/** The maximum number of partition tiles, divided among the member cards. More would make rendering slow. */
 const TILES_SHOWN = 120;
 
-/** A card for each member, with a tile for each of its partitions. */
+/** Renders a card for each member, with a tile for each of its partitions. */
 export function memberPicture(view: GroupView, partitions: readonly Partition[], route: Route): Markup {
   if (view.members.length === 0) {
     return section('members', 'Members', null, emptyState('No members.', 'Nobody reads for this group now.'));
@@ -35,7 +35,7 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
   };
   const card = ({ consumerId, clientId, instanceId, host, protocol, isAway }: MemberDescription): Markup => {
     const name = instanceId ?? clientId;
-    // Not all clients begin their member id with their name.
+    // Show the instance id or client id only if the member id does not already start with it.
     const origin = [name === null || consumerId.startsWith(name) ? null : name, host?.replace(/^\//, '')];
     const isBehind = protocol === 'classic' && view.summary.protocol === 'consumer';
     const href = urlOf(withSearch(route, consumerId), 'partitions');
@@ -63,7 +63,10 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
   );
 }
 
-/** The partitions of each member, and under null those without one. Each counts once, also if the stores differ. */
+/**
+ * Groups the partitions by owning member, with unowned ones under null. A partition with different offsets in ZooKeeper
+ * and Kafka is included only once.
+ */
 function partitionsByMember(partitions: readonly Partition[]): Map<string | null, Partition[]> {
   const byMember = new Map<string | null, Partition[]>();
   const seen = new Set<string>();

@@ -97,11 +97,11 @@ function subject(partition: Partition): Child[] {
   ];
 }
 
-/** It leads to all partitions of the owner. With the focus, it shows the whole id. */
+/** Renders a partition's owner as a link to all partitions of that owner. While focused, the link shows the full id. */
 function ownerLink({ owner, member }: Partition, group: string, route: Route): Child {
   if (owner === null) return UNKNOWN;
   const href = urlOf(withSearch(route, member ?? owner), 'partitions');
-  // Screen readers would take the two parts of the name for two words.
+  // Set aria-label, because screen readers would read the two parts of the rendered name as separate words.
   return h('a', { href, 'aria-label': owner }, shrinkingMemberName(owner, group));
 }
 

@@ -1,7 +1,7 @@
 import type { GroupView, PartitionRow } from '../../views';
 import { wordsOf } from '../parts/search';
 
-/** A {@link PartitionRow} with names. */
+/** A {@link PartitionRow} tuple converted to an object with named fields. */
 export type Partition = ReturnType<typeof partitionOf>;
 
 function partitionOf(row: PartitionRow, { owners, members }: GroupView) {
@@ -33,7 +33,7 @@ function partitionOf(row: PartitionRow, { owners, members }: GroupView) {
     error,
     curve,
     owner: owner?.name ?? null,
-    /** The id of the live member that owns it. */
+    /** The id of the live member that owns the partition, or null if there is none. */
     member: members[owner?.member ?? -1]?.consumerId ?? null,
   };
 }
@@ -42,7 +42,10 @@ export function partitionsOf(view: GroupView): Partition[] {
   return view.partitions.map((row) => partitionOf(row, view));
 }
 
-/** Finds `orders`, `orders 7`, `orders-7` and parts of an owner's name. A member's whole id finds only its partitions. */
+/**
+ * Filters partitions by a search such as `orders`, `orders 7`, `orders-7` or part of an owner's name. A member's full
+ * id matches only that member's partitions.
+ */
 export function searchPartitions(
   partitions: readonly Partition[],
   { members }: GroupView,
@@ -52,7 +55,7 @@ export function searchPartitions(
     return partitions.filter(({ member }) => member === search);
   }
   return wordsOf(search).reduce((left, word) => {
-    // Most owners have every digit somewhere in their names.
+    // A number matches only the partition number, because most owner names contain every digit somewhere.
     if (/^\d+$/.test(word)) return left.filter(({ partition }) => partition === Number(word));
     return left.filter(
       ({ topic, partition, owner }) =>

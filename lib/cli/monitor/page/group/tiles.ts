@@ -6,8 +6,9 @@ import type { Partition } from './partitions';
 const TOPICS_SHOWN = 4;
 
 /**
- * A member's partitions by topic, each filled as high as its lag.
- * @param partitions - the worst first, since there may be no room for all
+ * Renders a member's partitions as tiles, grouped by topic. Each tile is filled in proportion to its lag.
+ *
+ * @param partitions - sorted worst first, because only the first `room` are shown
  */
 export function tiles(partitions: readonly Partition[], fullLag: number, room: number): Child[] {
   const worst = partitions.slice(0, room);

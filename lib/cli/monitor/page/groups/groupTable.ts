@@ -15,7 +15,7 @@ export const GROUP_KEYS: SortKeys<GroupRow> = {
   group: ({ group }) => group,
   lag: ({ lag }) => lag,
   age: ({ lagSeconds }) => lagSeconds,
-  // The server sends the worst first.
+  // Sort by position, because the server already sends the groups in order, worst first.
   outlook: (_, index) => index,
   members: ({ members }) => members,
   state: (group) => group.state,
@@ -55,7 +55,7 @@ export function groupTable(groups: readonly GroupRow[], axis: TimeAxis, route: R
 }
 
 function subject(group: GroupRow, words: readonly string[], nowMs: number): Child[] {
-  // The topics that were searched for come first, to show why the group was found.
+  // List the topics that match the search first, to show why the group matched.
   const isFound = (topic: string): boolean => words.some((word) => topic.toLowerCase().includes(word));
   const topics = [...group.topics.filter(isFound), ...group.topics.filter((topic) => !isFound(topic))];
   return [

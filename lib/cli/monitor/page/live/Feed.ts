@@ -6,19 +6,19 @@ const SILENCE_MS = 3 * STATUS_INTERVAL_MS;
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 5_000;
 
-/** How a connection has ended. It is `refused` without the right password. */
+/** Why a connection ended: `refused` if the server rejected the password, and `lost` for any other reason. */
 export type Ending = 'lost' | 'refused';
 
 export type FeedEvent = ServerEvent | { readonly name: Ending };
 
 type State =
-  /** The timer ends a connection that has gone silent. */
+  /** Connected. The timer closes the connection if no event arrives in time. */
   | { readonly name: 'listening'; readonly connection: AbortController; readonly timer: number }
-  /** The timer starts the next attempt. */
+  /** Waiting to reconnect. The timer starts the next attempt. */
   | { readonly name: 'waiting'; readonly timer: number }
   | { readonly name: 'closed' };
 
-/** The server's events for one view. It connects again by itself, also after a refusal. */
+/** Receives the server's events for one view. It reconnects automatically, even after the password was rejected. */
 export class Feed {
   readonly group: string | null;
   readonly #onEvent: (event: FeedEvent) => void;
@@ -40,7 +40,7 @@ export class Feed {
 
   #connect(): void {
     this.#close();
-    // A browser allows six connections to a server, so hidden tabs must not hold one.
+    // Hidden tabs stay disconnected, because browsers allow only six connections to each server.
     if (document.hidden) return;
     void this.#read(new AbortController());
   }

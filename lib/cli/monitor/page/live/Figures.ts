@@ -1,9 +1,9 @@
 import type { Events, GroupRow, Status } from '../../views';
 import type { Ending, FeedEvent } from './Feed';
 
-/** A round may take this much longer than two intervals before the figures count as late. */
+/** The data is shown as late once it is older than two poll intervals plus this margin. */
 const PATIENCE_MS = 15_000;
-/** How many groups are kept for a time without the server. */
+/** How many visited groups are cached, to be shown while the server is unreachable. */
 const KEPT_GROUPS = 10;
 
 interface Kept<View> {
@@ -13,19 +13,22 @@ interface Kept<View> {
 
 export type Condition = 'connecting' | 'reading' | 'live' | 'late' | 'unreachable' | Ending;
 
-/** What the server has sent for the current view, and how old it is. */
+/** The data that the server has sent for the current view, and its age. */
 export class Figures {
   status: Status | null = null;
   groups: Events['groups'] | null = null;
   group: Events['group'] | null = null;
-  /** The group's row in the list, if the page is offline and has nothing better. */
+  /**
+   * The group's cached row from the list of groups. It is set only if the server has no data to send and no full view
+   * is cached.
+   */
   outline: GroupRow | null = null;
-  /** Of the current view; null for the list. */
+  /** The name of the group being shown, or null for the list of groups. */
   #name: string | null;
   #keptList: Kept<Events['groups']> | undefined;
   readonly #keptGroups = new Map<string, Kept<Events['group']>>();
   #ending: Ending | null = null;
-  /** On the browser's clock, which may differ from the server's. */
+  /** When the data was read from the cluster, converted to the browser's clock, which may differ from the server's. */
   #readAtMs: number | null = null;
 
   constructor(name: string | null) {
@@ -40,7 +43,7 @@ export class Figures {
     if (event.name !== 'status') return;
     this.status = event.data;
     const { nowMs, readAtMs } = event.data;
-    // A server that has just started again has no figures yet, and the page still shows the old ones.
+    // A server that has just restarted has no data yet. Keep the old time, because the page still shows the old data.
     if (readAtMs !== null) this.#readAtMs = Date.now() - (nowMs - readAtMs);
   }
 
@@ -57,7 +60,7 @@ export class Figures {
     this.#recall();
   }
 
-  /** Falls back on earlier figures, with their own age, if the server has none to send. */
+  /** Falls back on cached data, with its original age, if the server is unreachable or has no data yet. */
   #recall(): void {
     if (this.hasView || (this.#ending === null && this.status?.readAtMs !== null)) return;
     const list = this.#keptList;
@@ -72,7 +75,7 @@ export class Figures {
     return this.groups !== null || this.group !== null || this.outline !== null;
   }
 
-  /** Null without figures. */
+  /** The age of the data being shown, or null if there is none. */
   get ageMs(): number | null {
     return this.#readAtMs === null || !this.hasView ? null : Date.now() - this.#readAtMs;
   }

@@ -21,7 +21,7 @@ const WARNINGS: Readonly<Partial<Record<Condition, string>>> = {
   refused: 'zkconsumer monitor does not accept the password.',
 };
 
-/** The bar at the top, which always says how old the figures are. */
+/** Renders the bar at the top, which always shows the age of the data. */
 export function header({ status, condition, ageMs }: Figures): Markup {
   return h(
     'header.top',
@@ -37,7 +37,7 @@ export function header({ status, condition, ageMs }: Figures): Markup {
   );
 }
 
-/** Why the figures are old or incomplete. */
+/** Renders the notices that explain why the data is stale or incomplete. */
 export function warnings({ status, condition, ageMs, group }: Figures): Child[] {
   const warning = WARNINGS[condition];
   const age = ageMs === null ? '' : ` What you see is ${duration(ageMs / 1000)} old.`;
@@ -47,12 +47,12 @@ export function warnings({ status, condition, ageMs, group }: Figures): Child[] 
       : h(
           'div.notice',
           { 'data-tone': condition === 'late' ? 'warning' : 'bad' },
-          // Only this part is read aloud, since the age changes every second.
+          // Only this part is an alert for screen readers, because the age in the rest changes every second.
           h('strong', { role: 'alert' }, warning),
           `${age} ${condition === 'refused' ? 'Reload the page to enter it.' : 'The page recovers by itself.'}`,
           condition === 'unreachable' ? h('p.detail', {}, status?.failure ?? '') : null,
         ),
-    // A group has its own errors.
+    // Omit the cluster-wide errors on a group's page, which lists that group's errors itself.
     warning === undefined && group?.exists !== true ? errorList(status?.errors ?? []) : null,
   ];
 }

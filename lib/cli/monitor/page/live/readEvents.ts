@@ -9,11 +9,13 @@ export type ServerEvent = {
 }[keyof Events];
 
 /**
- * The events of one connection, until it ends for any reason. The server writes the data of each on one line.
+ * Yields the server-sent events of one connection, until the connection ends for any reason. The server writes each
+ * event's data on a single line.
  *
- * An `EventSource` would keep the main thread busy for much longer with the megabyte that a large group has.
+ * `EventSource` is not used, because it blocks the main thread much longer on the megabyte-sized events of a large
+ * group.
  *
- * @param onRefused - called if the server does not accept the password
+ * @param onRefused - called if the server rejects the password
  */
 export async function* readEvents(
   path: string,
@@ -29,9 +31,9 @@ export async function* readEvents(
   }
 }
 
-/** Leaves out a line that the end of the connection has cut off. */
+/** Yields the lines of the response. An incomplete last line is dropped. */
 async function* readLines(path: string, signal: AbortSignal, onRefused: () => void): AsyncGenerator<string> {
-  // The page's own URL may have a password, which `fetch` refuses.
+  // Build the URL from the origin, because the page's own URL may contain a password, and `fetch` rejects such URLs.
   const url = new URL(path, location.origin + location.pathname);
   try {
     const { ok, status, body } = await fetch(url, {
@@ -52,6 +54,6 @@ async function* readLines(path: string, signal: AbortSignal, onRefused: () => vo
       }
     }
   } catch {
-    // Browsers do not tell why a connection has failed.
+    // Just end the iteration. Browsers do not say why a connection failed, so the error has nothing to report.
   }
 }

@@ -1,9 +1,12 @@
 import type { List } from '../route';
 
-/** How long after its last move the pointer may still be aiming at a row. */
+/** How long the row order stays frozen after the mouse pointer last moved over the table. */
 const AIMING_MS = 2_000;
 
-/** Keeps the rows of a table in their places while somebody aims at one, or walks through them with the keyboard. */
+/**
+ * Freezes the order of a table's rows while the user points at them or tabs through them, so that updates do not move
+ * the row that is about to be clicked.
+ */
 export class SteadyOrder<Row> {
   readonly #body: string;
   readonly #keyOf: (row: Row) => string;
@@ -27,7 +30,7 @@ export class SteadyOrder<Row> {
     return (this.#shown = isInUse ? this.#asShown(rows) : rows);
   }
 
-  /** New rows come last. */
+  /** Returns the rows in the order in which they are currently shown. New rows are appended. */
   #asShown(rows: readonly Row[]): Row[] {
     const left = new Map(rows.map((row) => [this.#keyOf(row), row]));
     const kept: Row[] = [];

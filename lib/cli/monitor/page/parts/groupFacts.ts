@@ -4,7 +4,7 @@ import { h, type Child, type Markup } from '../dom/markup';
 import { count, counted, duration, lagCount, rate } from '../format';
 import { badge, type Tone } from './text';
 
-/* What both views say about a group. */
+/* Labels and badges for a group, shared by the list of groups and the page of a single group. */
 
 export const KINDS: Readonly<Record<GroupRow['kind'], string>> = {
   zookeeper: 'ZooKeeper',
@@ -22,7 +22,10 @@ const OUTLOOKS: Readonly<Record<Verdict, readonly [string, Tone]>> = {
   stopped: ['Stopped', 'plain'],
 };
 
-/** Without a color, which would stand for health: a stable group can be stuck. */
+/**
+ * Renders the group's state. It has no color, because a color would suggest health, and a stable group can still be
+ * stuck.
+ */
 export function state(group: GroupRow): Markup {
   return h('span.state', {}, group.state);
 }
@@ -43,17 +46,19 @@ export function outlook({ verdict, isKeepingUp, lag, isLagComplete, catchUpSecon
   return say(...OUTLOOKS[verdict ?? 'unknown']);
 }
 
-/** The trend swings with the commits, so it is shown only where it agrees with the verdict. */
+/**
+ * Formats the lag trend. The trend fluctuates with each commit, so the text is empty unless it agrees with the verdict.
+ */
 export function trendText({ trend, verdict, isKeepingUp }: GroupRow): string {
   if (trend === null || isKeepingUp || verdict === 'behind') return '';
   return (verdict === 'catching-up' ? trend < 0 : trend > 0) ? rate(trend) : '';
 }
 
-/** What is unusual about a group. */
+/** Renders a badge for each unusual condition of a group. */
 export function badges(group: GroupRow, nowMs: number): Child[] {
   const { staleSinceMs, unowned, stalled, findings, migrationPhase, unsubscribed, outOfRange, verdict } =
     group;
-  // It is no news that a group without members has no owners.
+  // Omit the badges about owners and findings for an empty group, which is expected to have no owners.
   const isRunning = group.state !== 'Empty';
   return [
     staleSinceMs === null

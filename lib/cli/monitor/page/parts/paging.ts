@@ -2,10 +2,10 @@ import { h, type Child, type Markup } from '../dom/markup';
 import { count } from '../format';
 import { urlOf, type List, type Route } from '../route';
 
-/** The browser lays out only one page of a list, which keeps an update short on a large cluster. */
+/** The number of items per page of each list. Paging keeps rendering fast on a large cluster. */
 const PAGE_SIZES: Readonly<Record<List, number>> = { groups: 25, members: 12, partitions: 24, changes: 10 };
 
-/** The items on the route's page of a list, and the links to the other pages. */
+/** Returns the items on the page of a list that the URL selects, and the links to the previous and next page. */
 export function pageOf<Item>(
   list: List,
   all: readonly Item[],

@@ -3,7 +3,7 @@ import { count, counted } from '../format';
 
 const SHORTCUT = '/';
 
-/** A view has one. `Navigation` takes what is typed. */
+/** Renders the search box. Each view has only one, and `Navigation` handles its input events. */
 export function searchBox(label: string, search: string, found: number, total: number, noun: string): Markup {
   return h(
     'div.search',
@@ -37,7 +37,7 @@ export function focusSearchAtShortcut(event: KeyboardEvent): void {
   input.select();
 }
 
-/** In lower case. Each of them must be found. */
+/** Splits a search into lowercase words. An item matches the search only if it matches every word. */
 export function wordsOf(search: string): string[] {
   return search.toLowerCase().match(/\S+/g) ?? [];
 }

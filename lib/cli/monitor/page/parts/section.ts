@@ -1,6 +1,6 @@
 import { h, type Child, type Markup } from '../dom/markup';
 
-/** A part of a view. Links lead to its heading by `id`, and `aside` stands beside that. */
+/** Renders a section of a view. `id` is the link target of its heading, and `aside` is shown next to the heading. */
 export function section(id: string, title: string, aside: Child, ...content: readonly Child[]): Markup {
   return h(
     'section.panel',

@@ -1,12 +1,15 @@
 import { h, type Markup } from '../dom/markup';
 import { urlOf, type List, type Route } from '../route';
 
-/** What a table can be sorted by, under the names that the URL has. */
+/**
+ * The sort keys of a table. Each maps a value of the URL's `sort` parameter to a function that gives a row's sort
+ * value.
+ */
 export type SortKeys<Row> = Readonly<Record<string, (row: Row, index: number) => string | number | null>>;
 
 const NAMES = new Intl.Collator('en', { numeric: true });
 
-/** What is unknown comes last in both directions. */
+/** Sorts the rows as the URL specifies. Unknown (null) values come last in both directions. */
 export function sorted<Row>(rows: readonly Row[], keys: SortKeys<Row>, { sort }: Route): readonly Row[] {
   const valueOf = new Map(Object.entries(keys)).get(sort.replace(/^-/, ''));
   if (valueOf === undefined) return rows;
@@ -20,7 +23,12 @@ export function sorted<Row>(rows: readonly Row[], keys: SortKeys<Row>, { sort }:
     .map(({ row }) => row);
 }
 
-/** @param first - the order after one click. The second one reverses it, and the third leads back to the worst first. */
+/**
+ * Renders a column header that sorts the table when clicked.
+ *
+ * @param first - the sort order after one click. A second click reverses it, and a third restores the default (worst
+ * first).
+ */
 export function sortingTitle(
   selector: string,
   title: string,

@@ -4,7 +4,7 @@ import { duration, shortCount } from '../format';
 
 const HEIGHT = 100;
 
-/** A small curve of the lag, from 0 to its own peak. */
+/** Renders a small chart of the lag, scaled from 0 to its own maximum. */
 export function sparkline(curve: Sparkline): Markup {
   const fractions = fractionsOf(curve);
   const [peak] = curve;
@@ -17,7 +17,7 @@ export function sparkline(curve: Sparkline): Markup {
     if (y === null) return;
     const isFirst = (heights[x - 1] ?? null) === null;
     const isLast = (heights[x + 1] ?? null) === null;
-    // The empty stroke shows a single point as a dot.
+    // The zero-length segment `h0` makes an isolated point visible as a dot.
     line += isFirst ? `M${x} ${y}h0` : `L${x} ${y}`;
     area += `${isFirst ? `M${x} ${HEIGHT}` : ''}L${x} ${y}${isLast ? `V${HEIGHT}Z` : ''}`;
   });
@@ -35,14 +35,14 @@ export function sparkline(curve: Sparkline): Markup {
   );
 }
 
-/** A curve in words. */
+/** Describes a lag curve in words, for screen readers and tooltips. */
 export function curveText(lags: readonly number[]): string {
   if (lags.length === 0) return 'No curve yet';
   const about = (lag = 0): string => shortCount(Math.round(lag));
   return `Lag from ${about(lags[0])} to ${about(lags.at(-1))}, at most ${about(Math.max(...lags))}`;
 }
 
-/** Such as `Last 12 min`. */
+/** Describes the time range of a chart, such as `Last 12 min`. */
 export function spanText({ stepMs }: TimeAxis, points: number): string {
   const seconds = (stepMs * Math.max(1, points - 1)) / 1000;
   return seconds >= 58 * 60 ? 'Last hour' : `Last ${duration(Math.max(1, seconds))}`;

@@ -4,16 +4,21 @@ import { sortingTitle } from './sorting';
 
 export interface Column<Row> {
   readonly title: string;
-  /** The classes of its cells, such as `lag.number`. */
+  /** The CSS classes of the column's cells, separated by dots, such as `lag.number`. */
   readonly classes: string;
-  /** The route's `sort` after a click on the title. */
+  /**
+   * The value of the URL's `sort` parameter after a click on the column's title. If it is omitted, the column is not
+   * sortable.
+   */
   readonly sort?: string;
   readonly cell: (row: Row) => readonly Child[];
 }
 
 /**
- * The first column names the rows.
- * @param keyOf - lets a row take the focus along when it moves. Without it, rows are filled in place, which is faster.
+ * Renders a table whose first column holds the row headers.
+ *
+ * @param keyOf - identifies a row, so that it keeps the focus when it moves. Without it, rows are updated in place,
+ * which is faster.
  */
 export function table<Row>(
   { list, route }: { readonly list: List; readonly route: Route },

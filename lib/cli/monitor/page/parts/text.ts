@@ -2,7 +2,10 @@ import { h, type Child, type Markup } from '../dom/markup';
 
 export type Tone = 'good' | 'warning' | 'bad' | 'info' | 'plain';
 
-/** A name that users control. Its direction of writing does not spread to the text around it. */
+/**
+ * Renders a user-controlled name. It is wrapped in `bdi`, so that right-to-left characters cannot affect the
+ * surrounding text.
+ */
 export function name(text: string): Markup {
   return text === '' ? h('i', {}, 'no name') : h('bdi.name', {}, text);
 }
@@ -11,18 +14,18 @@ export function badge(text: string, tone: Tone, explanation: string | null = nul
   return h('span.badge', { 'data-tone': tone, title: explanation }, text);
 }
 
-/** Takes the place of a column's title on a phone. */
+/** Renders a label next to a value. It is visible only on narrow screens, where it replaces the column's title. */
 export function unit(text: string): Markup {
   return h('span.unit', { 'aria-hidden': 'true' }, text);
 }
 
-/** The first few, and how many more there are. */
+/** Renders the first `limit` names, followed by the number of remaining ones. */
 export function someOf(names: readonly string[], limit: number): Child[] {
   const shown = names.slice(0, limit).flatMap((one, index) => [index === 0 ? null : ', ', name(one)]);
   return names.length > limit ? [...shown, ` and ${names.length - limit} more`] : shown;
 }
 
-/** In place of a list or a view that has nothing to show. */
+/** Renders the message shown in place of an empty list or view. */
 export function emptyState(title: string, ...advice: readonly Child[]): Markup {
   return h('div.empty', {}, h('p', {}, h('strong', {}, title)), h('p', {}, ...advice));
 }
