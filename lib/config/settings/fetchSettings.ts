@@ -3,7 +3,7 @@ import { parseBootstrapServers } from '../bootstrapServers';
 import { WITHOUT_ZOOKEEPER } from '../memberKinds';
 import type { Settings } from '../settingTypes';
 
-/** How messages are fetched from the brokers. */
+/** The settings for fetching messages from the brokers. */
 export const FETCH_SETTINGS = {
   'bootstrap.servers': {
     type: 'string',
@@ -134,7 +134,7 @@ export const FETCH_SETTINGS = {
     type: 'int',
     unit: 'ms',
     default: 200,
-    // With 0, the leader of a partition that has none would be looked up in a busy loop.
+    // The minimum is 1, because 0 would cause a busy loop of lookups while a partition has no leader.
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
     doc: 'How long to wait before looking up leaders again. While a partition has none, the pause grows to 1 s.',

@@ -2,7 +2,7 @@ import { illegalPathCharacter } from '../../zookeeper/paths';
 import { IN_COORDINATOR_GROUP, ONLY_COORDINATOR } from '../memberKinds';
 import type { Settings } from '../settingTypes';
 
-/** The group, and this member's names. */
+/** The settings for the group, and for this member's identity and session. */
 export const GROUP_SETTINGS = {
   'group.id': {
     type: 'string',
@@ -62,7 +62,7 @@ export const GROUP_SETTINGS = {
     type: 'int',
     unit: 'ms',
     default: 10_000,
-    // A third of it is the default interval of heartbeats.
+    // The minimum is 3, because the default heartbeat interval is a third of this value and must be at least 1.
     min: 3,
     kinds: IN_COORDINATOR_GROUP,
     doc: "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s, and before 0.10.1 at most 30 s, which rules out Java's default of 45 s. With `group.protocol=consumer` the brokers decide, and a lower value only stops delivery sooner.",
@@ -116,8 +116,9 @@ export const GROUP_SETTINGS = {
 const MAX_NAME_LENGTH = 32_767;
 
 /**
- * What is wrong with a name for requests and metrics: Kafka's brokers and JVM consumers allow only these characters. The
- * name of a group is also the name of a ZooKeeper node, so it must not be empty or a relative path.
+ * Returns what is wrong with a group id or client id, or undefined if it is valid. Kafka's brokers and JVM consumers
+ * allow only certain characters in these names. A group id is also the name of a znode, so it must not be empty, "." or
+ * "..".
  */
 function nameProblem(text: string, options: { readonly mayBeEmpty: boolean }): string | undefined {
   const problem = lengthProblem(text);
@@ -131,8 +132,9 @@ function nameProblem(text: string, options: { readonly mayBeEmpty: boolean }): s
 }
 
 /**
- * What is wrong with the name of a member. The JVM allows any text. The name becomes the end of a ZooKeeper node's name,
- * so only what a node's name cannot contain is refused, and spaces at the ends, which make different names look the same.
+ * Returns what is wrong with a `consumer.id`, or undefined if it is valid. The JVM allows any text. The id becomes part
+ * of a znode's name, so this rejects only characters that ZooKeeper forbids, and surrounding spaces, which make
+ * different ids look the same.
  */
 function idProblem(text: string): string | undefined {
   if (text === '') return 'it is empty, which would give all members the same name';
@@ -145,7 +147,10 @@ function idProblem(text: string): string | undefined {
     : `the name of a ZooKeeper node cannot contain the character ${shown(bad)}`;
 }
 
-/** What is wrong with a name that only brokers read: they accept any text, but a line break would break log messages. */
+/**
+ * Returns what is wrong with a name that is only sent to brokers, or undefined if it is valid. Brokers accept any text,
+ * but control characters such as line breaks would corrupt log messages.
+ */
 function textProblem(text: string): string | undefined {
   const [control] = /\p{Cc}/u.exec(text) ?? [];
   return control === undefined ? lengthProblem(text) : `it contains the character ${shown(control)}`;
@@ -156,7 +161,7 @@ function lengthProblem(text: string): string | undefined {
   return bytes > MAX_NAME_LENGTH ? `it has ${bytes} bytes, the limit is ${MAX_NAME_LENGTH}` : undefined;
 }
 
-/** Spaces and invisible characters are shown as their number. */
+/** Formats a character for a message. Spaces and invisible characters are shown as their code point, such as U+0020. */
 function shown(char: string): string {
   if (/[^\s\p{C}]/u.test(char)) return `"${char}"`;
   return `U+${(char.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}`;

@@ -3,7 +3,7 @@ import { isoDurationMs } from '../isoDuration';
 import { WITH_ZOOKEEPER } from '../memberKinds';
 import type { Settings } from '../settingTypes';
 
-/** A value of `auto.offset.reset` that starts with this continues with a duration. */
+/** The prefix of an `auto.offset.reset` value that gives a duration, as in `by_duration:PT1H`. */
 export const BY_DURATION = 'by_duration:';
 
 function durationProblem(text: string): string | undefined {
@@ -12,7 +12,7 @@ function durationProblem(text: string): string | undefined {
   return ms < 0 ? 'the duration is negative' : undefined;
 }
 
-/** Where reading starts, and when and where offsets are committed. */
+/** The settings for where reading starts, and for when and where offsets are committed. */
 export const OFFSET_SETTINGS = {
   'auto.commit.enable': {
     type: 'boolean',
@@ -66,7 +66,7 @@ export const OFFSET_SETTINGS = {
     type: 'int',
     unit: 'ms',
     default: 1000,
-    // With 0, a coordinator that responds with errors would be retried without a backoff.
+    // The minimum is 1, because 0 would cause a busy loop of retries while the coordinator responds with errors.
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
     doc: 'How long to wait before trying again to find the coordinator, or to commit or read offsets.',

@@ -9,7 +9,7 @@ const JAVA_CLASSES = {
   'org.apache.kafka.clients.consumer.RoundRobinAssignor': 'roundrobin',
 };
 
-/** How the group distributes its partitions. */
+/** The settings for how the group distributes its partitions. */
 export const REBALANCE_SETTINGS = {
   'rebalance.max.retries': {
     type: 'int',
@@ -22,7 +22,7 @@ export const REBALANCE_SETTINGS = {
   'rebalance.backoff.ms': {
     type: 'int',
     unit: 'ms',
-    // With 0, a failed rebalance would be retried without a backoff.
+    // The backoff must be at least 1, because 0 would retry a failed rebalance in a busy loop.
     default: { from: 'zookeeper.sync.time.ms', atLeast: 1 },
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },

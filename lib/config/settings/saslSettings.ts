@@ -11,7 +11,7 @@ const OPTIONAL_TEXT = {
   source: 'org.apache.kafka.common.config.SaslConfigs',
 } as const;
 
-/** How this client logs in to the brokers. */
+/** The SASL settings for logging in to the brokers. */
 export const SASL_SETTINGS = {
   'sasl.mechanism': {
     type: 'choice',

@@ -2,7 +2,7 @@ import { problemOf } from '../../common/parseProblem';
 import { parseCipherSuites, parseTlsVersions } from '../security/tlsProtocol';
 import type { Settings } from '../settingTypes';
 
-/** How connections to brokers are encrypted, and which certificates are trusted. */
+/** The settings for encrypting connections to brokers, and for the certificates to trust. */
 export const TLS_SETTINGS = {
   'security.protocol': {
     type: 'choice',
@@ -32,7 +32,7 @@ export const TLS_SETTINGS = {
   'ssl.truststore.certificates': {
     type: 'string',
     default: 'none',
-    // A secret, as in the JVM, because a private key may be put here by mistake.
+    // Treated as a secret, as in the JVM, because a user may put a private key here by mistake.
     secret: true,
     expected: 'PEM text with certificates',
     problem: emptyProblem,
@@ -86,7 +86,7 @@ export const TLS_SETTINGS = {
   'ssl.keystore.certificate.chain': {
     type: 'string',
     default: 'none',
-    // A secret, as in the JVM, because the private key may be put here by mistake.
+    // Treated as a secret, as in the JVM, because a user may put the private key here by mistake.
     secret: true,
     expected: "PEM text with the client's certificate, then those of its issuers",
     problem: emptyProblem,

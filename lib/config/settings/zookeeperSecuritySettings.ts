@@ -4,7 +4,7 @@ import { TLS_SETTINGS } from './tlsSettings';
 
 const KAFKA_SETTING = { kinds: WITH_ZOOKEEPER, source: 'kafka.server.KafkaConfig' } as const;
 const WITH_TLS = { ...KAFKA_SETTING, needs: 'zookeeper.ssl.client.enable' } as const;
-/** System properties in the JVM. */
+/** The fields shared by the settings that ZooKeeper's Java client reads from JVM system properties. */
 const ZOOKEEPER_PROPERTY = {
   kinds: WITH_ZOOKEEPER,
   emptyIsUnset: true,

@@ -5,19 +5,19 @@ import type { Settings } from '../settingTypes';
 import { parseZookeeperAuth } from '../zookeeperAuth';
 import { ZOOKEEPER_SECURITY_SETTINGS } from './zookeeperSecuritySettings';
 
-/** The connection to ZooKeeper, and access to its nodes. */
+/** The settings for the connection to ZooKeeper, and for access to its znodes. */
 export const ZOOKEEPER_SETTINGS = {
   'zookeeper.connect': {
     type: 'string',
     default: 'required',
     secretWithAt: true,
     expected: 'host1:port1,host2:port2/chroot',
-    // ZooKeeper would treat a comment after the value as part of the chroot.
+    // Also reject a trailing "# comment", because ZooKeeper would treat it as part of the chroot.
     problem: (text) =>
       problemOf(parseConnectString)(text) ??
       (/\s#/.test(text) ? 'its chroot contains a "#" after a space' : undefined),
     kinds: WITH_ZOOKEEPER,
-    // It is not used there.
+    // Coordinator groups do not use ZooKeeper, so they do not require this setting.
     inCoordinatorGroups: { default: { text: '' } },
     doc: "The ZooKeeper servers, followed once by Kafka's chroot if it has one. The default port is 2181, and IPv6 addresses need brackets.",
     source: 'kafka.utils.ZKConfig',
