@@ -18,20 +18,23 @@ import { stoppedError } from './util/stoppedError';
 import type { RecordedOperation } from './zookeeper/database/OperationLog';
 import { ZookeeperEnsemble } from './zookeeper/ZookeeperEnsemble';
 
-/** The only default that differs from Kafka's: tests do not have to wait for more members. */
+/**
+ * The only broker default that differs from Kafka's. It saves tests the time for which a new group waits for more
+ * members.
+ */
 const FOR_TESTS: EmbeddedBrokerProperties = { 'group.initial.rebalance.delay.ms': '0' };
 
-/** The brokers and ZooKeeper servers of a cluster, which start and stop one by one or all together. */
+/** Starts and stops the brokers and ZooKeeper servers of a cluster, individually or all together. */
 export class ClusterServers {
   readonly network: EmbeddedNetwork;
   readonly #options: ResolvedClusterOptions;
   readonly #zookeeper: ZookeeperEnsemble;
   readonly #kafka: EmbeddedKafka;
-  /** The properties of brokers that were restarted with other ones than those of the options. */
+  /** By broker id, the properties that were passed to `startBroker`. They replace those in the cluster's options. */
   readonly #changedProperties = new Map<number, EmbeddedBrokerProperties>();
-  /** Brokers that are starting, with their new properties. */
+  /** The brokers that are currently starting, by id. The value is the properties passed to `startBroker`, if any. */
   readonly #starting = new Map<number, EmbeddedBrokerProperties | undefined>();
-  /** Starts and stops of single servers that are in progress. */
+  /** Pending calls that start or stop a single server. */
   readonly #inProgress = new Set<Promise<void>>();
   /** Rejects when the cluster is stopped. */
   readonly #over: Promise<never>;
@@ -66,19 +69,25 @@ export class ClusterServers {
     });
   }
 
-  /** @throws Error if the cluster has been stopped */
+  /**
+   * The brokers of the cluster.
+   * @throws Error if the cluster has been stopped
+   */
   get kafka(): EmbeddedKafka {
     this.#assertRunning();
     return this.#kafka;
   }
 
-  /** @throws Error if the cluster has been stopped */
+  /**
+   * The ZooKeeper servers of the cluster.
+   * @throws Error if the cluster has been stopped
+   */
   get zookeeper(): ZookeeperEnsemble {
     this.#assertRunning();
     return this.#zookeeper;
   }
 
-  // The following can be read even after `stop`.
+  // The following three getters still work after `stop`.
 
   get brokerAddresses(): readonly EmbeddedBrokerAddress[] {
     return this.#kafka.brokers;
@@ -98,7 +107,7 @@ export class ClusterServers {
     await this.#kafka.start();
   }
 
-  /** Waits for starts and stops in progress, so that nothing starts afterwards. */
+  /** Stops all servers. Waits for pending starts and stops first, so that no server starts afterwards. */
   stop(): Promise<void> {
     this.#stopped ??= this.#end();
     return this.#stopped;
@@ -152,7 +161,10 @@ export class ClusterServers {
     await this.#during(this.zookeeper.startServer(server));
   }
 
-  /** @throws RangeError for an unknown broker */
+  /**
+   * Checks that the cluster has a broker with this id.
+   * @throws RangeError for an unknown broker
+   */
   mustHaveBroker(id: number): void {
     const ids = this.kafka.brokers.map((broker) => broker.id);
     if (ids.includes(id)) return;
@@ -179,7 +191,7 @@ export class ClusterServers {
     }
   }
 
-  /** Brokers from 0.8.2 on also create it, but a cluster may have no brokers. */
+  /** Creates the chroot znode. Brokers since Kafka 0.8.2 create it too, but a cluster may have no brokers. */
   #makeChroot(): void {
     const session = this.#zookeeper.openSession('');
     if (this.#options.chroot !== '') session.mkdirp(this.#options.chroot);
@@ -187,8 +199,8 @@ export class ClusterServers {
   }
 
   /**
-   * An application may take long to return the properties. If the cluster is stopped meanwhile, the broker does not
-   * start.
+   * Returns the properties with which a broker starts. The application's `brokerProperties` callback may be slow, so
+   * the promise rejects if the cluster is stopped in the meantime, and the broker does not start.
    */
   #propertiesOf(broker: EmbeddedBrokerAddress): Promise<EmbeddedBrokerProperties> {
     const given = this.#starting.get(broker.id) ?? this.#changedProperties.get(broker.id);

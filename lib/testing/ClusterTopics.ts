@@ -8,21 +8,21 @@ import { ArgumentProblems } from './util/ArgumentProblems';
 
 /** The state of a partition. */
 export interface EmbeddedPartition {
-  /** From 0. */
+  /** Partition number, starting at 0. */
   readonly partition: number;
   /** Id of the leading broker; -1 if no replica is running. */
   readonly leader: number;
-  /** Broker ids, the preferred leader first. */
+  /** Ids of the brokers that have a replica. The first id is the preferred leader. */
   readonly replicas: readonly number[];
-  /** Ids of the brokers that are running and could lead. */
+  /** Ids of the in-sync replicas: the brokers that are running and could become the leader. */
   readonly isr: readonly number[];
-  /** Offset of the first message. */
+  /** The log start offset, which is the offset of the first message that can be read. */
   readonly startOffset: number;
-  /** Offset of the next message, which is also the high watermark. */
+  /** Offset that the next message will get. This is also the high watermark. */
   readonly endOffset: number;
 }
 
-/** Implements the controls for topics and messages. EmbeddedCluster documents them. */
+/** Implements the topic and message methods of EmbeddedCluster. They are documented there. */
 export class ClusterTopics {
   readonly #options: ResolvedClusterOptions;
   readonly #servers: ClusterServers;

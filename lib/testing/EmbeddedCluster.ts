@@ -22,23 +22,26 @@ import type { RecordedOperation } from './zookeeper/database/OperationLog';
 import type { OperationFailure } from './zookeeper/requests/FailurePlan';
 import type { EmbeddedSession } from './zookeeper/ZookeeperEnsemble';
 
-/** Known only to `start`, because a cluster that was created directly would not run. */
+/**
+ * A private token that `start` passes to the constructor. It prevents users from calling `new EmbeddedCluster()`, which
+ * would create a cluster that is not running.
+ */
 const BY_START = Symbol('start');
 
 /**
- * ZooKeeper and Kafka brokers in this process, on free ports of 127.0.0.1. They speak the real protocols, so any client
- * can connect. Nothing is stored on disk, and only Node is required.
+ * Runs ZooKeeper servers and Kafka brokers inside this process, on free ports of 127.0.0.1. The servers speak the real
+ * protocols, so any client can connect. Nothing is stored on disk, and only Node is required.
  *
- * Not supported: TLS and SASL, transactions, quotas, compaction and log retention. The replicas of a partition share one
- * log, so they differ only while a broker is isolated.
+ * TLS, SASL, transactions, quotas, compaction and log retention are not supported. The replicas of a partition share
+ * one log, so they differ only while a broker is isolated.
  *
- * All controls report all errors in their arguments together. After `stop` they throw Error; only the addresses,
- * `operations` and `network.connections()` can still be read.
+ * Each method reports all of its invalid arguments in a single error. After `stop`, the methods throw an Error. The
+ * server addresses, `operations` and `network.connections()` can still be read.
  */
 export class EmbeddedCluster implements AsyncDisposable {
-  /** The Kafka release, as in the options. */
+  /** The Kafka release that the brokers imitate, as set by the `kafka` option. */
   readonly kafka: Generation;
-  /** Network faults. */
+  /** Lists the connections of clients and injects network faults into them. */
   readonly network: EmbeddedNetwork;
   readonly #options: ResolvedClusterOptions;
   readonly #servers: ClusterServers;
@@ -54,8 +57,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Resolves when all servers are ready and all topics have leaders. Three brokers take about 10 ms the first time.
-   *
+   * Starts a cluster. Resolves when all servers are ready and all topics have leaders. The first start of a cluster
+   * with three brokers takes about 10 ms.
    * @throws TypeError for invalid options, RangeError for invalid broker properties
    */
   static async start(options: EmbeddedClusterOptions = {}): Promise<EmbeddedCluster> {
@@ -69,13 +72,13 @@ export class EmbeddedCluster implements AsyncDisposable {
     }
   }
 
-  /** "host:port[,host:port]/chroot", for the property zookeeper.connect. */
+  /** The value for a client's zookeeper.connect property, in the form "host:port[,host:port]/chroot". */
   get zookeeperConnect(): string {
     const servers = this.zookeeperServers.map(({ host, port }) => `${host}:${port}`).join(',');
     return `${servers}${this.#options.chroot}`;
   }
 
-  /** Includes stopped servers. */
+  /** Addresses of all ZooKeeper servers, including stopped ones. */
   get zookeeperServers(): readonly EmbeddedServerAddress[] {
     return this.#servers.zookeeperAddresses;
   }
@@ -85,16 +88,15 @@ export class EmbeddedCluster implements AsyncDisposable {
     return this.#servers.brokerAddresses;
   }
 
-  /** "host:port[,host:port]", for clients that connect to brokers. */
+  /** The value for a client's bootstrap.servers property, in the form "host:port[,host:port]". */
   get bootstrapServers(): string {
     return this.brokers.map(({ host, port }) => `${host}:${port}`).join(',');
   }
 
-  // Topics
+  // Methods for topics.
 
   /**
-   * Creates a topic. It has leaders when this returns.
-   *
+   * Creates a topic. Its partitions have leaders by the time the call returns.
    * @throws TypeError for an invalid name or invalid options, RangeError if the topic exists
    */
   createTopic(name: string, options: EmbeddedTopicOptions = {}): void {
@@ -112,9 +114,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Deletes a topic. When this returns, it has also disappeared from ZooKeeper. A new topic of the same name has another
-   * id, and its offsets and leader epochs start at 0.
-   *
+   * Deletes a topic. Its znodes are also deleted by the time the call returns. A new topic of the same name gets a
+   * different topic id, and its offsets and leader epochs start at 0.
    * @throws TypeError for invalid arguments, RangeError for an unknown topic
    */
   deleteTopic(name: string): void {
@@ -122,8 +123,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Current leaders, replicas and offsets of all partitions.
-   *
+   * Returns the current leader, replicas and offsets of each partition of a topic.
    * @throws TypeError for invalid arguments, RangeError for an unknown topic
    */
   describeTopic(name: string): readonly EmbeddedPartition[] {
@@ -131,35 +131,37 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Makes another broker the leader of a partition. It must be an in-sync replica.
-   *
+   * Makes the given broker the leader of a partition. The broker must be an in-sync replica.
    * @throws TypeError for invalid arguments, RangeError for an unknown partition or broker, and for a broker that is
-   * not an in-sync replica
+   *   not an in-sync replica
    */
   moveLeader(topic: string, partition: number, brokerId: number): void {
     this.#topics.moveLeader(topic, partition, brokerId);
   }
 
   /**
-   * Elects a leader that lacks the messages from `endOffset` on. They are lost, and new messages get their offsets. The
-   * broker may be any running replica, including the current leader.
-   *
+   * Simulates an unclean leader election: the given broker becomes the leader, and the log is truncated at `endOffset`.
+   * The messages from that offset on are lost, and new messages reuse their offsets. The broker may be any running
+   * replica, including the current leader.
    * @throws TypeError for invalid arguments, RangeError for an unknown partition or broker, for a broker that is not a
-   * running replica, and for an offset outside the log or inside a batch
+   *   running replica, and for an offset outside the log or inside a batch
    */
   electUncleanLeader(topic: string, partition: number, brokerId: number, endOffset: number): void {
     this.#topics.electUncleanLeader(topic, partition, brokerId, endOffset);
   }
 
-  // Messages
+  // Methods for messages.
 
   /**
-   * Appends messages directly to the logs, without a request, even if a partition has no leader. Waiting consumers
-   * receive them. If one message is refused, none is written.
+   * Appends messages directly to the partition logs, without a Produce request. This works even if a partition has no
+   * leader. Consumers with a pending fetch receive the messages.
    *
-   * @returns partition and offset of each message
+   * If one message is rejected, none is written. The exception is a compressed batch in an old message format that
+   * turns out to be too large only when the log recompresses it. The error then names the partitions that were already
+   * written.
+   * @returns the partition and offset of each message
    * @throws TypeError for invalid arguments, RangeError for an unknown topic or partition, and for messages that are
-   * too large or too far in the future
+   *   too large or whose timestamp is too far in the future
    */
   produce(
     topic: string,
@@ -170,20 +172,19 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Deletes all messages before an offset, as retention does.
-   *
-   * @throws TypeError for invalid arguments, RangeError for an unknown topic or partition, and for an offset after its
-   * end
+   * Deletes all messages of a partition before an offset, as log retention does.
+   * @throws TypeError for invalid arguments, RangeError for an unknown topic or partition, and for an offset beyond the
+   *   end offset
    */
   deleteRecords(topic: string, partition: number, beforeOffset: number): void {
     this.#topics.deleteRecords(topic, partition, beforeOffset);
   }
 
-  // Servers
+  // Methods that stop, start and isolate servers.
 
   /**
-   * Stops a broker: its connections are reset, and other brokers lead its partitions. Does nothing if it is stopped.
-   *
+   * Stops a broker. Its connections are reset, and other brokers take over as leaders of its partitions. Does nothing
+   * if the broker is already stopped.
    * @throws TypeError for invalid arguments, RangeError for an unknown broker
    */
   stopBroker(id: number): Promise<void> {
@@ -191,21 +192,19 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Starts a stopped broker with its former port and properties, unless others are given. If the start fails, the
-   * broker keeps its former port and properties.
-   *
+   * Starts a stopped broker. It uses its previous port and properties, unless `changes` replaces them. If the start
+   * fails, the changes are discarded.
    * @throws TypeError for invalid arguments, RangeError for an unknown broker and for invalid properties, Error if the
-   * broker is running
+   *   broker is running
    */
   startBroker(id: number, changes: BrokerChanges = {}): Promise<void> {
     return this.#servers.startBroker(id, changes);
   }
 
   /**
-   * Cuts a broker off from the rest of the cluster, but not from clients. The other brokers drop it and take over its
-   * partitions and groups. It does not learn of that: it serves the metadata and the logs of this moment, and still acts
-   * as the leader.
-   *
+   * Cuts a broker off from the rest of the cluster, but not from clients. The other brokers consider it dead and take
+   * over its partitions and groups. The isolated broker does not notice: it still acts as the leader, and serves the
+   * metadata and logs that it had at the time of the call.
    * @throws TypeError for invalid arguments, RangeError for an unknown broker, Error if the broker is not running
    */
   isolateBroker(id: number): void {
@@ -213,9 +212,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Makes a broker respond as if it had just started, and not heard from the controller yet: it knows no brokers and no
-   * topics. The other brokers do not notice, and it still coordinates its groups.
-   *
+   * Makes a broker respond as if it had just started and had not heard from the controller yet, so that it knows no
+   * brokers and no topics. The other brokers do not notice, and the broker still coordinates its groups.
    * @throws TypeError for invalid arguments, RangeError for an unknown broker, Error if the broker is not running
    */
   clearMetadata(id: number, options: ClearMetadataOptions = {}): void {
@@ -223,8 +221,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Ends the effects of `isolateBroker` and `clearMetadata`, as a restart also does. Does nothing if there are none.
-   *
+   * Undoes `isolateBroker` and `clearMetadata` for a broker. Restarting the broker also undoes them. Does nothing if
+   * neither is in effect.
    * @throws TypeError for invalid arguments, RangeError for an unknown broker
    */
   restoreBroker(id: number): void {
@@ -232,9 +230,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Stops a ZooKeeper server; numbers start at 1. Without a majority of running servers, no client is served. Does
-   * nothing if the server is stopped.
-   *
+   * Stops a ZooKeeper server. Servers are numbered from 1. Clients are served only while a majority of the servers is
+   * running. Does nothing if the server is already stopped.
    * @throws TypeError for invalid arguments, RangeError for an unknown server
    */
   stopZookeeper(server = 1): Promise<void> {
@@ -251,18 +248,17 @@ export class EmbeddedCluster implements AsyncDisposable {
     return this.#servers.startZookeeper(server);
   }
 
-  // ZooKeeper. All paths are full paths, with the chroot.
+  // Methods for ZooKeeper. They take and return full znode paths, which include the chroot.
 
-  /** All open sessions, including those of the brokers before Kafka 4. */
+  /** Returns all open ZooKeeper sessions. Before Kafka 4, these include the brokers' own sessions. */
   sessions(): readonly EmbeddedSession[] {
     return this.#servers.zookeeper.sessions();
   }
 
   /**
-   * Expires a session: its ephemeral nodes are deleted immediately, and its client is told that the session has
-   * expired.
-   *
-   * @param id - as in `sessions()`, such as "0x15c0ffee"
+   * Expires a ZooKeeper session. Its ephemeral znodes are deleted immediately, and its client is told that the session
+   * has expired.
+   * @param id - a session id from `sessions()`, such as "0x15c0ffee"
    * @throws TypeError for invalid arguments, RangeError for an unknown session
    */
   expireSession(id: string): void {
@@ -270,9 +266,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Resets the connection of a session. The session stays open, and its client can reconnect.
-   *
-   * @param id - as in `sessions()`, such as "0x15c0ffee"
+   * Resets the connection of a ZooKeeper session. The session stays open, and its client can reconnect.
+   * @param id - a session id from `sessions()`, such as "0x15c0ffee"
    * @throws TypeError for invalid arguments, RangeError for an unknown session, Error if the session has no connection
    */
   dropConnection(id: string): void {
@@ -280,8 +275,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Data of the nodes at and below a path, as text. Empty if the node does not exist.
-   *
+   * Returns the data of a znode and all its descendants as text, keyed by path. The map is empty if the znode does not
+   * exist.
    * @throws TypeError for an invalid path
    */
   znodes(path = '/'): ReadonlyMap<string, string> {
@@ -290,18 +285,17 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * All writes that sessions requested, in order, including refused ones. At least the last 100,000 are kept, unless
-   * their data exceeds 64 million characters.
+   * All ZooKeeper writes that sessions have requested, in order, including writes that failed. At least the last
+   * 100,000 writes are kept, unless their data exceeds 64 million characters.
    */
   get operations(): readonly RecordedOperation[] {
     return this.#servers.operations;
   }
 
-  // Groups that brokers coordinate. Groups of the high-level consumer are in `znodes('/consumers')`.
+  // Groups that brokers coordinate. To inspect groups that ZooKeeper coordinates, use `znodes('/consumers')`.
 
   /**
-   * An unknown group has the state "Dead".
-   *
+   * Returns the state and members of a group that a broker coordinates. An unknown group has the state "Dead".
    * @throws TypeError for an invalid name
    */
   describeGroup(group: string): DescribedGroup {
@@ -310,8 +304,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * The offsets that a group has committed with its coordinator, by topic and partition.
-   *
+   * Returns the offsets that a group has committed to its coordinator, by topic and partition.
    * @throws TypeError for an invalid name
    */
   committedOffsets(group: string): ReadonlyMap<string, ReadonlyMap<number, StoredOffset>> {
@@ -319,12 +312,11 @@ export class EmbeddedCluster implements AsyncDisposable {
     return this.#servers.kafka.groups.committedOffsets(group);
   }
 
-  // Planned failures. For network faults, see `network`.
+  // Error injection. For network faults, see `network`.
 
   /**
-   * Makes the next matching requests to brokers fail with an error, without any effect.
-   *
-   * @returns the remaining number of failures, and a function that cancels them
+   * Makes brokers respond to the next matching requests with an error code instead of executing them.
+   * @returns an object with the remaining number of failures and a function that cancels them
    * @throws TypeError for invalid arguments, RangeError for an unknown broker
    */
   failNextRequest(failure: RequestFailure): PlannedFailure {
@@ -332,26 +324,29 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Makes the next matching requests to ZooKeeper fail with an error, without any effect.
-   *
-   * @returns the remaining number of failures, and a function that cancels them
+   * Makes ZooKeeper respond to the next matching requests with an error code instead of executing them.
+   * @returns an object with the remaining number of failures and a function that cancels them
    * @throws TypeError for invalid arguments
    */
   failNextOperation(failure: OperationFailure): PlannedFailure {
     return this.#servers.zookeeper.failNext(failure);
   }
 
-  /** Cancels all planned failures. */
+  /** Cancels all remaining failures that were set up with `failNextRequest` or `failNextOperation`. */
   clearFailures(): void {
     this.#servers.kafka.clearFailures();
     this.#servers.zookeeper.clearFailures();
   }
 
-  /** Stops all servers, including those that are starting, and closes all connections. May be called again. */
+  /**
+   * Stops all servers, including those that are starting, and closes all connections. It is safe to call this method
+   * more than once.
+   */
   stop(): Promise<void> {
     return this.#servers.stop();
   }
 
+  /** Calls `stop`, so that a cluster can be declared with `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }

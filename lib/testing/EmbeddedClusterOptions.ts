@@ -4,47 +4,49 @@ import { ArgumentProblems } from './util/ArgumentProblems';
 
 /** Address of a broker or a ZooKeeper server. The host is always 127.0.0.1. */
 export interface EmbeddedServerAddress {
+  /** The IP address on which the server listens, which is always 127.0.0.1. */
   readonly host: string;
+  /** The TCP port on which the server listens. */
   readonly port: number;
 }
 
 /** Address of a broker. */
 export interface EmbeddedBrokerAddress extends EmbeddedServerAddress {
-  /** broker.id, starting at 1. */
+  /** The broker's broker.id. Ids start at 1. */
   readonly id: number;
 }
 
-/** Lines of server.properties. Names that embedded brokers do not know are refused. */
+/** Broker settings, named as in server.properties. A name that embedded brokers do not know causes an error. */
 export type EmbeddedBrokerProperties = Readonly<Record<string, string>>;
 
 /** Options of `EmbeddedCluster.start`. */
 export interface EmbeddedClusterOptions {
   /**
-   * The Kafka release that the brokers imitate in their protocol, znodes and message format: 0.8.2.2, 0.9.0.1,
-   * 0.10.2.2, 1.1.1, 3.9.1 or 4.0.0. ZooKeeper is 3.4.6, or 3.8.4 from Kafka 3.9 on. Brokers of '4' do not use it, so
-   * ZooKeeper groups also need bootstrap.servers. Default '3.9'.
+   * The Kafka release whose protocol, znodes and message format the brokers imitate: 0.8.2.2, 0.9.0.1, 0.10.2.2, 1.1.1,
+   * 3.9.1 or 4.0.0. The ZooKeeper servers imitate 3.4.6, or 3.8.4 with Kafka 3.9 and later. Kafka 4 brokers do not
+   * register in ZooKeeper, so with '4', groups that ZooKeeper coordinates also need bootstrap.servers. Default '3.9'.
    */
   readonly kafka?: Generation;
-  /** Number of brokers, with ids from 1. Default 1; with 0 there is only ZooKeeper. */
+  /** Number of brokers. Their ids start at 1. With 0, the cluster consists of ZooKeeper only. Default 1. */
   readonly brokers?: number;
-  /** Number of ZooKeeper servers. Default 1. A majority of them must run. */
+  /** Number of ZooKeeper servers. Clients are served while a majority of the servers is running. Default 1. */
   readonly zookeepers?: number;
-  /** Where the brokers keep their nodes, such as "/kafka". Default '' for the root. */
+  /** The ZooKeeper path under which the brokers keep their znodes, such as "/kafka". Default '', which is the root. */
   readonly chroot?: string;
-  /** Topics to create at the start, with their number of partitions or more options. */
+  /** Topics to create when the cluster starts, by name. Each value is a partition count or an object with options. */
   readonly topics?: Readonly<Record<string, number | EmbeddedTopicOptions>>;
   /**
-   * Properties for all brokers, or a function that returns those of each broker when it starts. Defaults are those of
-   * the Kafka release, except for group.initial.rebalance.delay.ms, which is 0.
+   * Properties for all brokers, or a function that is called whenever a broker starts and returns its properties. The
+   * defaults are those of the Kafka release, except for group.initial.rebalance.delay.ms, which is 0.
    */
   readonly brokerProperties?:
     | EmbeddedBrokerProperties
     | ((broker: EmbeddedBrokerAddress) => EmbeddedBrokerProperties | Promise<EmbeddedBrokerProperties>);
-  /** As in zoo.cfg, in milliseconds. */
+  /** ZooKeeper's time settings, named as in zoo.cfg. All values are in milliseconds. */
   readonly zookeeperProperties?: EmbeddedZookeeperProperties;
   /**
-   * Seed of random values such as delays and member ids. Default 1. The same seed gives the same values, but the ids of
-   * the cluster and its topics are always unique.
+   * Seed for random values such as delays and member ids. The same seed produces the same values, except for the
+   * cluster id and topic ids, which are always unique. Default 1.
    */
   readonly seed?: number;
 }
@@ -52,29 +54,32 @@ export interface EmbeddedClusterOptions {
 /** ZooKeeper's time settings, in milliseconds. */
 export interface EmbeddedZookeeperProperties {
   /**
-   * Sessions expire at whole ticks. Default 100, so that tests do not wait long for an expiry; ZooKeeper's default is
-   * 3000.
+   * The length of a tick. Session expiry times are rounded up to a multiple of this value. The default is 100 rather
+   * than ZooKeeper's 3000, so that tests do not wait long for a session to expire.
    */
   readonly tickTime?: number | string;
-  /** The shortest session timeout. Default: two ticks. */
+  /** The shortest session timeout that a client can negotiate. Default: twice `tickTime`. */
   readonly minSessionTimeout?: number | string;
-  /** The longest session timeout. Default 40000; in ZooKeeper, twenty ticks. */
+  /** The longest session timeout that a client can negotiate. Default 40000 (real ZooKeeper uses 20 * `tickTime`). */
   readonly maxSessionTimeout?: number | string;
 }
 
 /** Options for a new topic. */
 export interface EmbeddedTopicOptions {
-  /** Default 1. */
+  /** Number of partitions. Default 1. */
   readonly partitions?: number;
-  /** Default 1. */
+  /** Number of replicas of each partition (the replication factor). Default 1. */
   readonly replicas?: number;
-  /** Broker ids per partition, the preferred leader first. Default: partition p is led by broker (p % brokers) + 1. */
+  /**
+   * For each partition, the ids of the brokers that have a replica, with the preferred leader first. By default,
+   * partition p is led by broker (p % brokers) + 1.
+   */
   readonly assignment?: readonly (readonly number[])[];
-  /** As in /config/topics, such as `{ 'max.message.bytes': '2000' }`. */
+  /** Topic-level settings, such as `{ 'max.message.bytes': '2000' }`. Kafka stores them under /config/topics. */
   readonly config?: Readonly<Record<string, string>>;
 }
 
-/** Checked options, with their defaults. */
+/** Cluster options that have been validated and have their defaults filled in. */
 export interface ResolvedClusterOptions {
   readonly kafka: Generation;
   readonly brokers: number;
@@ -88,7 +93,10 @@ export interface ResolvedClusterOptions {
   readonly seed: number;
 }
 
-/** @throws TypeError with all errors, and the valid values */
+/**
+ * Validates the options and fills in the defaults.
+ * @throws TypeError that lists every invalid option and its valid values
+ */
 export function resolveClusterOptions(options: EmbeddedClusterOptions): ResolvedClusterOptions {
   validateOptions(options);
   const { kafka = '3.9', brokers = 1, zookeepers = 1, chroot = '', topics = {}, seed = 1 } = options;

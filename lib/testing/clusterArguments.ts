@@ -6,7 +6,7 @@ import { checkTopicName, checkTopicOptions } from './topicArguments';
 import { ArgumentProblems } from './util/ArgumentProblems';
 import type { EmbeddedSession } from './zookeeper/ZookeeperEnsemble';
 
-/** Milliseconds, from valid options. */
+/** ZooKeeper's time settings after validation, in milliseconds. */
 interface ZookeeperTimes {
   readonly tickTimeMs: number;
   readonly minSessionTimeoutMs: number;
@@ -30,7 +30,10 @@ const MAX_SERVERS = 100;
 const MAX_SEED = 0xffff_ffff;
 const MAX_MS = 0x7fff_ffff;
 
-/** @throws TypeError with all errors in the options of a cluster */
+/**
+ * Validates the options of `EmbeddedCluster.start`.
+ * @throws TypeError that lists every invalid option
+ */
 export function validateOptions(given: unknown): void {
   const problems = new ArgumentProblems('EmbeddedCluster.start');
   const options = problems.fields('options', given, OPTIONS, EXPECTED);
@@ -43,7 +46,7 @@ export function validateOptions(given: unknown): void {
       .wholeNumber('zookeepers', zookeepers, 1, MAX_SERVERS)
       .check(isChroot(chroot), 'chroot', `'' or a path such as "/kafka"`, chroot)
       .wholeNumber('seed', seed, 0, MAX_SEED);
-    // Topics are checked even if the release is invalid.
+    // If the `kafka` option is invalid, fall back to its default so that the topics can still be validated.
     const generation = GENERATIONS.find((one) => one === kafka) ?? '3.9';
     checkTopics(problems, topics, generation, typeof brokers === 'number' ? brokers : MAX_SERVERS);
     if (typeof brokerProperties !== 'function') {
@@ -64,7 +67,7 @@ function checkTopics(problems: ArgumentProblems, given: unknown, kafka: Generati
   }
 }
 
-/** Adds all errors in broker properties that are known before the broker starts. */
+/** Validates broker properties as far as possible before the broker starts, and adds the errors to `problems`. */
 function checkBrokerProperties(
   problems: ArgumentProblems,
   name: string,
@@ -80,7 +83,10 @@ function checkBrokerProperties(
   }
 }
 
-/** Checks only that names have strings as values. BrokerProperties checks the rest. */
+/**
+ * Returns true if `given` is an object whose values are all strings, and otherwise adds errors to `problems`. The
+ * BrokerProperties class validates the property names and the contents of the values.
+ */
 export function areBrokerProperties(
   problems: ArgumentProblems,
   name: string,
@@ -112,7 +118,7 @@ function checkTimes(problems: ArgumentProblems, given: unknown): void {
   );
 }
 
-/** Accepts numbers and strings of digits, as in zoo.cfg. */
+/** Returns true for a valid duration in milliseconds, given as a number or, as in zoo.cfg, as a string of digits. */
 function isTime(given: unknown): given is number | string {
   const isText = typeof given === 'string' && /^\d+$/.test(given);
   const ms = isText || typeof given === 'number' ? Number(given) : NaN;
@@ -120,8 +126,8 @@ function isTime(given: unknown): given is number | string {
 }
 
 /**
- * Adds the defaults: 100 ms per tick, two ticks for the shortest session timeout, and 40 s for the longest one, but
- * never less than the shortest.
+ * Returns ZooKeeper's time settings with the defaults filled in. A tick defaults to 100 ms and the minimum session
+ * timeout to two ticks. The maximum defaults to 40 s, or to the minimum if that is longer.
  */
 export function zookeeperTimes(
   given: Readonly<Partial<Record<(typeof TIMES)[number], unknown>>> = {},
@@ -138,15 +144,18 @@ export function zookeeperTimes(
 
 /** Options of `startBroker`. */
 export interface BrokerChanges {
-  /** From 1 to 65535. */
+  /** The port to listen on, from 1 to 65535. Default: the broker's previous port. */
   readonly port?: number;
-  /** Replaces all properties that the cluster's options have for this broker. */
+  /** New properties for the broker. They replace the cluster's `brokerProperties` entirely, without merging. */
   readonly properties?: EmbeddedBrokerProperties;
 }
 
 const MAX_PORT = 65_535;
 
-/** @throws TypeError with all errors in the arguments of `startBroker` */
+/**
+ * Validates the arguments of `startBroker`.
+ * @throws TypeError that lists every invalid argument
+ */
 export function validateStart(id: unknown, changes: unknown, kafka: Generation): void {
   const problems = new ArgumentProblems('startBroker').wholeNumber('id', id, 1);
   const { port, properties } =
@@ -158,11 +167,14 @@ export function validateStart(id: unknown, changes: unknown, kafka: Generation):
 
 /** Options of `clearMetadata`. */
 export interface ClearMetadataOptions {
-  /** True if the broker still knows the brokers, and lacks only the topics. Default false. */
+  /** If true, the broker forgets only the topics, and still knows which brokers exist. Default false. */
   readonly keepBrokers?: boolean;
 }
 
-/** @throws TypeError with all errors in the arguments of `clearMetadata` */
+/**
+ * Validates the arguments of `clearMetadata`.
+ * @throws TypeError that lists every invalid argument
+ */
 export function validateClearing(id: unknown, options: unknown): void {
   const problems = new ArgumentProblems('clearMetadata').wholeNumber('id', id, 1);
   const { keepBrokers = false } =
@@ -171,8 +183,7 @@ export function validateClearing(id: unknown, options: unknown): void {
 }
 
 /**
- * Checks the id of an open session.
- *
+ * Checks that `id` is the id of one of the sessions, and returns it.
  * @throws TypeError for an invalid id, RangeError for an unknown session
  */
 export function sessionOf(call: string, id: string, sessions: readonly EmbeddedSession[]): string {
@@ -184,7 +195,10 @@ export function sessionOf(call: string, id: string, sessions: readonly EmbeddedS
   throw new RangeError(`Unknown session ${id}. Sessions: ${known.join(', ') || 'none'}`);
 }
 
-/** @throws TypeError for an invalid path */
+/**
+ * Checks that `path` is an absolute znode path without a trailing slash.
+ * @throws TypeError for an invalid path
+ */
 export function validatePath(call: string, path: unknown): void {
   const isPath = typeof path === 'string' && /^(\/|(\/[^/]+)+)$/.test(path);
   const expected = 'a full path without a slash at the end, such as "/consumers"';

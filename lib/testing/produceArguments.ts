@@ -5,29 +5,34 @@ import { isExactTime } from './kafka/log/entryLayout';
 import { type Generation, isSince } from './kafka/protocol/Generation';
 import { ArgumentProblems } from './util/ArgumentProblems';
 
-/** A message for `produce`. A string stands for `{ value: string }`. */
+/** A message to pass to `produce`. That method also accepts a plain string as shorthand for `{ value: string }`. */
 export interface EmbeddedMessage {
-  /** Default null. The key does not determine the partition. */
+  /** The message key. It does not affect which partition the message goes to. Default null. */
   readonly key?: Uint8Array | string | null;
-  /** Null is a tombstone. */
+  /** The message value. A null value is a tombstone. */
   readonly value: Uint8Array | string | null;
-  /** Default: message n of a call goes to partition n modulo the number of partitions. */
+  /** The partition to write to. By default, the nth message of a call goes to partition n % the partition count. */
   readonly partition?: number;
-  /** Milliseconds since 1970. Default: now. Kafka 0.8 and 0.9 do not store it. */
+  /** The message timestamp in milliseconds since 1970. Kafka 0.8 and 0.9 do not store it. Default: now. */
   readonly timestampMs?: number;
-  /** Stored from Kafka 1.1 on. */
+  /** The message headers. They are stored only if the cluster imitates Kafka 1.1 or later. */
   readonly headers?: readonly EmbeddedMessageHeader[];
 }
 
 /** A header of a message. */
 export interface EmbeddedMessageHeader {
+  /** The name of the header. */
   readonly key: string;
+  /** The value of the header, or null for a header without a value. A string is encoded as UTF-8. */
   readonly value: Uint8Array | string | null;
 }
 
 /** Options of `produce`. */
 export interface ProduceOptions {
-  /** Compresses the messages of each partition as one set. Default 'none'. 'zstd' needs Kafka 3.9 or 4. */
+  /**
+   * The compression codec. Messages for the same partition are compressed together, as a batch. 'zstd' requires Kafka
+   * 3.9 or 4. Default 'none'.
+   */
   readonly compression?: LogCodec;
 }
 
@@ -37,9 +42,8 @@ const TIME = 'a whole number of milliseconds since 1970';
 const BYTES = 'a string, a Buffer, a Uint8Array or null';
 
 /**
- * Checks the messages of a call, and returns them as objects.
- *
- * @throws TypeError with all errors
+ * Validates the arguments of `produce`, and returns the messages with strings converted to objects.
+ * @throws TypeError that lists every invalid argument
  */
 export function checkedMessages(
   topic: string,
@@ -68,7 +72,10 @@ export function checkedMessages(
   return list.map((message) => (typeof message === 'string' ? { value: message } : message));
 }
 
-/** Strings and buffers are iterable, too, but stand for at most one message. */
+/**
+ * Returns true for an iterable that can hold messages. Strings and buffers are iterable too, but are excluded because
+ * they would be a single message rather than a list.
+ */
 function isListOfMessages(given: unknown): boolean {
   if (typeof given !== 'object' || given === null || ArrayBuffer.isView(given)) return false;
   return Symbol.iterator in given;

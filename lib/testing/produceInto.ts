@@ -7,30 +7,36 @@ import type { EmbeddedMessage } from './produceArguments';
 
 /** Partition and offset of a message that was written. */
 export interface EmbeddedMessagePlace {
+  /** The partition to which the message was written. */
   readonly partition: number;
+  /** The offset of the message in its partition. */
   readonly offset: number;
 }
 
-/** The messages of one partition that are appended together. */
+/** An encoded batch of messages that is appended to one partition. */
 interface Load {
   readonly partition: PartitionState;
-  /** For each message, its index in the call. */
+  /** The position of each message of the batch in the array that was passed to `produceInto`. */
   readonly indexes: readonly number[];
   readonly records: Buffer;
 }
 
-/** Upper limits for the overhead of a set, of a message and of each of its parts, in any format. */
+/**
+ * Upper bounds on the encoding overhead in any message format: per batch, per message, and per key, value or header
+ * field. They are used to estimate how many messages fit into a batch.
+ */
 const SET_BYTES = 100;
 const MESSAGE_BYTES = 40;
 const PART_BYTES = 5;
 
-/** The Produce version for each message format. */
+/** Maps each message format (magic byte) to a version of the Produce request that can carry it. */
 const PRODUCE_VERSIONS = { 0: 0, 1: 2, 2: 7 } as const;
 
 /**
- * Appends messages to the logs of a topic's partitions. If one message is refused, none is written.
- *
- * @throws RangeError for an unknown partition, and for messages that are too large or too far in the future
+ * Appends messages to the logs of a topic's partitions. All batches are validated first, so that nothing is written if
+ * one is rejected (see `lateRefusal` for the exception).
+ * @throws RangeError for an unknown partition, and for messages that are too large or whose timestamp is too far in the
+ *   future
  */
 export function produceInto(
   topic: TopicState,
@@ -81,7 +87,7 @@ function loadsOf(topic: TopicState, messages: readonly EmbeddedMessage[], codec:
   });
 }
 
-/** Like a producer, this puts as many messages into a set as max.message.bytes allows. */
+/** Splits messages into batches. As a producer would, it fills each batch as far as max.message.bytes allows. */
 function setsOf(
   messages: ReadonlyMap<number, OutgoingMessage>,
   maxBytes: number,
@@ -106,7 +112,10 @@ function maxBytesOf({ key, value, headers = [] }: OutgoingMessage): number {
   return parts.reduce((sum, part) => sum + (part?.length ?? 0) + PART_BYTES, names + MESSAGE_BYTES);
 }
 
-/** @throws RangeError for an unknown partition */
+/**
+ * Returns the partition with this number.
+ * @throws RangeError for an unknown partition
+ */
 export function partitionOf({ name, partitions }: TopicState, partition: number): PartitionState {
   const found = partitions[partition];
   if (found !== undefined) return found;
@@ -115,7 +124,7 @@ export function partitionOf({ name, partitions }: TopicState, partition: number)
   );
 }
 
-/** Says why the log would refuse a set with a timestamp in the future. */
+/** Returns an error message if a timestamp in the batch is too far in the future, and otherwise an empty list. */
 function refusalOfTime(
   topic: string,
   { partition: { partition, log }, indexes }: Load,
@@ -129,7 +138,7 @@ function refusalOfTime(
   ];
 }
 
-/** Says why the log would refuse a large set. */
+/** Returns an error message if the batch exceeds max.message.bytes, and otherwise an empty list. */
 function refusalOfSize(topic: string, { partition: { partition, log }, records }: Load): readonly string[] {
   const { maxMessageBytes } = log.options;
   const largest = splitEntries(records).reduce((max, { length }) => Math.max(max, length), 0);
@@ -141,8 +150,9 @@ function refusalOfSize(topic: string, { partition: { partition, log }, records }
 }
 
 /**
- * With old formats, the log compresses a set again with new offsets, and checks its size only then. This cannot be
- * known before.
+ * Returns the error message for a batch that passed the up-front checks but was rejected by the log. This can happen
+ * with message formats 0 and 1, where the log recompresses a batch with new offsets and checks its size only
+ * afterwards.
  */
 function lateRefusal(
   topic: string,

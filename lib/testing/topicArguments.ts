@@ -8,17 +8,20 @@ import { ArgumentProblems } from './util/ArgumentProblems';
 /** The cluster in which a topic is created. */
 interface TopicContext {
   readonly kafka: Generation;
-  /** Number of brokers, with ids from 1. */
+  /** Number of brokers. Their ids start at 1. */
   readonly brokers: number;
 }
 
-/** More partitions could exhaust the memory of this process. */
+/** The most partitions that a topic may have. More could exhaust the memory of this process. */
 export const MAX_PARTITIONS = 10_000;
 
 const OPTIONS = ['partitions', 'replicas', 'assignment', 'config'] as const;
 const EXPECTED = 'an object such as { partitions: 4, replicas: 2 }';
 
-/** @throws TypeError with all errors */
+/**
+ * Validates the arguments of `createTopic`.
+ * @throws TypeError that lists every invalid argument
+ */
 export function validateTopic(name: unknown, options: unknown, context: TopicContext): void {
   const problems = new ArgumentProblems('createTopic').text('name', name);
   if (typeof name === 'string') checkTopicName(problems, name, context.kafka);
@@ -36,7 +39,10 @@ export function checkTopicName(problems: ArgumentProblems, name: string, kafka: 
   return isValid;
 }
 
-/** @param where - prefix for the names of options, such as `topics.orders.` */
+/**
+ * Validates the options of a topic, and adds the errors to `problems`.
+ * @param where - prefix for option names in error messages, such as `topics.orders.`
+ */
 export function checkTopicOptions(
   problems: ArgumentProblems,
   given: unknown,
@@ -71,13 +77,16 @@ export function checkTopicOptions(
   if (config !== undefined) checkTopicConfig(problems, `${where}config`, config, kafka);
 }
 
-/** Broker ids per partition. The options must be valid. */
+/** Returns the ids of the replica brokers for each partition. The options must have been validated. */
 export function assignmentOf(options: EmbeddedTopicOptions, brokers: number): readonly (readonly number[])[] {
   const { partitions = 1, replicas = 1 } = options;
   return options.assignment ?? inTurn(0, partitions, brokers, replicas);
 }
 
-/** Partition p is led by broker (p % brokers) + 1; its other replicas are the next brokers. */
+/**
+ * Assigns replicas round-robin to the partitions `from` up to, but excluding, `to`. Partition p is led by broker (p %
+ * brokers) + 1, and its other replicas are on the following brokers.
+ */
 export function inTurn(from: number, to: number, brokers: number, replicas: number): number[][] {
   return Array.from({ length: to - from }, (_, index) =>
     Array.from({ length: replicas }, (_none, replica) => ((from + index + replica) % brokers) + 1),
@@ -104,7 +113,7 @@ function isFilledList(given: unknown, max: number): given is readonly unknown[] 
   return Array.isArray(given) && given.length >= 1 && given.length <= max;
 }
 
-/** An assignment determines both numbers, so a different number is an error. */
+/** Reports an error if the `partitions` or `replicas` option contradicts the explicit assignment. */
 function checkSizes(
   problems: ArgumentProblems,
   assignment: readonly (readonly number[])[],

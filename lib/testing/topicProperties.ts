@@ -1,7 +1,7 @@
 import { type Generation, GENERATIONS } from './kafka/protocol/Generation';
 import type { ArgumentProblems } from './util/ArgumentProblems';
 
-/** Valid values of a property: a pattern and its description. */
+/** Describes the valid values of a topic property, as a pattern and as text for error messages. */
 interface Kind {
   readonly pattern: RegExp;
   readonly expected: string;
@@ -34,10 +34,10 @@ const TIMESTAMPS: Kind = {
 const VERSION: Kind = { pattern: /^\d+(\.\d+)+(-IV\d+)?$/, expected: 'a Kafka version, such as "0.10.2"' };
 
 /**
- * The properties of topics, by the release that introduced them. Only six have an effect on embedded brokers:
+ * The topic properties, grouped by the release that introduced them. Only six have an effect on embedded brokers:
  * max.message.bytes, message.format.version, message.timestamp.after.max.ms, message.timestamp.type,
- * min.insync.replicas and unclean.leader.election.enable. The others are only stored: nothing is flushed, compacted or
- * deleted automatically.
+ * min.insync.replicas and unclean.leader.election.enable. The others are only stored, because embedded brokers never
+ * flush, compact or expire messages.
  */
 const ADDED_IN: Partial<Record<Generation, Readonly<Record<string, Kind>>>> = {
   '0.8': {
@@ -89,7 +89,7 @@ const REMOVED_IN_4: readonly string[] = [
   'message.timestamp.difference.max.ms',
 ];
 
-/** Adds all errors in the configuration of a topic. */
+/** Validates the configuration of a topic, and adds the errors to `problems`. */
 export function checkTopicConfig(
   problems: ArgumentProblems,
   name: string,

@@ -13,22 +13,22 @@ import {
   writeRegistration,
 } from './controller/brokerNodes';
 
-/** socket.request.max.bytes. */
+/** The largest request that a broker accepts. This is Kafka's default for socket.request.max.bytes. */
 const MAX_FRAME_BYTES = 100 * 1024 * 1024;
 
 /** What a broker needs from the cluster. */
 export interface BrokerContext extends Omit<RespondingBroker, 'id' | 'fetchSessions'> {
   readonly network: EmbeddedNetwork;
   readonly openSession: () => LocalSession;
-  /** Lines of server.properties, read at each start. */
+  /** Returns the server.properties settings of a broker. It is called each time the broker starts. */
   readonly propertiesOf: (broker: LiveBroker) => Promise<Readonly<Record<string, string>>>;
-  /** Called when the cluster may have lost its controller. */
+  /** Called when the /controller znode is deleted, which means that a new controller may have to be elected. */
   readonly controllerMayBeGone: () => void;
-  /** Lets the controller process all changes of sessions now. */
+  /** Makes the controller process all pending changes, such as an expired broker session, synchronously. */
   readonly settle: () => void;
 }
 
-/** One broker: a port for clients, and a ZooKeeper session that holds the registration. */
+/** A single broker. It listens on a port for clients, and registers itself through its own ZooKeeper session. */
 export class Broker {
   readonly id: number;
   readonly #context: BrokerContext;
@@ -36,13 +36,13 @@ export class Broker {
   readonly #fetchSessions: FetchSessions;
   #listener: Listener;
   #properties: BrokerProperties;
-  /** Null while the broker is stopped or isolated. */
+  /** The broker's ZooKeeper session, or null while the broker is stopped or isolated. */
   #session: LocalSession | null = null;
-  /** End the subscriptions to the session. */
+  /** Functions that remove the broker's listeners from its ZooKeeper session. */
   #unsubscribe: (() => void)[] = [];
-  /** Resolves when the current start has succeeded or failed; null if the broker is not being started. */
+  /** Resolves when the pending start has succeeded or failed. Null if the broker is not starting. */
   #starting: Promise<void> | null = null;
-  /** Makes the current start fail. */
+  /** Cancels the pending start, which then rejects. */
   #cancelStart: () => void = () => undefined;
 
   constructor(id: number, context: BrokerContext) {
@@ -56,7 +56,7 @@ export class Broker {
     this.#properties = new BrokerProperties(context.cluster.generation);
   }
 
-  /** A stopped broker keeps its port. The port is 0 before the first start. */
+  /** The address on which the broker listens. The port is 0 before the first start, and is kept after a stop. */
   get address(): LiveBroker {
     return { id: this.id, host: HOST, port: this.#listener.port };
   }
@@ -65,25 +65,26 @@ export class Broker {
     return this.#properties;
   }
 
-  /** Null while the broker is stopped or isolated. */
+  /** The broker's ZooKeeper session, or null while the broker is stopped or isolated. */
   get session(): LocalSession | null {
     return this.#session;
   }
 
   /**
-   * Listens, but does not register in ZooKeeper yet. If the start fails, the broker keeps its former port and properties.
-   *
-   * @throws RangeError for invalid properties, Error if the broker is running or starting, or is stopped meanwhile
+   * Starts listening for clients, without registering in ZooKeeper yet. If the start fails, the broker keeps its
+   * previous port and properties.
+   * @throws RangeError for invalid properties, Error if the broker is already running or starting, or is stopped during
+   *   the start
    */
   listen(): Promise<void> {
     return this.#begin(this.#listener, () => undefined);
   }
 
   /**
-   * Listens and registers in ZooKeeper. If the start fails, the broker keeps its former port and properties.
-   *
-   * @param port - default: the former port, or any free one at the first start
-   * @throws as `listen` does
+   * Starts listening for clients and registers in ZooKeeper. If the start fails, the broker keeps its previous port and
+   * properties.
+   * @param port - defaults to the previous port, or to any free port on the first start
+   * @throws the same errors as `listen`
    */
   start(port = this.#listener.port): Promise<void> {
     const listener = port === this.#listener.port ? this.#listener : this.#makeListener(port);
@@ -91,9 +92,8 @@ export class Broker {
   }
 
   /**
-   * Registers in ZooKeeper.
-   *
-   * @throws Error if the broker does not listen any more
+   * Opens a ZooKeeper session and registers the broker.
+   * @throws Error if the broker is no longer listening
    */
   register(): void {
     if (!this.#listener.isListening) throw this.#stoppedMeanwhile();
@@ -112,8 +112,7 @@ export class Broker {
   }
 
   /**
-   * Ends the session, but continues to serve clients with the metadata and the logs of this moment.
-   *
+   * Closes the broker's ZooKeeper session, but keeps serving clients from a snapshot of the current metadata and logs.
    * @throws Error if the broker is not running
    */
   isolate(): void {
@@ -122,19 +121,25 @@ export class Broker {
     this.#closeSession();
   }
 
-  /** @throws Error if the broker is not running */
+  /**
+   * Makes the broker forget all topics, and also the list of brokers unless `keepBrokers` is true.
+   * @throws Error if the broker is not running
+   */
   clearMetadata(keepBrokers: boolean): void {
     this.#requireRunning();
     this.#view.clear(keepBrokers);
   }
 
-  /** Ends the effects of `isolate` and `clearMetadata`. */
+  /** Undoes `isolate` and `clearMetadata`. */
   restore(): void {
     if (this.#isRunning && this.#session === null) this.register();
     this.#view.catchUp();
   }
 
-  /** Resets the connections and ends the session. A start that is in progress fails. Does nothing if it is stopped. */
+  /**
+   * Resets all client connections, closes the ZooKeeper session and cancels a pending start. Does nothing if the broker
+   * is already stopped.
+   */
   async stop(): Promise<void> {
     this.#cancelStart();
     if (this.#starting !== null) await this.#starting;
@@ -172,7 +177,7 @@ export class Broker {
     const cancelled = new Promise<never>((_, reject) => {
       this.#cancelStart = () => reject(this.#stoppedMeanwhile());
     });
-    // It matters only while the properties are awaited.
+    // Avoid an unhandled rejection: `cancelled` is awaited only while the properties are being read.
     cancelled.catch(() => undefined);
     this.#listener = listener;
     try {
@@ -222,11 +227,14 @@ export class Broker {
     const rack = this.#properties.get('broker.rack');
     const data = writeRegistration(rack === '' ? address : { ...address, rack }, generation, Date.now());
     session.create(path, data, { ephemeral: true });
-    // Brokers of 3.9 write it again when they are ready for requests.
+    // Real Kafka 3.9 brokers write their registration a second time once they are ready for requests.
     if (generation === '3.9') session.set(path, data);
   }
 
-  /** The session has expired: the cluster first processes the loss of the broker, then the broker registers again. */
+  /**
+   * Handles the expiry of the broker's ZooKeeper session. The controller first processes the loss of the broker, and
+   * then the broker registers again.
+   */
   #registerAgain(): void {
     const { settle, onInternalError } = this.#context;
     this.#endSubscriptions();

@@ -9,21 +9,21 @@ import { HANDLERS_BY_KEY } from './requests/handlers';
 import type { RequestContext } from './requests/RequestHandler';
 import { flexibleSinceOf, onUnreadable, readingOf, versionsOf } from './versions';
 
-/** The broker that clients are connected to. */
+/** The parts of a broker that are needed to respond to requests. */
 export interface RespondingBroker {
   readonly id: number;
   readonly cluster: KafkaState;
   readonly groups: GroupCoordinator;
   readonly fetchSessions: FetchSessions;
   readonly failures: RequestFailures;
-  /** Receives errors that are bugs of the embedded broker. */
+  /** Called with unexpected errors, which indicate a bug in the embedded broker. */
   readonly onInternalError: (error: unknown) => void;
 }
 
 const API_KEY_BYTES = 2;
 const CLIENT_HOST = '/127.0.0.1';
 
-/** One connection of a client to a broker. Requests are processed one at a time, in their order. */
+/** Handles one client connection to a broker. Requests are processed one at a time, in the order of arrival. */
 export class BrokerConversation implements Conversation {
   readonly #connection: ClientConnection;
   readonly #broker: RespondingBroker;
@@ -39,7 +39,8 @@ export class BrokerConversation implements Conversation {
     try {
       await this.#respond(frame);
     } catch (error) {
-      // A RangeError means a malformed request, for which real brokers close the connection.
+      // A RangeError means that the request is malformed, not that there is a bug. Real brokers close the connection in
+      // that case too.
       if (!(error instanceof RangeError)) this.#broker.onInternalError(error);
       this.#hangUp();
     }
@@ -76,10 +77,13 @@ export class BrokerConversation implements Conversation {
     this.#connection.send(writeResponse(handler.api, header, response));
   }
 
-  /** Null if there is nothing left to do for the frame. */
+  /**
+   * Parses a request. Returns null if the request needs no handler, because it is ignored, has already received an
+   * error response, or has caused the connection to be closed.
+   */
   #read(frame: Buffer): { readonly header: RequestHeader; readonly request: unknown } | null {
     const { generation } = this.#broker.cluster;
-    // Brokers of 0.10.2 ignore frames without an API key.
+    // Kafka 0.10.2 ignores frames that are too short to contain an API key.
     if (generation === '0.10.2' && frame.length < API_KEY_BYTES) return null;
     try {
       const { header, body } = readHeader(frame, (apiKey) => flexibleSinceOf(generation, apiKey));
@@ -104,7 +108,7 @@ export class BrokerConversation implements Conversation {
     this.#connection.send(writeResponse(apiVersions, { ...header, version: 0 }, response));
   }
 
-  /** Closes the connection after the responses that were sent. */
+  /** Closes the connection once the responses that were already sent have been delivered. */
   #hangUp(): void {
     this.closed();
     this.#connection.end();

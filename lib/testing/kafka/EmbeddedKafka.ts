@@ -22,16 +22,19 @@ import { type RequestFailure, RequestFailures } from './RequestFailures';
 
 export interface EmbeddedKafkaOptions {
   readonly generation: Generation;
-  /** Number of brokers, with ids from 1. */
+  /** Number of brokers. Their ids start at 1. */
   readonly brokers: number;
-  /** '' for none. */
+  /** The ZooKeeper path under which the brokers keep their znodes, or '' for the root. */
   readonly chroot: string;
   readonly zookeeper: ZookeeperEnsemble;
   readonly network: EmbeddedNetwork;
-  /** Lines of a broker's server.properties, read at each start. */
+  /** Returns the server.properties settings of a broker. It is called each time the broker starts. */
   readonly properties: (broker: LiveBroker) => Promise<Readonly<Record<string, string>>>;
   readonly seed: number;
-  /** Receives bugs of the embedded brokers; the connection in question is closed. Default: a process warning. */
+  /**
+   * Called with unexpected errors, which indicate a bug in the embedded brokers. The affected connection is closed. By
+   * default, such errors are emitted as process warnings.
+   */
   readonly onInternalError?: (error: unknown) => void;
 }
 
@@ -55,7 +58,10 @@ export class EmbeddedKafka implements KafkaState {
   #liveBrokers: readonly LiveBroker[] = [];
   /** Number of blocks of producer ids that brokers have reserved. */
   #producerIdBlocks = 0;
-  /** The next producer id of each broker. The first id of a block means that the broker has to reserve a new one. */
+  /**
+   * The next producer id that each broker will hand out, by broker id. A multiple of the block size means that the
+   * broker has used up its block of ids and must reserve a new block.
+   */
   readonly #producerIds = new Map<number, number>();
 
   constructor(options: EmbeddedKafkaOptions) {
@@ -97,7 +103,7 @@ export class EmbeddedKafka implements KafkaState {
     return (this.#brokers[0]?.properties ?? new BrokerProperties(this.generation)).get(name);
   }
 
-  /** Resolves when all brokers can be used. If one of them fails to start, call `stop`. */
+  /** Starts all brokers, and resolves when they are ready. If the promise rejects, the caller must call `stop`. */
   async start(): Promise<void> {
     const listening = await Promise.allSettled(this.#brokers.map((broker) => broker.listen()));
     for (const one of listening) if (one.status === 'rejected') throw one.reason;
@@ -108,7 +114,7 @@ export class EmbeddedKafka implements KafkaState {
     this.groups.startExpiry();
   }
 
-  /** Stops all brokers for good, including those that are starting. */
+  /** Stops all brokers permanently, including those that are starting. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#election.retire();
@@ -117,10 +123,11 @@ export class EmbeddedKafka implements KafkaState {
   }
 
   /**
-   * Starts a stopped broker, which still has its data. If the start fails, the broker keeps its former port and properties.
-   *
-   * @param port - default: the former port
-   * @throws Error if the broker is running or starting, or is stopped meanwhile, and after `stop`
+   * Starts a stopped broker, which still has its data. If the start fails, the broker keeps its previous port and
+   * properties.
+   * @param port - defaults to the previous port
+   * @throws Error if the broker is already running or starting, if it is stopped during the start, or if the cluster
+   *   has been stopped
    */
   async startBroker(id: number, port?: number): Promise<void> {
     const broker = this.#broker(id);
@@ -130,30 +137,30 @@ export class EmbeddedKafka implements KafkaState {
     this.#election.settle();
   }
 
-  /** Resets the broker's connections. Resolves when its partitions have new leaders. */
+  /** Stops a broker and resets its connections. Resolves when its partitions have new leaders. */
   async stopBroker(id: number): Promise<void> {
     await this.#broker(id).stop();
     this.#election.settle();
   }
 
-  /** See Broker.isolate. Its partitions have new leaders when this returns. */
+  /** Cuts a broker off from the cluster (see Broker.isolate), and elects new leaders for its partitions. */
   isolateBroker(id: number): void {
     this.#broker(id).isolate();
     this.#election.settle();
   }
 
-  /** See Broker.clearMetadata. */
+  /** Makes a broker forget all topics, and also the list of brokers unless `keepBrokers` is true. */
   clearMetadata(id: number, keepBrokers: boolean): void {
     this.#broker(id).clearMetadata(keepBrokers);
   }
 
-  /** See Broker.restore. */
+  /** Undoes `isolateBroker` and `clearMetadata` for a broker. */
   restoreBroker(id: number): void {
     this.#broker(id).restore();
     this.#election.settle();
   }
 
-  /** The id of a running broker's ZooKeeper session, such as "0x15c0ffee". */
+  /** Returns the id of a running broker's ZooKeeper session, such as "0x15c0ffee". */
   sessionId(id: number): string {
     const { session } = this.#broker(id);
     if (session === null) throw new Error(`Broker ${id} is stopped`);
@@ -161,8 +168,9 @@ export class EmbeddedKafka implements KafkaState {
   }
 
   /**
-   * @param assignment - broker ids per partition, the preferred leader first
-   * @param config - as in /config/topics, such as max.message.bytes
+   * Creates a topic and elects its leaders.
+   * @param assignment - the replica broker ids for each partition, with the preferred leader first
+   * @param config - topic-level settings, such as max.message.bytes
    */
   createTopic(
     name: string,
@@ -173,35 +181,41 @@ export class EmbeddedKafka implements KafkaState {
     this.#election.settle();
   }
 
-  /** @param assignment - broker ids of the new partitions */
+  /**
+   * Adds partitions to a topic and elects their leaders.
+   * @param assignment - the replica broker ids for each new partition
+   */
   addPartitions(name: string, assignment: readonly (readonly number[])[]): void {
     this.#admin.addPartitions(name, assignment);
     this.#election.settle();
   }
 
-  /** Works even if delete.topic.enable is false. */
+  /** Deletes a topic, even if delete.topic.enable is false. */
   deleteTopic(name: string): void {
     this.#election.controller.deleteTopic(name);
   }
 
-  /** @throws RangeError if that broker is not an in-sync replica of the partition */
+  /**
+   * Makes the given broker the leader of a partition.
+   * @throws RangeError if the broker is not an in-sync replica of the partition
+   */
   moveLeader(topic: string, partition: number, brokerId: number): void {
     const { topic: found, partition: moved } = this.#partition(topic, partition);
     this.#election.controller.moveLeader(found, moved, brokerId);
   }
 
-  /** See Controller.electUncleanLeader. */
+  /** Makes the given broker the leader of a partition and truncates the log at `endOffset`. */
   electUncleanLeader(topic: string, partition: number, brokerId: number, endOffset: number): void {
     const { topic: found, partition: cut } = this.#partition(topic, partition);
     this.#election.controller.electUncleanLeader(found, cut, brokerId, endOffset);
   }
 
-  /** Makes the next requests of a kind fail, without any effect. */
+  /** Makes brokers respond to the next matching requests with an error code instead of executing them. */
   failNext(failure: RequestFailure): PlannedFailure {
     return this.#failures.add(failure, this);
   }
 
-  /** Cancels all planned failures. */
+  /** Cancels all remaining failures that were set up with `failNext`. */
   clearFailures(): void {
     this.#failures.clear();
   }
@@ -277,14 +291,15 @@ export class EmbeddedKafka implements KafkaState {
 }
 
 /**
- * Where the brokers keep registrations, topics and leaders. Kafka 4 has its own log for this (KRaft). In its place, the
- * controller works on a tree whose server never starts, so no client and no control of the cluster can reach it.
+ * Returns the ZooKeeper ensemble in which the brokers store registrations, topics and leaders. Real Kafka 4 stores this
+ * metadata in a KRaft log instead. To imitate that, it gets a private ensemble that never listens on a port, so that
+ * neither clients nor the ZooKeeper methods of EmbeddedCluster can reach the metadata.
  */
 function metadataStoreOf({ generation, zookeeper, network }: EmbeddedKafkaOptions): ZookeeperEnsemble {
   return generation === '4' ? new ZookeeperEnsemble({ network, release: '3.8' }) : zookeeper;
 }
 
-/** Reports a bug of the embedded brokers, which must not go unnoticed. */
+/** Emits a process warning for a bug in the embedded brokers, so that the bug does not go unnoticed. */
 function warnOfInternalError(error: unknown): void {
   const message = error instanceof Error ? error.message : String(error);
   process.emitWarning(`An embedded broker failed: ${message}`, {

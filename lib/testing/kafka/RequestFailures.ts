@@ -9,15 +9,18 @@ import { HANDLERS } from './requests/handlers';
 import type { RequestContext, RequestHandler } from './requests/RequestHandler';
 import { versionsOf } from './versions';
 
-/** Which requests fail, and how. A request must match all fields that are set. */
+/** Describes which Kafka requests should fail, and with which error. A request must match all filters that are set. */
 export interface RequestFailure {
-  /** Name of the request in Kafka's protocol. */
+  /** Name of the request in Kafka's protocol, such as "Fetch". */
   readonly api: keyof typeof HANDLERS;
-  /** Code or name, such as "NOT_LEADER_OR_FOLLOWER". The response has it in every place for an error code. */
+  /**
+   * The error to return, as a number or a name such as "NOT_LEADER_OR_FOLLOWER". It is written to every error code
+   * field of the response.
+   */
   readonly errorCode: number | Exclude<KafkaErrorName, 'NONE'>;
-  /** Only requests to this broker. */
+  /** If set, only requests to this broker fail. */
   readonly brokerId?: number;
-  /** Only requests that name this topic. */
+  /** If set, only requests that refer to this topic fail. */
   readonly topic?: string;
   /** How many requests fail. Default 1. */
   readonly times?: number;
@@ -39,11 +42,14 @@ const FIELDS = ['api', 'errorCode', 'brokerId', 'topic', 'times'] as const;
 const EXPECTED = "an object such as { api: 'Fetch', errorCode: 'NOT_LEADER_OR_FOLLOWER' }";
 const ERRORS: readonly string[] = [...ERROR_NAMES.slice(NONE + 1), errorName(UNKNOWN_SERVER_ERROR)];
 
-/** The planned failures of requests, in the order in which they were planned. */
+/** Holds the errors that tests have scheduled for upcoming Kafka requests, oldest first. */
 export class RequestFailures {
   readonly #planned = new PlannedFailures<ResolvedFailure>();
 
-  /** @throws TypeError for an invalid failure, RangeError for an unknown broker */
+  /**
+   * Schedules a failure.
+   * @throws TypeError for an invalid failure, RangeError for an unknown broker
+   */
   add(failure: RequestFailure, { generation, brokers }: FailingCluster): PlannedFailure {
     validateFailure(failure, generation);
     const { api, errorCode, brokerId, topic, times = 1 } = failure;
@@ -59,7 +65,10 @@ export class RequestFailures {
     this.#planned.clear();
   }
 
-  /** The response to a request that has to fail, which counts as one of its times; null for all other requests. */
+  /**
+   * If the request matches a scheduled failure, decrements that failure's remaining count and returns the error
+   * response. Otherwise returns null.
+   */
   take(request: unknown, context: RequestContext): unknown {
     if (this.#planned.isEmpty) return null;
     const due = this.#planned.take((failure) => matches(failure, request, context));
@@ -91,7 +100,10 @@ function validateFailure(failure: unknown, generation: Generation): void {
   problems.refuse();
 }
 
-/** The requests that the release knows: a failure of any other request would never happen. */
+/**
+ * Returns the names of the requests that a Kafka release supports. Failures can be scheduled only for these, because a
+ * failure of any other request would never be triggered.
+ */
 function apisOf(generation: Generation): readonly string[] {
   const versions = versionsOf(generation);
   return Object.entries(HANDLERS)

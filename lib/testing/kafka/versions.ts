@@ -11,9 +11,9 @@ import { offsetFetch } from './requests/offsetFetch';
 import { produce } from './requests/produce';
 
 /**
- * What a broker does with a request. A number is the version in which the request is read and its response is written.
- * Otherwise the handler is not called: `close` ends the connection, `silent` ignores the request but keeps the connection,
- * and `unsupported` responds with UNSUPPORTED_VERSION in version 0 of ApiVersions.
+ * How a broker treats a request. A number is the API version in which the broker parses the request and writes the
+ * response. The other values mean that the request is not handled: `close` closes the connection, `silent` ignores the
+ * request but keeps the connection, and `unsupported` sends a version 0 ApiVersions response with UNSUPPORTED_VERSION.
  */
 export type Reading = number | 'close' | 'silent' | 'unsupported';
 
@@ -28,7 +28,10 @@ function supportedBy(generation: Generation): ReadonlyMap<number, VersionRange> 
   return supported;
 }
 
-/** Old brokers do not check the version of these requests: they read any version as the newest that they know. */
+/**
+ * The API keys whose version old brokers do not check. Such a broker parses any version of these requests as the newest
+ * version that it knows.
+ */
 const READ_IN_ANY_VERSION: Partial<Record<Generation, ReadonlySet<number>>> = {
   '0.8': keysOf(produce, fetch, listOffsets, metadata, offsetFetch, findCoordinator),
   '0.9': keysOf(produce, fetch, listOffsets, metadata, offsetFetch),
@@ -39,22 +42,25 @@ function keysOf(...apis: readonly { readonly key: number }[]): ReadonlySet<numbe
 }
 
 /**
- * By API key, the versions that a release supports of the requests that embedded brokers know. From 0.10.2 on, they are
- * what the release returns for ApiVersions. 0.8 and 0.9 do not know ApiVersions; for them, the list has the versions that
- * behave differently. Version 1 of OffsetFetch has the layout of version 0, but reads other offsets.
+ * Returns the API versions that a Kafka release supports, by API key, for the requests that embedded brokers implement.
+ * From 0.10.2 on, these are the ranges in the release's ApiVersions response. Kafka 0.8 and 0.9 have no ApiVersions
+ * request, so their ranges cover the versions that differ in behavior. For example, OffsetFetch versions 0 and 1 have
+ * the same layout, but read offsets from different stores.
  */
 export function versionsOf(generation: Generation): ReadonlyMap<number, VersionRange> {
   return VERSIONS.get(generation) ?? new Map<number, VersionRange>();
 }
 
 /**
- * What a release does with a request of this key and version:
- * - 0.8 closes the connection for an unknown key and for versions of OffsetCommit above 1. It reads any other request as
- *   the newest version that it knows, so most newer requests are unreadable, and some are misread. (It responds to
- *   Heartbeat with error -1. No client of its time sends that, so embedded brokers of 0.8 do not know it.)
- * - 0.9 does the same for five kinds of requests, and ignores all other requests that it does not know.
- * - Later releases close the connection, except for ApiVersions: their response says that the version is unsupported,
- *   without any versions, or from 3.9 on with the supported versions of ApiVersions.
+ * Returns how a Kafka release treats a request with this API key and version. For unsupported requests:
+ * - Kafka 0.8 closes the connection for an unknown key and for OffsetCommit versions above 1. It parses any other
+ *   request as the newest version that it knows, so most newer requests fail to parse and some are misread. (A real 0.8
+ *   broker responds to Heartbeat with error -1. The embedded broker does not, because no client of that time sends
+ *   Heartbeat.)
+ * - Kafka 0.9 parses five request types as the newest version that it knows, and ignores all other unsupported
+ *   requests.
+ * - Later releases close the connection, except for an ApiVersions request, which gets UNSUPPORTED_VERSION. From 3.9
+ *   on, that response lists the supported versions of ApiVersions. Before 3.9, its list is empty.
  */
 export function readingOf(
   generation: Generation,
@@ -68,17 +74,17 @@ export function readingOf(
 }
 
 /**
- * What a release does with a request that cannot be read completely, or that is shorter than a header: 0.9 logs it and
- * keeps the connection, all others close it. All of them close the connection if the length is negative or exceeds
- * socket.request.max.bytes.
+ * Returns how a Kafka release treats a request that cannot be parsed or is shorter than a header. Kafka 0.9 logs the
+ * request and keeps the connection, and all other releases close the connection. Independently of this function, every
+ * release closes the connection if the length prefix is negative or exceeds socket.request.max.bytes.
  */
 export function onUnreadable(generation: Generation): 'close' | 'silent' {
   return generation === '0.9' ? 'silent' : 'close';
 }
 
 /**
- * First version of a request whose header has tagged fields, for readHeader(). Infinity for releases without such
- * versions: they read the tagged fields of a newer client as the beginning of the body.
+ * Returns the first version of a request whose header has tagged fields, for use with readHeader(). Returns Infinity
+ * for releases without tagged fields, which misread a newer client's tagged fields as the start of the body.
  */
 export function flexibleSinceOf(generation: Generation, apiKey: number): number {
   if (!isSince(generation, '3.9')) return Infinity;

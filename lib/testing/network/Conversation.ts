@@ -1,28 +1,28 @@
-/** How a server processes one connection of a client. */
+/** The protocol handler that a server creates for each client connection. */
 export interface Conversation {
   /**
-   * Receives a whole frame, without its length. If this returns a promise, the next frame waits for it. The promise
-   * never rejects.
+   * Called with each complete frame, without its length prefix. If it returns a promise, the next frame is not
+   * delivered until the promise resolves. The promise must never reject.
    */
   received(frame: Buffer): void | Promise<void>;
-  /** Called once when the connection is closed, by either side. Nothing can be sent any more. */
+  /** Called once when the client or the server has closed the connection. Nothing can be sent afterwards. */
   closed(): void;
 }
 
-/** One connection of a client, as the server sees it. */
+/** The server's end of a client connection. */
 export interface ClientConnection {
-  /** Number of the connection in the cluster, from 1. */
+  /** Identifies the connection within the cluster. Connections are numbered from 1. */
   readonly id: number;
   /** The client's port. */
   readonly remotePort: number;
-  /** The client.id, or the id of the ZooKeeper session, such as "0x15c0ffee"; null until the client has sent it. */
+  /** The Kafka client.id or the ZooKeeper session id (such as "0x15c0ffee"), or null until it is known. */
   client: string | null;
   readonly isOpen: boolean;
-  /** Sends a frame, preceded by its length. */
+  /** Sends a frame with a length prefix. */
   send(frame: Buffer): void;
-  /** Sends bytes unchanged. */
+  /** Sends bytes as they are, without adding a length prefix. */
   sendRaw(bytes: Buffer): void;
-  /** Closes the connection after everything that was sent. */
+  /** Closes the connection gracefully, after all queued data has been sent. */
   end(): void;
   /** Resets the connection immediately. */
   reset(): void;

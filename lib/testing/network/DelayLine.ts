@@ -1,4 +1,4 @@
-// Not the global timers: a test that fakes those must not stop the servers.
+// Import the timers instead of using the globals, so that the servers keep running when a test installs fake timers.
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
 
@@ -8,30 +8,32 @@ interface WaitingAction {
   readonly dueMs: number;
 }
 
-/** Delays actions, but always keeps their order. */
+/** A queue that runs each action after a delay, always in the order in which the actions were added. */
 export class DelayLine {
-  /** The oldest comes first. */
+  /** The actions that have not run yet, oldest first. */
   #waiting: WaitingAction[] = [];
   #waitingBytes = 0;
   #timer: NodeJS.Timeout | null = null;
   #isHeld = false;
-  /** Prevents an action from running inside another one. */
+  /** True while actions are being run. It prevents re-entrant runs when an action calls back into this queue. */
   #isRunning = false;
 
-  /** Total size of the waiting actions. */
+  /** The total size in bytes of the queued actions. */
   get waitingBytes(): number {
     return this.#waitingBytes;
   }
 
-  /** True if an action that is added now has to wait. */
+  /**
+   * True if a new action could not run immediately, because the queue is paused or earlier actions are still queued.
+   */
   get isBlocked(): boolean {
     return this.#isHeld || this.#waiting.length > 0;
   }
 
   /**
-   * Runs the action after the delay and after all earlier ones; immediately if there is neither.
-   *
-   * @param bytes - memory that the waiting action needs
+   * Queues an action to run after `delayMs` and after all earlier actions. It runs synchronously if it has nothing to
+   * wait for.
+   * @param bytes - the memory that the action holds while it is queued
    */
   push(delayMs: number, bytes: number, action: () => void): void {
     const behindMs = this.#waiting.at(-1)?.dueMs ?? 0;
@@ -41,7 +43,7 @@ export class DelayLine {
     this.#run();
   }
 
-  /** Stops all actions while `isHeld` is true. Afterwards, those that are due run immediately. */
+  /** Pauses the queue (true) or resumes it (false). On resuming, overdue actions run immediately. */
   hold(isHeld: boolean): void {
     if (isHeld === this.#isHeld) return;
     this.#isHeld = isHeld;

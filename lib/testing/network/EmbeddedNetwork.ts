@@ -14,16 +14,17 @@ import { MAX_DELAY_MS, NetworkArguments, type ServerCounts } from './NetworkArgu
 
 /** A client's connection to one of the cluster's servers. */
 export interface EmbeddedConnection extends ConnectionFacts {
-  /** Number of the connection in the cluster, from 1. */
+  /** Identifies the connection within the cluster. Connections are numbered from 1. */
   readonly id: number;
+  /** The TCP port of the client's end of the connection. */
   readonly remotePort: number;
   /** Resets the connection. */
   drop(): void;
 }
 
-/** What the network needs from a connection. */
+/** The interface through which EmbeddedNetwork controls a connection. */
 export interface FaultyConnection extends EmbeddedConnection {
-  /** Called when a fault that may affect the connection was added or healed. */
+  /** Called when a network fault that may affect the connection has been added or removed. */
   rulesChanged(): void;
 }
 
@@ -33,8 +34,9 @@ interface PlacedRule {
 }
 
 /**
- * Network faults between clients and an embedded cluster. A filter selects existing and future connections; without
- * one, a fault affects all of them. Faults add up: with two delays, a frame waits for both.
+ * Injects network faults between clients and an embedded cluster. Each fault takes a filter, which applies to both
+ * existing and future connections. Without a filter, a fault affects all connections. Faults are cumulative: if two
+ * delays match a connection, each frame is delayed by their sum.
  */
 export class EmbeddedNetwork {
   readonly #random: RandomNumbers;
@@ -45,8 +47,8 @@ export class EmbeddedNetwork {
   #isEnded = false;
 
   /**
-   * @param seed - for random delays; the same seed gives the same delays
-   * @param servers - number of servers, to check filters
+   * @param seed - seeds the random delays; the same seed produces the same delays
+   * @param servers - the number of servers of each kind, used to validate filters
    */
   constructor(seed: number, servers: ServerCounts = { broker: Infinity, zookeeper: Infinity }) {
     this.#random = new RandomNumbers(seed);
@@ -54,8 +56,7 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * All open connections that match the filter.
-   *
+   * Returns all open connections that match the filter.
    * @throws TypeError for an invalid filter
    */
   connections(filter: ConnectionFilter = {}): readonly EmbeddedConnection[] {
@@ -64,8 +65,7 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * Resets open connections. Clients can reconnect immediately.
-   *
+   * Resets the open connections that match the filter. Clients can reconnect immediately.
    * @throws TypeError for an invalid filter, Error if the cluster has been stopped
    */
   drop(filter: ConnectionFilter = {}): void {
@@ -75,9 +75,8 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * Delays all frames from now on. They keep their order.
-   *
-   * @param range - at most 2,147,483,647 ms, the limit of timers
+   * Delays each request or response on the matching connections until the fault is healed. Their order is preserved.
+   * @param range - the delay in milliseconds, at most 2,147,483,647 (the limit of setTimeout)
    * @throws TypeError for invalid arguments, Error if the cluster has been stopped
    */
   delay(range: DelayRange, filter: ConnectionFilter = {}, direction: Direction = 'both'): NetworkFault {
@@ -87,8 +86,8 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * Holds back all frames without an error. They arrive when the fault is healed. New connections are accepted.
-   *
+   * Silently holds back all requests or responses on the matching connections, and delivers them when the fault is
+   * healed. The connections stay open, and new connections are still accepted.
    * @throws TypeError for invalid arguments, Error if the cluster has been stopped
    */
   blackHole(filter: ConnectionFilter = {}, direction: Direction = 'both'): NetworkFault {
@@ -97,9 +96,8 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * Resets new connections immediately. Open ones are not affected. The filter cannot select a client, because a new
-   * connection has not sent its name yet.
-   *
+   * Resets new connections as soon as they are made. Connections that are already open are not affected. The filter
+   * cannot select a client, because a new connection has not identified its client yet.
    * @throws TypeError for an invalid filter, Error if the cluster has been stopped
    */
   refuse(filter: Omit<ConnectionFilter, 'client'> = {}): NetworkFault {
@@ -108,11 +106,10 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * Cuts the next responses: sends only the first bytes, including the length field, and then resets the connection. A
-   * shorter response is sent completely before the reset. If more than about 100 KB are sent before the cut, the reset
-   * may discard some of them.
-   *
-   * @param times - number of responses, default 1
+   * Truncates the next response on a matching connection: the server sends only the first `afterBytes` bytes, counting
+   * the length prefix, and then resets the connection. A shorter response is sent in full before the reset. If more
+   * than about 100 KB are sent, the reset may discard some of those bytes.
+   * @param times - how many responses to truncate, default 1
    * @throws TypeError for invalid arguments, Error if the cluster has been stopped
    */
   cutNextAnswer(afterBytes: number, filter: ConnectionFilter = {}, times = 1): CountedFault {
@@ -127,8 +124,7 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * Ends all faults.
-   *
+   * Removes all network faults.
    * @throws Error if the cluster has been stopped
    */
   heal(): void {
@@ -137,7 +133,7 @@ export class EmbeddedNetwork {
     this.#changed();
   }
 
-  /** @internal The cluster is being stopped: no more faults can be added. */
+  /** @internal Called when the cluster stops. Afterwards, adding a fault throws an error. */
   end(): void {
     this.#isEnded = true;
   }
@@ -170,7 +166,7 @@ export class EmbeddedNetwork {
     );
   }
 
-  /** @internal The delay of the next frame. */
+  /** @internal Returns the delay in milliseconds for the next frame on a connection. */
   drawDelayMs(facts: ConnectionFacts, direction: 'requests' | 'answers'): number {
     if (this.#rules.length === 0) return 0;
     let totalMs = 0;
@@ -181,7 +177,10 @@ export class EmbeddedNetwork {
     return Math.min(totalMs, MAX_DELAY_MS);
   }
 
-  /** @internal The number of bytes after which this response is cut, or null. Counts as one cut. */
+  /**
+   * @internal If a `cutNextAnswer` fault matches the connection, decrements its remaining count and returns the number
+   * of bytes after which to truncate the response. Otherwise returns null.
+   */
   takeCut(facts: ConnectionFacts): number | null {
     if (this.#rules.length === 0) return null;
     for (const rule of this.#rulesFor(facts)) {

@@ -1,36 +1,44 @@
-/** Whether a fault affects what clients send, what they receive ("answers"), or both. */
+/**
+ * Selects whether a fault affects the requests that clients send, the responses that they receive ("answers"), or both.
+ */
 export type Direction = 'requests' | 'answers' | 'both';
 
 /** Selects connections. A connection must match all fields that are set. */
 export interface ConnectionFilter {
-  /** Servers of ZooKeeper, or brokers. */
+  /** Matches only connections to ZooKeeper servers, or only connections to brokers. */
   readonly server?: 'zookeeper' | 'broker';
-  /** Number of the ZooKeeper server, or id of the broker; both start at 1. */
+  /** Matches only connections to the ZooKeeper server with this number or the broker with this id. Both start at 1. */
   readonly number?: number;
-  /** The client.id of a broker's client, or the session id of a ZooKeeper client, such as "0x15c0ffee". */
+  /** Matches the client.id of a Kafka client, or the session id of a ZooKeeper client, such as "0x15c0ffee". */
   readonly client?: string | RegExp;
 }
 
-/** What filters are compared with. */
+/** The properties of a connection that a {@link ConnectionFilter} is matched against. */
 export interface ConnectionFacts {
+  /** Whether the client is connected to a ZooKeeper server or to a broker. */
   readonly server: 'zookeeper' | 'broker';
+  /** The number of the ZooKeeper server or the id of the broker. Both start at 1. */
   readonly number: number;
+  /** The Kafka client.id or the ZooKeeper session id (such as "0x15c0ffee"), or null until it is known. */
   readonly client: string | null;
 }
 
-/** A network fault that lasts until it is healed. */
+/** A network fault, which stays in effect until it is healed or disposed. */
 export interface NetworkFault extends Disposable {
-  /** Ends the fault. Frames that were held back arrive now. */
+  /** Removes the fault. Any requests or responses that a black hole held back are delivered now. */
   heal(): void;
 }
 
-/** A fault that happens a limited number of times. */
+/** A network fault that is triggered a limited number of times. */
 export interface CountedFault extends NetworkFault {
-  /** How many times the fault will still happen. The number does not change when the fault is healed. */
+  /** How many of the requested occurrences have not happened yet. Healing the fault does not reset this number. */
   readonly timesLeft: number;
 }
 
-/** Delay of a frame in milliseconds. With a range, delays are random, but depend only on the cluster's seed. */
+/**
+ * The delay of each request or response in milliseconds, either fixed or drawn at random from a range. The random
+ * values are reproducible, because they depend only on the cluster's seed.
+ */
 export type DelayRange = number | { readonly minMs: number; readonly maxMs: number };
 
 export type FaultRule =
@@ -45,6 +53,6 @@ export function matches(filter: ConnectionFilter, facts: ConnectionFacts): boole
   if (filter.client === undefined) return true;
   if (facts.client === null) return false;
   if (typeof filter.client === 'string') return filter.client === facts.client;
-  // Not test(), which starts at `lastIndex` if the flags g or y are set.
+  // Use search() rather than test(), because test() keeps state in `lastIndex` if the pattern has the g or y flag.
   return facts.client.search(filter.client) >= 0;
 }

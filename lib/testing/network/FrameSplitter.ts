@@ -1,9 +1,9 @@
 const LENGTH_BYTES = 4;
 
-/** Splits a stream into frames. Each starts with its length in four bytes. */
+/** Splits a byte stream into frames, each of which starts with a four-byte length prefix. */
 export class FrameSplitter {
   readonly #maxFrameBytes: number;
-  /** Bytes that are not part of a returned frame yet. */
+  /** Received bytes that have not been returned as a frame yet. */
   #chunks: Buffer[] = [];
   #pendingBytes = 0;
 
@@ -11,7 +11,7 @@ export class FrameSplitter {
     this.#maxFrameBytes = maxFrameBytes;
   }
 
-  /** Number of bytes that are not part of a returned frame yet. */
+  /** The number of received bytes that have not been returned as a frame yet. */
   get pendingBytes(): number {
     return this.#pendingBytes;
   }
@@ -21,7 +21,7 @@ export class FrameSplitter {
     this.#pendingBytes += chunk.length;
   }
 
-  /** The next four bytes; null if fewer have arrived. */
+  /** Returns the next four bytes without consuming them, or null if fewer than four have arrived. */
   head(): Buffer | null {
     if (this.#pendingBytes < LENGTH_BYTES) return null;
     const [first] = this.#chunks;
@@ -30,8 +30,7 @@ export class FrameSplitter {
   }
 
   /**
-   * The next complete frame, without its length; null if it has not arrived completely.
-   *
+   * Returns the next frame without its length prefix, or null if the frame has not fully arrived.
    * @throws RangeError for a length that is negative or exceeds the limit
    */
   next(): Buffer | null {

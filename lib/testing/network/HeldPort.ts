@@ -4,9 +4,9 @@ import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
 import { resetSocket } from './resetSocket';
 
 /**
- * Reserves the port of a server that does not listen any more, with a connection that the server made to itself.
- * Clients are refused, and the system does not assign the port to programs that ask for any free one. A program that
- * asks for this port gets it.
+ * Reserves the port of a stopped server by keeping open a connection that the server made to itself. Clients are
+ * refused, but the operating system does not assign the port to a program that asks for any free port. A program can
+ * still bind the port explicitly.
  */
 export class HeldPort {
   readonly #ends: readonly Socket[];
@@ -15,7 +15,10 @@ export class HeldPort {
     this.#ends = ends;
   }
 
-  /** The server must be listening. It accepts no more clients: connections that arrive meanwhile are reset. */
+  /**
+   * Reserves the port of a server, which must still be listening. The server stops serving new clients, and any client
+   * that connects during this call is reset.
+   */
   static async of(server: Server): Promise<HeldPort> {
     const { port, address } = server.address() as AddressInfo;
     const accepted: Socket[] = [];

@@ -10,26 +10,26 @@ import { type ConnectionTraits, SocketConnection } from './SocketConnection';
 export const HOST = '127.0.0.1';
 
 /**
- * The port of one server on the loopback address. A stopped server keeps its port: otherwise another program could get
- * it, and would receive the requests of this server's clients.
+ * Listens for the clients of one embedded server on the loopback address. The port stays reserved while the server is
+ * stopped, because otherwise another program could take it and receive requests that are meant for this server.
  */
 export class Listener {
   readonly #network: EmbeddedNetwork;
   readonly #traits: ConnectionTraits;
-  /** Called for each new connection. */
+  /** Creates the protocol handler for a new connection. */
   readonly #open: (connection: ClientConnection) => Conversation;
   readonly #connections = new Set<SocketConnection>();
-  /** Null from the call of `stop` to the call of `start`. */
+  /** The TCP server, or null while the listener is stopped. */
   #server: Server | null = null;
-  /** Resolves when the server listens. */
+  /** Resolves when the most recently started TCP server is listening. */
   #started: Promise<void> = Promise.resolve();
-  /** Resolves when the previous server is closed. */
+  /** Resolves when the previous TCP server has closed. */
   #stopped: Promise<void> = Promise.resolve();
-  /** Set while the server is stopped. */
+  /** The reservation of the port while the server is stopped, and otherwise null. */
   #heldPort: HeldPort | null = null;
   #port: number;
 
-  /** @param port - 0 for any free port */
+  /** @param port - the port to listen on, or 0 for any free port */
   constructor(
     network: EmbeddedNetwork,
     traits: ConnectionTraits,
@@ -42,20 +42,20 @@ export class Listener {
     this.#port = port;
   }
 
-  /** 0 before the first start, unless a port was given. */
+  /** The server's port. It is 0 before the first start, unless a port was passed to the constructor. */
   get port(): number {
     return this.#port;
   }
 
-  /** True from the call of `start` to the call of `stop`. */
+  /** True from the moment `start` is called until `stop` is called, even if the socket is not bound yet. */
   get isListening(): boolean {
     return this.#server !== null;
   }
 
   /**
-   * Resolves when the server listens. Does nothing if it is listening or starting.
-   *
-   * @throws Error if the port is in use, or if the server is stopped while it starts
+   * Starts listening, and resolves when the port is bound. If the server is already listening or starting, no second
+   * start is made.
+   * @throws Error if the port is in use, or if the server is stopped during the start
    */
   start(): Promise<void> {
     if (this.#server === null) {
@@ -68,7 +68,7 @@ export class Listener {
     return this.#started;
   }
 
-  /** Resets all connections and refuses new ones. */
+  /** Resets all connections and refuses new ones, but keeps the port reserved. */
   stop(): Promise<void> {
     return this.#end(true);
   }
@@ -109,14 +109,14 @@ export class Listener {
 
   async #close(server: Server, started: Promise<void>, keepsPort: boolean): Promise<void> {
     for (const connection of [...this.#connections]) connection.reset();
-    // Closing a server that does not listen yet would not prevent it from listening.
+    // Wait for a pending start, because calling close() before the server listens would not stop it from listening.
     if (!server.listening) await started.catch(() => undefined);
     if (!server.listening) return;
-    // If this connection fails, the port is free until the next start.
+    // Reserving the port is best effort. If it fails, the port is simply free until the next start.
     if (keepsPort) this.#heldPort = await HeldPort.of(server).catch(() => null);
     const closed = once(server, 'close');
     server.close();
-    // `close` would wait for the connection that reserves the port.
+    // Do not wait for 'close' while the port is reserved, because the reserving connection delays that event.
     if (this.#heldPort === null) await closed;
   }
 

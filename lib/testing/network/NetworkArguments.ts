@@ -1,18 +1,18 @@
 import { ArgumentProblems } from '../util/ArgumentProblems';
 
-/** Number of servers of each kind. Their numbers start at 1. */
+/** The number of brokers and of ZooKeeper servers in the cluster. */
 export interface ServerCounts {
   readonly broker: number;
   readonly zookeeper: number;
 }
 
-/** The longest delay of a timer. */
+/** The longest delay that setTimeout supports. */
 export const MAX_DELAY_MS = 0x7fff_ffff;
 
 const EXPECTED_FILTER = "an object such as { server: 'broker', number: 1 }";
 const EXPECTED_RANGE = 'a number or an object such as { minMs: 5, maxMs: 50 }';
 
-/** Checks the arguments of a fault, and collects all errors. */
+/** Validates the arguments of an EmbeddedNetwork method, and collects all errors so that they are reported together. */
 export class NetworkArguments {
   readonly #problems: ArgumentProblems;
   readonly #servers: ServerCounts;
@@ -28,7 +28,7 @@ export class NetworkArguments {
     return this;
   }
 
-  /** Checks a filter that cannot select a client. */
+  /** Validates a connection filter in which the `client` field is not allowed. */
   filterOfServers(given: unknown): this {
     if (this.#fieldsOf(given)?.client !== undefined) {
       this.#problems.add('filter.client must be left out: a new connection has not sent its name yet');
@@ -57,7 +57,7 @@ export class NetworkArguments {
     return this;
   }
 
-  /** @throws TypeError with all errors */
+  /** Throws a TypeError that lists all collected errors, if there are any. */
   refuse(): void {
     this.#problems.refuse();
   }

@@ -6,10 +6,12 @@ import type { EmbeddedNetwork, FaultyConnection } from './EmbeddedNetwork';
 import { FrameSplitter } from './FrameSplitter';
 import { resetSocket } from './resetSocket';
 
-/** Above this limit of waiting bytes, in either direction, the socket is paused. */
+/**
+ * The limit on queued bytes per direction. Above it, the connection applies backpressure and stops reading requests.
+ */
 const MAX_WAITING_BYTES = 1024 * 1024;
 
-/** Memory that a waiting frame needs besides its bytes. */
+/** The estimated memory overhead of a queued frame, in addition to its data. */
 const WAITING_FRAME_BYTES = 100;
 
 export interface ConnectionTraits {
@@ -17,15 +19,16 @@ export interface ConnectionTraits {
   readonly number: number;
   readonly maxFrameBytes: number;
   /**
-   * Returns the response to a four-letter command, which takes the place of the first frame's length; null for anything
-   * else.
+   * Handles ZooKeeper's four-letter commands. It is called with the first four bytes of a connection, which are
+   * normally a length prefix. Returns the response text, or null if the bytes are not a command.
    */
   readonly plainCommand?: ((word: string) => string | null) | undefined;
 }
 
 /**
- * A client's socket, with network faults in both directions. Requests wait while the conversation is busy or the client
- * does not read its responses. If too many are waiting, the socket is paused.
+ * Wraps a client's socket and applies network faults in both directions. Requests are queued while the server is
+ * processing an earlier request, or while the client is not reading its responses. If too much is queued, the socket is
+ * paused.
  */
 export class SocketConnection implements ClientConnection, FaultyConnection {
   readonly id: number;
@@ -40,11 +43,13 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
   readonly #responses = new DelayLine();
   #client: string | null = null;
   #isOpen = true;
-  /** True if the connection is closing, or a response was cut: nothing is received or sent any more. */
+  /**
+   * True once the connection is closing or a response has been truncated. No new requests or responses are accepted.
+   */
   #isOver = false;
   #isFirst = true;
   #isInBlackHole = false;
-  /** True while the conversation processes the last frame. */
+  /** True while the server is still processing the previous request. */
   #isBusy = false;
   #conversation: Conversation | null = null;
 
@@ -59,13 +64,13 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
     this.number = traits.number;
   }
 
-  /** Starts reading frames. */
+  /** Starts reading frames from the socket and passing them to `conversation`. */
   begin(conversation: Conversation): void {
     this.#conversation = conversation;
     this.#network.opened(this);
     this.#socket.setNoDelay();
     this.#socket.on('data', (chunk: Buffer) => this.#read(chunk));
-    // Errors need no handling here: 'close' follows.
+    // Socket errors can be ignored, because a 'close' event always follows.
     this.#socket.on('error', () => undefined);
     this.#socket.on('drain', () => this.#regulate());
     this.#socket.on('end', () => this.#clientHasEnded());
@@ -122,17 +127,20 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
     this.#regulate();
   }
 
-  /** True while the server cannot accept another request. */
+  /** True while the server cannot take another request, because it is busy or too many responses are still unsent. */
   get #mustWait(): boolean {
     const areResponsesTaken =
       !this.#socket.writableNeedDrain && this.#responses.waitingBytes <= MAX_WAITING_BYTES;
     return this.#isBusy || !areResponsesTaken;
   }
 
-  /** Must be called after every change that waiting requests depend on. */
+  /**
+   * Applies backpressure by pausing or resuming the request queue and the socket. Must be called after any state change
+   * that can block or unblock requests.
+   */
   #regulate(): void {
     if (!this.#isOpen) return;
-    // This can release requests, which change the state again, so the rest is checked afterwards.
+    // Resuming the queue can run requests synchronously and change the state, so do it before the checks below.
     this.#requests.hold(!this.#isOver && (this.#isInBlackHole || this.#mustWait));
     const waitingBytes = this.#requests.waitingBytes + this.#splitter.pendingBytes;
     if (this.#requests.isBlocked && waitingBytes > MAX_WAITING_BYTES) this.#socket.pause();
@@ -153,7 +161,7 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
     }
     this.#fallSilent();
     this.#responses.clear();
-    // A reset discards bytes that are not sent yet, so it has to wait for them.
+    // Reset only after the write has completed, because a reset discards unsent bytes.
     this.#socket.write(bytes.subarray(0, cutAfterBytes), () => this.reset());
   }
 
@@ -163,7 +171,7 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
     try {
       this.#split();
     } catch (error) {
-      // For an invalid frame, real servers close the connection without a reset.
+      // On an invalid frame length, real servers close the connection without a reset.
       if (!(error instanceof RangeError)) throw error;
       this.#socket.destroy();
       this.#close();
@@ -195,12 +203,15 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
   }
 
   #clientHasEnded(): void {
-    // Requests that are on their way arrive first, but servers drop waiting requests of a client that is gone.
+    // The client has closed its end. Requests that only a network fault is delaying are still delivered before the
+    // connection closes. Requests that are waiting for a busy server are dropped, as real servers do.
     if (this.#mustWait && !this.#isInBlackHole) this.end();
     else this.#requests.push(0, 0, () => this.end());
   }
 
-  /** Drops all waiting requests. Further data is read only to notice the end of the connection. */
+  /**
+   * Stops handling the connection and drops all queued requests. The socket is still read, but only to detect its end.
+   */
   #fallSilent(): void {
     this.#isOver = true;
     this.#requests.clear();

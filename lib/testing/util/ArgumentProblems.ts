@@ -4,12 +4,12 @@ import { excerpt } from '../../common/excerpt';
 import { shownValue } from '../../common/shownValue';
 import { didYouMean } from '../../common/unknownNames';
 
-/** Limit of reported errors: a call can have a million messages. */
+/** The most errors to list in one exception. A `produce` call could otherwise report a million invalid messages. */
 const MAX_REPORTED = 20;
 
-/** Collects all errors in the arguments of a call, so that it can report them together. */
+/** Collects the validation errors for the arguments of a method call, so that they can be reported together. */
 export class ArgumentProblems {
-  /** Name of the call, such as "createTopic". */
+  /** The name of the method whose arguments are validated, such as "createTopic". */
   readonly #call: string;
   readonly #problems: string[] = [];
   #count = 0;
@@ -24,7 +24,10 @@ export class ArgumentProblems {
     return this;
   }
 
-  /** @param expected - what the value must be, such as "a text" */
+  /**
+   * Adds an error unless `isValid` is true.
+   * @param expected - describes a valid value for the error message, such as "a string"
+   */
   check(isValid: boolean, name: string, expected: string, value: unknown): this {
     return isValid ? this : this.add(`${name} must be ${expected}, not ${shownValue(value)}`);
   }
@@ -52,10 +55,10 @@ export class ArgumentProblems {
   }
 
   /**
-   * The fields of an object of options; null if the value is not an object.
-   *
-   * @param known - valid names
-   * @param expected - what the value must be, such as "an object such as { partitions: 4 }"
+   * Validates an options object, and adds an error for each unknown field. Returns the fields, or null if the value is
+   * not an object.
+   * @param known - the valid field names
+   * @param expected - describes a valid value for the error message, for example "an object such as { partitions: 4 }"
    */
   fields<K extends string>(
     name: string,
@@ -74,19 +77,19 @@ export class ArgumentProblems {
     return Object.fromEntries(entries) as Partial<Record<K, unknown>>;
   }
 
-  /** Names and values of an object; null if the value is not an object. */
+  /** Returns the entries of an object. If the value is not an object, adds an error and returns null. */
   entries(name: string, value: unknown, expected: string): readonly [string, unknown][] | null {
     const isObject = Object.prototype.toString.call(value) === '[object Object]';
     this.check(isObject, name, expected, value);
     return isObject ? Object.entries(value as object) : null;
   }
 
-  /** @throws TypeError with all errors, if there are any */
+  /** Throws a TypeError that lists all collected errors, if there are any. */
   refuse(): void {
     if (this.#count > 0) throw this.asError();
   }
 
-  /** One line per error. */
+  /** Returns a TypeError whose message lists the collected errors, one per line. */
   asError(): TypeError {
     const unreported = this.#count - this.#problems.length;
     const more = unreported === 0 ? [] : [`${this.#call}: and ${unreported} more`];
@@ -94,13 +97,16 @@ export class ArgumentProblems {
   }
 }
 
-/** The beginning of a name is enough for a suggestion: `broker` for `brokerId`. */
+/**
+ * Returns a "Did you mean" hint for a misspelled name, or undefined if no known name is similar. A prefix also counts
+ * as similar, so `broker` suggests `brokerId`.
+ */
 function hintFor(name: string, known: readonly string[]): string | undefined {
   const whole = name === '' ? undefined : known.find((one) => one.startsWith(name));
   return whole === undefined ? didYouMean(name, known) : `Did you mean ${excerpt(whole)}?`;
 }
 
-/** `"a", "b" or "c"`. */
+/** Formats a list of valid values for an error message, such as `"a", "b" or "c"`. */
 function alternatives(known: readonly string[]): string {
   const quoted = known.map((one) => excerpt(one));
   return [quoted.slice(0, -1).join(', '), ...quoted.slice(-1)].filter((part) => part !== '').join(' or ');

@@ -1,22 +1,22 @@
-// Not the global timers: a test that fakes those must not stop the brokers.
+// Import the timers instead of using the globals, so that the brokers keep running when a test installs fake timers.
 import { clearImmediate, clearTimeout, setImmediate, setTimeout } from 'node:timers';
 
-/** One timer that can be restarted. */
+/** A restartable timeout. */
 export class Deadline {
   #timer: NodeJS.Timeout | undefined;
-  /** Runs between the timer and the callback. */
+  /** The setImmediate handle that is pending after the timer has fired and before the callback runs. */
   #check: NodeJS.Immediate | undefined;
 
-  /** True from `start` until `stop`. */
+  /** True from `start` until `stop`, even after the timeout has fired. */
   get isRunning(): boolean {
     return this.#timer !== undefined;
   }
 
-  /** Calls `passed` after `ms` milliseconds, instead of any callback that is still pending. */
+  /** Calls `passed` after `ms` milliseconds. Any callback that is still pending is cancelled. */
   start(ms: number, passed: () => void): void {
     this.stop();
     this.#timer = setTimeout(() => {
-      // Requests that arrived while this process was busy are read first: they may extend the deadline.
+      // Let pending I/O run first, because a request that arrived while the process was busy may restart this timeout.
       this.#check = setImmediate(passed);
     }, ms);
   }
@@ -28,13 +28,15 @@ export class Deadline {
   }
 }
 
-/** How long a group waits for its members to join. */
+/** The timer for the join phase of a rebalance, during which a classic group waits for its members to join. */
 export class JoinWait {
   readonly #deadline = new Deadline();
   #isInitial = false;
   #hasNewMember = false;
 
-  /** True while a new group waits for its initial delay, even if all known members have joined. */
+  /**
+   * True during a new group's initial rebalance delay, in which the group waits even if all known members have joined.
+   */
   get isInitial(): boolean {
     return this.#isInitial;
   }
@@ -44,7 +46,10 @@ export class JoinWait {
     this.#deadline.start(timeoutMs, passed);
   }
 
-  /** Waits `delayMs`, and again if a member joins meanwhile, but never longer than `timeoutMs` in total. */
+  /**
+   * Starts the initial rebalance delay. Waits for `delayMs`, and repeats the wait whenever a new member has joined in
+   * the meantime, up to `timeoutMs` in total.
+   */
   startInitial(delayMs: number, timeoutMs: number, passed: () => void): void {
     this.#isInitial = true;
     this.#delay(delayMs, delayMs, Math.max(timeoutMs - delayMs, 0), passed);

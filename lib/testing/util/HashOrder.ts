@@ -1,15 +1,15 @@
 /**
- * A set of strings in the order of Java's HashSet, in which real servers return the names of children and delete the
- * ephemeral nodes of a session. Leaves out the trees that Java builds for buckets with more than eight strings, which
- * only specially chosen names reach.
+ * A set of strings that iterates in the same order as Java's HashSet. Real ZooKeeper servers list children and delete a
+ * session's ephemeral znodes in that order. Java turns a bucket with more than eight entries into a tree. That is not
+ * imitated, because it happens only with specially chosen names.
  */
 export class HashOrder {
   readonly #hashOf: (text: string) => number;
-  /** Hash codes by string, in order of insertion, which is the order within a bucket. */
+  /** The hash code of each string. The map's insertion order is also the order of the strings within a bucket. */
   readonly #hashes = new Map<string, number>();
   /** Number of buckets, a power of two. It never shrinks. */
   #capacity: number;
-  /** Cached until the set changes. */
+  /** The strings in iteration order, cached until the set changes. */
   #ordered: readonly string[] | null = null;
 
   constructor(capacity: number, hashOf: (text: string) => number = javaHash) {
@@ -42,7 +42,10 @@ export class HashOrder {
     return this.#ordered;
   }
 
-  /** Like HashSet.clone, this uses only as many buckets as the strings need. */
+  /**
+   * Returns a copy of the set. As with Java's HashSet.clone, the copy has only as many buckets as it needs, so its
+   * iteration order can differ.
+   */
   clone(): HashOrder {
     let capacity = 1;
     while (capacity < Math.floor(this.size / 0.75 + 1)) capacity *= 2;
@@ -59,7 +62,7 @@ export class HashOrder {
   }
 }
 
-/** Java's String.hashCode. */
+/** Returns the same hash code as Java's String.hashCode. */
 export function javaHash(text: string): number {
   let hash = 0;
   for (let index = 0; index < text.length; index += 1)

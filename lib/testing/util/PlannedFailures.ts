@@ -1,8 +1,8 @@
-/** A failure that was planned for later requests. */
+/** A handle for an error that `failNextRequest` or `failNextOperation` has scheduled for upcoming requests. */
 export interface PlannedFailure extends Disposable {
-  /** How many times the failure will still happen. The number does not change when the failure is cancelled. */
+  /** How many of the scheduled failures have not happened yet. Cancelling does not reset this number. */
   readonly timesLeft: number;
-  /** Prevents all further failures. */
+  /** Cancels the failures that have not happened yet. */
   cancel(): void;
 }
 
@@ -11,7 +11,7 @@ interface Planned<T> {
   timesLeft: number;
 }
 
-/** Planned failures, in the order in which they were added. */
+/** A list of errors that tests have scheduled for upcoming requests, oldest first. */
 export class PlannedFailures<T> {
   #planned: readonly Planned<T>[] = [];
 
@@ -36,7 +36,9 @@ export class PlannedFailures<T> {
     this.#planned = [];
   }
 
-  /** The first failure that matches, or null. Counts as one of its times. */
+  /**
+   * Returns the first scheduled failure that matches and decrements its remaining count. Returns null if none matches.
+   */
   take(isMeant: (failure: T) => boolean): T | null {
     const due = this.#planned.find(({ failure }) => isMeant(failure));
     if (due === undefined) return null;

@@ -1,6 +1,6 @@
 const ID_BYTES = 16;
 
-/** Pseudorandom numbers: the same seed gives the same sequence (mulberry32). */
+/** A seeded pseudorandom number generator (mulberry32). The same seed produces the same sequence. */
 export class RandomNumbers {
   #state: number;
 
@@ -8,7 +8,7 @@ export class RandomNumbers {
     this.#state = seed >>> 0;
   }
 
-  /** From 0 up to, but not including, 1. */
+  /** Returns a number that is at least 0 and less than 1. */
   next(): number {
     this.#state = (this.#state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 15), this.#state | 1);
@@ -20,7 +20,7 @@ export class RandomNumbers {
     return min + this.next() * (max - min);
   }
 
-  /** 16 bytes, for the id of a member. */
+  /** Returns 16 pseudorandom bytes, from which a group member id is built. */
   id(): Buffer {
     return Buffer.from(Array.from({ length: ID_BYTES }, () => Math.floor(this.between(0, 256))));
   }

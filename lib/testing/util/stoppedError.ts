@@ -1,4 +1,4 @@
-/** Thrown by controls of a cluster that has been stopped. */
+/** Creates the error that the cluster's methods throw after the cluster has been stopped. */
 export function stoppedError(): Error {
   return new Error('The cluster has been stopped');
 }

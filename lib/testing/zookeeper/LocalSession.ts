@@ -9,19 +9,20 @@ import { setDataRequest } from './requests/setDataRequest';
 import type { Session } from './sessions/Session';
 import type { WriteRequest } from './tree/Transaction';
 
-/** A node as `LocalSession.get` returns it. */
+/** The data and stat fields of a znode, as returned by `LocalSession.get`. */
 export interface LocalNode {
   readonly data: Buffer;
   readonly version: number;
   readonly czxid: bigint;
   readonly mzxid: bigint;
-  /** 0n for a persistent node. */
+  /** The id of the session that owns an ephemeral znode, or 0n for a persistent znode. */
   readonly ephemeralOwner: bigint;
 }
 
 /**
- * A session of this process, for the embedded brokers. It has no connection and no timeout, and access lists do not apply
- * to it. All changes are made immediately; a refusal is a ZookeeperError. Paths are below the chroot of the session.
+ * An in-process ZooKeeper session, used by the embedded brokers. It has no connection and no timeout, and ACLs do not
+ * apply to it. All operations are synchronous, and throw a ZookeeperError if they fail. Paths are relative to the
+ * session's chroot.
  */
 export class LocalSession {
   readonly #database: Database;
@@ -30,7 +31,7 @@ export class LocalSession {
   readonly #expiryListeners = new Set<() => void>();
   #isOpen = true;
 
-  /** @param chroot - such as "/kafka", or "" for none */
+  /** @param chroot - the path that is prepended to all paths, such as "/kafka", or "" for none */
   constructor(database: Database, session: Session, chroot: string) {
     this.#database = database;
     this.#session = session;
@@ -41,7 +42,7 @@ export class LocalSession {
     };
   }
 
-  /** Such as "0x15c0ffee". */
+  /** The session id in hexadecimal, such as "0x15c0ffee". */
   get id(): string {
     return this.#session.idText;
   }
@@ -59,7 +60,7 @@ export class LocalSession {
     this.#write(createRequest({ path: this.#full(path), data: Buffer.from(data), acl: OPEN, flags }));
   }
 
-  /** Creates the node and its missing parents. Does nothing if the node exists. */
+  /** Creates a znode and any missing parents. Does nothing if the znode exists. */
   mkdirp(path: string): void {
     const names = this.#full(path).split('/').slice(1);
     for (let depth = 1; depth <= names.length; depth += 1) {
@@ -84,14 +85,17 @@ export class LocalSession {
     return { ...node.stat(), data: node.data ?? Buffer.alloc(0) };
   }
 
-  /** Sorted names; null for a missing node. */
+  /** Returns the sorted names of a znode's children, or null if the znode does not exist. */
   children(path: string): readonly string[] | null {
     this.#requireOpen();
     const node = this.#database.tree.find(this.#full(path));
     return node === undefined ? null : [...node.children].sort();
   }
 
-  /** Calls the listener after each commit, in the order of the changes, until the returned function is called. */
+  /**
+   * Registers a listener for all committed changes under the chroot, which are delivered in order. Returns a function
+   * that removes the listener.
+   */
   onChange(listener: (change: TreeChange) => void): () => void {
     return this.#database.changes.subscribe((change) => {
       const path = this.#below(change.path);
@@ -99,13 +103,16 @@ export class LocalSession {
     });
   }
 
-  /** Calls the listener if the session is ended by `expireSession`, not by `close`. */
+  /**
+   * Registers a listener that is called when `expireSession` ends this session, but not when `close` does. Returns a
+   * function that removes the listener.
+   */
   onExpired(listener: () => void): () => void {
     this.#expiryListeners.add(listener);
     return () => this.#expiryListeners.delete(listener);
   }
 
-  /** Ends the session and deletes its ephemeral nodes. */
+  /** Closes the session and deletes its ephemeral znodes. */
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -129,7 +136,7 @@ export class LocalSession {
     return path === '/' ? this.#chroot : `${this.#chroot}${path}`;
   }
 
-  /** The path below the chroot; null for a path outside it. */
+  /** Converts a full path to a path relative to the chroot. Returns null if the path is outside the chroot. */
   #below(path: string): string | null {
     if (this.#chroot === '') return path;
     if (path === this.#chroot) return '/';

@@ -12,42 +12,42 @@ import { SessionIds, sessionIdText } from './sessions/SessionIds';
 
 const DEFAULT_TICK_TIME_MS = 2_000;
 
-/** Defaults of real servers, in ticks. */
+/** Real ZooKeeper's default limits for session timeouts, in ticks. */
 const MIN_SESSION_TICKS = 2;
 const MAX_SESSION_TICKS = 20;
 
 export interface ZookeeperEnsembleOptions {
   readonly network: EmbeddedNetwork;
   readonly release: ZookeeperRelease;
-  /** Default 1. */
+  /** The number of servers in the ensemble. Default 1. */
   readonly servers?: number;
-  /** Sessions expire at whole ticks. Default 2000. */
+  /** The length of a tick. Session expiry times are rounded up to a multiple of this value. Default 2000. */
   readonly tickTimeMs?: number;
-  /** Default: 2 ticks. */
+  /** The shortest session timeout that a client can negotiate. Default: twice `tickTimeMs`. */
   readonly minSessionTimeoutMs?: number;
-  /** Default: 20 ticks. */
+  /** The longest session timeout that a client can negotiate. Default: 20 times `tickTimeMs`. */
   readonly maxSessionTimeoutMs?: number;
 }
 
 /** An open ZooKeeper session. */
 export interface EmbeddedSession {
-  /** Such as "0x15c0ffee". */
+  /** The session id in hexadecimal, such as "0x15c0ffee". */
   readonly id: string;
-  /** Infinity for the sessions of the brokers, which never time out. */
+  /** The negotiated session timeout. It is Infinity for the embedded brokers' own sessions, which never time out. */
   readonly timeoutMs: number;
-  /** Full paths of its ephemeral nodes, with the chroot. */
+  /** The full paths of the session's ephemeral znodes, including the chroot. */
   readonly ephemerals: readonly string[];
-  /** Always true for the sessions of the brokers. */
+  /** True if a client is connected to the session. Always true for the embedded brokers' own sessions. */
   readonly isConnected: boolean;
 }
 
-/** ZooKeeper in this process: servers that share one tree, with controls for tests. */
+/** An in-process ZooKeeper ensemble. Its servers share one data tree, and tests can stop them or inject errors. */
 export class ZookeeperEnsemble {
   readonly #database: Database;
   readonly #quorum: Quorum;
   readonly #servers: readonly EnsembleServer[];
   readonly #failures = new FailurePlan();
-  /** Sessions of this process do not depend on a server. */
+  /** Generates the ids of in-process sessions, which do not belong to any server. */
   readonly #localIds: SessionIds;
 
   constructor(options: ZookeeperEnsembleOptions) {
@@ -67,12 +67,12 @@ export class ZookeeperEnsemble {
     });
   }
 
-  /** The addresses of the servers. The ports are known after `start`. */
+  /** The addresses of the servers. Their ports are 0 until `start` has resolved. */
   get servers(): readonly { readonly host: string; readonly port: number }[] {
     return this.#servers.map(({ address }) => address);
   }
 
-  /** All writes that clients or this process requested, the oldest first, including refused ones. */
+  /** The writes that clients and in-process sessions have requested, oldest first, including writes that failed. */
   get operations(): readonly RecordedOperation[] {
     return this.#database.operations.all;
   }
@@ -90,25 +90,23 @@ export class ZookeeperEnsemble {
   }
 
   /**
-   * Resolves when the server runs. Does nothing if it is running or starting.
-   *
-   * @param number - from 1
-   * @throws Error if the port is in use, or if the server is stopped while it starts
+   * Starts a server, and resolves when it is running. Does nothing if it is already running or starting.
+   * @param number - the server's number, starting at 1
+   * @throws Error if the port is in use, or if the server is stopped during the start
    */
   async startServer(number: number): Promise<void> {
     try {
       await this.#server(number).start();
     } finally {
-      // A server that was starting has been counted for the majority; this corrects the count if the start failed.
+      // Run the election even if the start failed, because the server counted towards the quorum while it was starting.
       this.#elect();
     }
   }
 
   /**
-   * Disconnects the server's clients. If it was the leader, or if there is no majority without it, the clients of all
-   * other servers are disconnected, too. Without a majority, no server accepts requests.
-   *
-   * @param number - from 1
+   * Stops a server and disconnects its clients. If it was the leader, or if the remaining servers have no quorum, the
+   * clients of all other servers are disconnected too. Without a quorum, no server accepts requests.
+   * @param number - the server's number, starting at 1
    */
   async stopServer(number: number): Promise<void> {
     const stopped = this.#server(number).stop();
@@ -117,9 +115,8 @@ export class ZookeeperEnsemble {
   }
 
   /**
-   * Opens a session of this process, which also works while servers are stopped.
-   *
-   * @param chroot - such as "/kafka", or "" for none
+   * Opens an in-process session, which works even while the servers are stopped.
+   * @param chroot - the path that is prepended to all paths, such as "/kafka", or "" for none
    */
   openSession(chroot: string): LocalSession {
     const session = this.#database.openSession(this.#localIds.next(), Infinity, 0);
@@ -137,9 +134,8 @@ export class ZookeeperEnsemble {
   }
 
   /**
-   * Ends a session as if it had timed out: its ephemeral nodes are deleted, and its client is notified when it
-   * reconnects.
-   *
+   * Expires a session as if it had timed out. Its ephemeral znodes are deleted, and its client learns of the expiry
+   * when it reconnects.
    * @throws Error for an unknown session
    */
   expireSession(id: string): void {
@@ -158,23 +154,26 @@ export class ZookeeperEnsemble {
     for (const connection of [...connections]) connection.reset();
   }
 
-  /** Makes the next matching requests of clients fail. Sessions of this process are not affected. */
+  /** Makes the next matching client requests fail. The brokers' in-process sessions are not affected. */
   failNext(failure: OperationFailure): PlannedFailure {
     return this.#failures.add(failure);
   }
 
-  /** Cancels all planned failures. */
+  /** Cancels all remaining failures that were set up with `failNext`. */
   clearFailures(): void {
     this.#failures.clear();
   }
 
-  /** The nodes at and below a path, with their data as text. */
+  /** Returns the data of a znode and all its descendants as text, keyed by path. */
   tree(path = '/'): Map<string, string> {
     const nodes = this.#database.tree.walk(path);
     return new Map([...nodes].map(([at, { data }]) => [at, data?.toString() ?? '']));
   }
 
-  /** Must be called after servers were started or stopped. */
+  /**
+   * Re-runs the leader election, and disconnects all clients if the leader was lost. Must be called whenever a server
+   * has started or stopped.
+   */
   #elect(): void {
     const running = this.#running();
     const { isLost, isWon } = this.#quorum.elect(running.map(({ number }) => number));

@@ -4,10 +4,10 @@ import { consumerSettings } from './consumerSettings';
 
 type Default = string | Readonly<Record<Generation, string>>;
 
-/** Java's largest long. */
+/** Java's Long.MAX_VALUE, which Kafka uses as the default of settings that have no limit. */
 const NO_LIMIT = '9223372036854775807';
 
-/** The properties that have an effect, with Kafka's defaults. */
+/** The broker properties that have an effect on embedded brokers, with Kafka's default values. */
 const KNOWN: Readonly<Record<string, Default>> = {
   'advertised.host.name': '',
   'advertised.listeners': '',
@@ -88,7 +88,10 @@ const KNOWN: Readonly<Record<string, Default>> = {
   },
 };
 
-/** Accepted, but without effect: nothing is stored on disk, replicas never lag, and there are no threads. */
+/**
+ * Broker properties that are accepted but ignored, because embedded brokers have no disk storage, no replica lag and no
+ * threads.
+ */
 const WITHOUT_EFFECT: readonly string[] = [
   'auto.leader.rebalance.enable',
   'background.threads',
@@ -113,15 +116,18 @@ const WITHOUT_EFFECT: readonly string[] = [
   'zookeeper.session.timeout.ms',
 ];
 
-/** As `replica.selector.class`: consumers read from a replica in their rack. */
+/** The value of `replica.selector.class` that lets consumers fetch from a replica in their own rack. */
 export const RACK_AWARE = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
 
-/** The lines of a broker's server.properties. */
+/** The settings of one broker, as they would appear in its server.properties file. */
 export class BrokerProperties {
   readonly #generation: Generation;
   readonly #given: Readonly<Record<string, string>>;
 
-  /** @throws RangeError for an unknown name, with the known ones, and for an invalid value */
+  /**
+   * Validates the given properties.
+   * @throws RangeError for an invalid value or an unknown name; in the latter case, the message suggests valid names
+   */
   constructor(generation: Generation, given: Readonly<Record<string, string>> = {}) {
     this.#generation = generation;
     this.#given = given;
@@ -138,7 +144,7 @@ export class BrokerProperties {
     consumerSettings({ property: (name) => this.get(name) });
   }
 
-  /** The value that was set, or Kafka's default; '' for a property without a default. */
+  /** Returns the configured value of a property, or Kafka's default. Returns '' if the property has neither. */
   get(name: string): string {
     return this.#given[name] ?? this.#defaultOf(name);
   }

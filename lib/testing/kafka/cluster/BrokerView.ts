@@ -8,10 +8,13 @@ type Metadata = Pick<KafkaState, 'controllerId' | 'liveBrokers' | 'topics'>;
 
 const NO_CONTROLLER = -1;
 
-/** The cluster as one broker sees it: as it is, unless the broker's metadata is frozen or cleared. */
+/**
+ * One broker's view of the cluster. It passes the live cluster state through, unless a test has frozen or cleared the
+ * broker's metadata.
+ */
 export class BrokerView implements KafkaState {
   readonly #cluster: KafkaState;
-  /** Null while the broker is up to date. */
+  /** The frozen or cleared metadata that replaces the live cluster state, or null while the broker is up to date. */
   #own: Metadata | null = null;
 
   constructor(cluster: KafkaState) {
@@ -50,21 +53,24 @@ export class BrokerView implements KafkaState {
     return this.#cluster.nextProducerId(brokerId);
   }
 
-  /** A broker that does not hear from the controller creates nothing. */
+  /**
+   * Auto-creates a topic, and returns the error code for the response. While the broker's metadata is frozen or
+   * cleared, the broker only returns an error code and does not create the topic.
+   */
   autoCreate(topic: string): number {
     if (this.#own === null) return this.#cluster.autoCreate(topic);
-    // Older brokers look for other brokers in ZooKeeper, not in their metadata.
+    // Before 3.9, a broker looks up the live brokers in ZooKeeper, so it finds them even if its own metadata has none.
     return creationResult(this.generation, this.liveBrokers.length > 0 || !isSince(this.generation, '3.9'));
   }
 
-  /** Keeps the metadata and the logs as they are now. */
+  /** Takes a snapshot of the metadata and the logs. The broker serves that snapshot from now on. */
   freeze(): void {
     const { controllerId, liveBrokers, topics } = this;
     const copies = new Map([...topics].map(([name, topic]) => [name, topic.copy()]));
     this.#replace({ controllerId, liveBrokers, topics: copies });
   }
 
-  /** Forgets all topics, and the brokers unless `keepBrokers`. */
+  /** Forgets all topics, and also the list of brokers unless `keepBrokers` is true. */
   clear(keepBrokers: boolean): void {
     const { controllerId, liveBrokers } = keepBrokers
       ? this
@@ -80,7 +86,7 @@ export class BrokerView implements KafkaState {
     return this.#own ?? this.#cluster;
   }
 
-  /** Wakes the requests that wait for partitions of the previous view. */
+  /** Replaces the broker's metadata, and wakes the pending requests that wait on partitions of the old metadata. */
   #replace(own: Metadata | null): void {
     const before = this.topics;
     this.#own = own;

@@ -1,13 +1,13 @@
-/** A partition as a request names it. */
+/** Identifies a partition in a Fetch request. */
 export interface NamedPartition {
-  /** Null if no topic had the id when the request arrived. */
+  /** The topic name, or null if the request gave a topic id that was unknown when the request arrived. */
   readonly topic: string | null;
-  /** Null before version 13. */
+  /** The topic id, or null for Fetch versions before 13, which identify topics by name. */
   readonly topicId: string | null;
   readonly partition: number;
 }
 
-/** What a client wants of a partition. */
+/** A partition in a Fetch request, with the client's fetch parameters for it. */
 export interface WantedPartition extends NamedPartition {
   readonly fetchOffset: number;
   readonly partitionMaxBytes: number;
@@ -15,42 +15,48 @@ export interface WantedPartition extends NamedPartition {
   readonly lastFetchedEpoch: number;
 }
 
-/** What a session needs to know about the response for a partition. */
+/** The parts of a partition's fetch result that a fetch session compares to decide whether anything has changed. */
 export interface PartitionOutcome {
-  /** -1 with an error, so the partition is reported again when the error is over. */
+  /**
+   * The high watermark, or -1 if the fetch failed. Because the value changes when the error clears, the next response
+   * then includes the partition again.
+   */
   readonly highWatermark: number;
   readonly logStartOffset: number;
   readonly hasRecords: boolean;
-  /** An error, a nearer replica or a diverging epoch. */
+  /** True if the result is an error, a redirect to a preferred read replica, or a diverging epoch. */
   readonly isRefused: boolean;
 }
 
 interface Entry {
   wanted: WantedPartition;
-  /** Null until the first response. */
+  /** The last fetch result for the partition, or null before the first response. */
   reported: PartitionOutcome | null;
 }
 
 const MAX_EPOCH = 0x7fff_ffff;
 
-/** The partitions that a client has named in earlier requests, and what it was told about them (KIP-227). */
+/**
+ * An incremental fetch session (KIP-227). It remembers the partitions that a client has requested, and the last result
+ * for each of them.
+ */
 export class FetchSession {
   readonly id: number;
   readonly usesTopicIds: boolean;
   readonly createdMs = Date.now();
-  /** In the order in which they are read. */
+  /** The partitions of the session, in the order in which the broker reads them. */
   readonly #entries = new Map<string, Entry>();
   #epoch = 1;
   #usedMs = this.createdMs;
 
-  /** @param outcomes - of the full request that starts the session */
+  /** @param outcomes - the result for each partition of the full Fetch request that opens the session */
   constructor(id: number, usesTopicIds: boolean, outcomes: ReadonlyMap<WantedPartition, PartitionOutcome>) {
     this.id = id;
     this.usesTopicIds = usesTopicIds;
     for (const [wanted, reported] of outcomes) this.#entries.set(keyOf(wanted), { wanted, reported });
   }
 
-  /** The epoch of the next request. */
+  /** The session epoch that the next request must have. */
   get epoch(): number {
     return this.#epoch;
   }
@@ -67,7 +73,10 @@ export class FetchSession {
     return Array.from(this.#entries.values(), ({ wanted }) => wanted);
   }
 
-  /** Applies an incremental request. A topic id keeps the name that it once had, even if the topic is deleted. */
+  /**
+   * Applies an incremental Fetch request to the session. Once a topic id has been resolved to a name, the session keeps
+   * that name, even if the topic is deleted.
+   */
   advance(
     changed: readonly WantedPartition[],
     forgotten: readonly NamedPartition[],
@@ -88,8 +97,8 @@ export class FetchSession {
   }
 
   /**
-   * Notes the outcome for a partition, and returns true if the response has to include it. A partition with records is
-   * read last from now on, so that it cannot starve the others.
+   * Records the fetch result for a partition, and returns true if the response has to include the partition. A
+   * partition that returned records moves to the end of the read order, so that it cannot starve the other partitions.
    */
   report(wanted: WantedPartition, outcome: PartitionOutcome): boolean {
     const key = keyOf(wanted);

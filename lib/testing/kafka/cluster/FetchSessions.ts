@@ -1,8 +1,11 @@
 import { FetchSession, type PartitionOutcome, type WantedPartition } from './FetchSession';
 
-/** A session is safe from eviction for this long. */
+/** How long a fetch session is protected from eviction. */
 const MIN_LIFETIME_MS = 120_000;
-/** Brokers use different ids, so that a session that is sent to the wrong broker is not found. */
+/**
+ * The size of each broker's range of fetch session ids. The ranges are disjoint, so that a broker does not recognize a
+ * session id that belongs to another broker.
+ */
 const IDS_PER_BROKER = 10_000_000;
 
 /** The fetch sessions of one broker. */
@@ -11,7 +14,7 @@ export class FetchSessions {
   readonly #slots: () => number;
   #lastId: number;
 
-  /** @param slots - max.incremental.fetch.session.cache.slots */
+  /** @param slots - returns the maximum number of sessions (max.incremental.fetch.session.cache.slots) */
   constructor(brokerId: number, slots: () => number) {
     this.#lastId = brokerId * IDS_PER_BROKER;
     this.#slots = slots;
@@ -21,7 +24,7 @@ export class FetchSessions {
     return this.#sessions.get(id);
   }
 
-  /** Returns the id of a new session, or 0 if there is no room for it. */
+  /** Opens a fetch session and returns its id. Returns 0 if the session cache is full. */
   open(usesTopicIds: boolean, outcomes: ReadonlyMap<WantedPartition, PartitionOutcome>): number {
     if (this.#sessions.size >= this.#slots() && !this.#evictFor(outcomes.size)) return 0;
     const id = (this.#lastId += 1);
@@ -33,12 +36,15 @@ export class FetchSessions {
     this.#sessions.delete(id);
   }
 
-  /** Their ids are not used again. */
+  /** Closes all fetch sessions. Their ids are not reused. */
   closeAll(): void {
     this.#sessions.clear();
   }
 
-  /** Closes an unused session, or else an old one with fewer partitions. Returns false if there is none. */
+  /**
+   * Evicts a session to make room for a new session with `size` partitions. An idle session is preferred, then an old
+   * session with fewer partitions. Returns false if no session can be evicted.
+   */
   #evictFor(size: number): boolean {
     const sessions = [...this.#sessions.values()].sort((a, b) => a.size - b.size);
     const evicted =

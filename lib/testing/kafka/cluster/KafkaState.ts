@@ -2,62 +2,68 @@ import type { LocalSession } from '../../zookeeper/LocalSession';
 import type { PartitionLog } from '../log/PartitionLog';
 import type { Generation } from '../protocol/Generation';
 
-/** A broker that is registered, with the address that it advertises. */
+/** A registered broker and the address that it advertises. */
 export interface LiveBroker {
   readonly id: number;
   readonly host: string;
   readonly port: number;
-  /** broker.rack, if it is set. */
+  /** The broker.rack setting, if the broker has one. */
   readonly rack?: string;
 }
 
 export interface PartitionState {
   readonly partition: number;
-  /** -1 while no replica is alive. */
+  /** The broker id of the leader, or -1 while no replica is alive. */
   readonly leader: number;
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
-  /** Shared by all replicas, so they never differ. */
+  /** The partition's log. All replicas share this object, so they never diverge. */
   readonly log: PartitionLog;
-  /** When the log was created or last appended to. */
+  /** The time of the last append to the log, or of its creation, in milliseconds since 1970. */
   readonly lastWriteMs: number;
-  /** Calls the listener when the leader changes or the topic is deleted, until the returned function is called. */
+  /**
+   * Registers a listener that is called when the leader changes or the topic is deleted. Returns a function that
+   * removes the listener.
+   */
   onLeaderChange(listener: () => void): () => void;
 }
 
 export interface TopicState {
   readonly name: string;
-  /** In base64url. */
+  /** The topic id, encoded as base64url. */
   readonly topicId: string;
   readonly config: ReadonlyMap<string, string>;
-  /** Partition n is at index n. */
+  /** The partitions of the topic, indexed by partition number. */
   readonly partitions: readonly PartitionState[];
-  /** The topic as it is now. Later changes of one do not reach the other. */
+  /** Returns an independent snapshot of the topic, including its logs. */
   copy(): TopicState;
-  /** Wakes requests that wait for one of the partitions. */
+  /** Wakes the pending requests that wait on any partition of this topic. */
   notify(): void;
 }
 
-/** What the brokers of an embedded cluster know. */
+/** The cluster state that brokers use to respond to requests. */
 export interface KafkaState {
   readonly generation: Generation;
   readonly clusterId: string;
-  /** -1 while there is none. */
+  /** The broker id of the controller, or -1 while there is no controller. */
   readonly controllerId: number;
   readonly liveBrokers: readonly LiveBroker[];
   readonly topics: ReadonlyMap<string, TopicState>;
-  /** A property of server.properties, such as "message.max.bytes"; the release's default if it was not set. */
+  /** Returns the value of a broker property such as "message.max.bytes", or the release's default if it is not set. */
   property(name: string): string;
   /**
-   * Creates a topic as auto.create.topics.enable does: with num.partitions partitions, __consumer_offsets with
-   * offsets.topic.num.partitions. Leaders are elected shortly afterwards.
-   * Returns LEADER_NOT_AVAILABLE, or the error code that says why the topic is not created. Kafka 4 always returns
-   * UNKNOWN_TOPIC_OR_PARTITION.
+   * Creates a topic as a broker with auto.create.topics.enable does, and returns the error code for the response. The
+   * topic gets num.partitions partitions (__consumer_offsets gets offsets.topic.num.partitions), and their leaders are
+   * elected shortly afterwards. The code is LEADER_NOT_AVAILABLE on success, and otherwise says why the topic was not
+   * created. Kafka 4 returns UNKNOWN_TOPIC_OR_PARTITION in both cases.
    */
   autoCreate(topic: string): number;
-  /** An unused producer id, from the block of 1000 that the broker has reserved. */
+  /** Returns an unused producer id from the block of 1000 ids that the broker has reserved. */
   nextProducerId(brokerId: number): number;
-  /** The brokers' own session, below the chroot. In Kafka 4, its tree is not the one that clients see. */
+  /**
+   * A broker's ZooKeeper session, whose paths are relative to the chroot. With Kafka 4, the session belongs to a
+   * private ensemble that clients cannot see.
+   */
   readonly zookeeper: LocalSession;
 }

@@ -1,7 +1,7 @@
 import type { PartitionLog } from '../log/PartitionLog';
 import type { PartitionState } from './KafkaState';
 
-/** Leader and in-sync replicas of a partition, as in its state node. */
+/** The leader and in-sync replicas of a partition, as stored in the partition's state znode. */
 export interface Leadership {
   readonly leader: number;
   readonly leaderEpoch: number;
@@ -10,12 +10,12 @@ export interface Leadership {
 
 const NO_LEADER = -1;
 
-/** A partition with the leader that the controller has elected. */
+/** A partition with its log, its replicas and its current leader. */
 export class Partition implements PartitionState {
   readonly partition: number;
   readonly log: PartitionLog;
   #replicas: readonly number[];
-  /** Null until the first leader is elected. */
+  /** The current leader and in-sync replicas, or null until the first leader is elected. */
   #leadership: Leadership | null = null;
   readonly #listeners = new Set<() => void>();
   #lastWriteMs = Date.now();
@@ -65,7 +65,7 @@ export class Partition implements PartitionState {
     this.notify();
   }
 
-  /** A partition with the same leader and a copy of the log. */
+  /** Returns a snapshot of the partition, with the same leader and a copy of the log. */
   copy(): Partition {
     const copy = new Partition(this.partition, this.#replicas, this.log.copy());
     copy.#leadership = this.#leadership;
@@ -78,7 +78,7 @@ export class Partition implements PartitionState {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Calls the listeners of `onLeaderChange`. */
+  /** Calls the listeners that were registered with `onLeaderChange`. */
   notify(): void {
     for (const listener of [...this.#listeners]) listener();
   }

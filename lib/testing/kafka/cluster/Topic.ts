@@ -9,12 +9,12 @@ import { type Generation, isSince } from '../protocol/Generation';
 import type { TopicState } from './KafkaState';
 import { Partition } from './Partition';
 
-/** Where brokers store the offsets that groups commit. */
+/** The internal topic in which brokers store committed offsets. */
 export const OFFSETS_TOPIC = '__consumer_offsets';
 
 const INTERNAL: readonly string[] = [OFFSETS_TOPIC, '__transaction_state'];
 const MAX_NAME_LENGTH = 249;
-/** In Kafka 0.8 and 0.9. */
+/** The maximum length of a topic name in Kafka 0.8 and 0.9. */
 const MAX_OLD_NAME_LENGTH = 255;
 
 const NEWEST_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
@@ -26,7 +26,7 @@ const NEWEST_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
   '4': 2,
 };
 
-/** A topic with its partitions. All brokers see the same one; an isolated broker has a copy. */
+/** A topic and its partitions. All brokers share one instance, except that an isolated broker has its own copy. */
 export class Topic implements TopicState {
   readonly name: string;
   readonly topicId: string;
@@ -54,7 +54,7 @@ export class Topic implements TopicState {
     return this.#partitions;
   }
 
-  /** The message format of existing partitions does not change. */
+  /** Applies a new topic configuration. Existing partitions keep their message format. */
   configure(config: ReadonlyMap<string, string>): void {
     this.#config = config;
     const { timestampType, maxMessageBytes, maxAheadMs } = this.#logOptionsOf(config);
@@ -95,15 +95,15 @@ export function isInternal(name: string): boolean {
   return INTERNAL.includes(name);
 }
 
-/** The error code for the request that makes a broker create a topic. */
+/** Returns the error code with which a broker responds to a request that triggers the auto-creation of a topic. */
 export function creationResult(generation: Generation, hasEnoughBrokers: boolean): number {
-  // Brokers of 4 respond before their controller has created or refused the topic.
+  // Kafka 4 brokers respond before the controller has decided whether to create the topic.
   if (generation === '4') return UNKNOWN_TOPIC_OR_PARTITION;
   if (hasEnoughBrokers) return LEADER_NOT_AVAILABLE;
   return isSince(generation, '0.10.2') ? INVALID_REPLICATION_FACTOR : UNKNOWN_SERVER_ERROR;
 }
 
-/** The log options of a topic: from its own configuration, otherwise from server.properties. */
+/** Returns the log options of a topic. Topic-level settings take precedence over the broker properties. */
 export function logOptionsOf(
   generation: Generation,
   config: ReadonlyMap<string, string>,
@@ -122,7 +122,11 @@ export function logOptionsOf(
   };
 }
 
-/** @param version - of Kafka, such as "0.10.0-IV1"; '' for the broker's version. Ignored from 3.9 on. */
+/**
+ * Returns the message format (magic byte) in which a topic stores its messages.
+ * @param version - the message.format.version setting, such as "0.10.0-IV1", or '' for the broker's own version. It is
+ *   ignored from Kafka 3.9 on.
+ */
 function formatOf(generation: Generation, version: string): MessageFormat {
   const newest = NEWEST_FORMAT[generation];
   if (isSince(generation, '3.9') || version === '') return newest;

@@ -4,17 +4,17 @@ const ASSIGNORS = ['uniform', 'range'] as const;
 
 export type AssignorName = (typeof ASSIGNORS)[number];
 
-/** What server.properties says about groups of the protocol of KIP-848. */
+/** The broker settings for groups that use the consumer protocol (KIP-848). */
 export interface ConsumerSettings {
   readonly isEnabled: boolean;
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
   readonly maxSize: number;
-  /** The first one is the default. */
+  /** The enabled server-side assignors. The first entry is the default assignor. */
   readonly assignors: readonly [AssignorName, ...AssignorName[]];
-  /** A classic group with members may take a member of the new protocol. */
+  /** True if a non-empty classic group is converted to the consumer protocol when a member joins with that protocol. */
   readonly canUpgrade: boolean;
-  /** A group becomes classic again when only classic members are left. */
+  /** True if a group is converted back to a classic group when only classic members are left. */
   readonly canDowngrade: boolean;
 }
 
@@ -24,7 +24,10 @@ const PROTOCOLS = 'group.coordinator.rebalance.protocols';
 const POLICY = 'group.consumer.migration.policy';
 const POLICIES = ['bidirectional', 'upgrade', 'downgrade', 'disabled'];
 
-/** @throws RangeError for values with which a real broker does not start */
+/**
+ * Reads the settings for KIP-848 groups from the broker properties.
+ * @throws RangeError for values that would prevent a real broker from starting
+ */
 export function consumerSettings(cluster: Pick<KafkaState, 'property'>): ConsumerSettings {
   const property: Property = (name) => cluster.property(name);
   const protocols = listOf(property, PROTOCOLS, ['classic', 'consumer']);

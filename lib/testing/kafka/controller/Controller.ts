@@ -16,23 +16,23 @@ import {
   writeTopicNode,
 } from './topicNodes';
 
-/** The part of the cluster that the controller changes. */
+/** The parts of the cluster state that the controller reads and updates. */
 export interface ControlledCluster {
   readonly generation: Generation;
   readonly topics: Map<string, Topic>;
   property(name: string): string;
-  /** Makes a topic without partitions; with a new id if `topicId` is null. */
+  /** Creates a Topic object without partitions. If `topicId` is null, a new id is generated. */
   makeTopic(name: string, topicId: string | null, config: ReadonlyMap<string, string>): Topic;
-  /** Hides the topic from clients. */
+  /** Removes a topic from the metadata that clients see. Its znodes are not touched. */
   dropTopic(name: string): void;
   setLiveBrokers(brokers: readonly LiveBroker[]): void;
-  /** Receives the errors of single topics; the controller continues with the others. */
+  /** Called when the controller fails to process a change. The controller then continues with the other changes. */
   onInternalError(error: unknown): void;
 }
 
 interface Registered {
   readonly broker: LiveBroker;
-  /** A different one means that the broker was gone in between. */
+  /** The zxid that created the broker's registration znode. A new value means that the broker has re-registered. */
   readonly czxid: bigint;
 }
 
@@ -40,8 +40,8 @@ const TOPICS = '/brokers/topics';
 const PREFERRED_ELECTION = '/admin/preferred_replica_election';
 
 /**
- * The one broker that elects the leaders of partitions. As in Kafka before KRaft, it takes its orders from znodes, no
- * matter which client wrote them, and writes its decisions there.
+ * The Kafka controller, which elects the partition leaders. As in Kafka before KRaft, it reacts to changes of znodes,
+ * no matter which client made them, and writes the election results to znodes.
  */
 export class Controller {
   readonly brokerId: number;
@@ -51,12 +51,12 @@ export class Controller {
   readonly #epoch: number;
   readonly #unsubscribe: () => void;
   #registered: ReadonlyMap<number, Registered> = new Map();
-  /** Topics whose nodes have changed. */
+  /** Topics whose znodes have changed since the last `catchUp`. */
   readonly #changedTopics = new Set<string>();
   #areBrokersChanged = true;
   #isAdminChanged = true;
 
-  /** @param onWork - called when there is something to do for `catchUp` */
+  /** @param onWork - called when a relevant znode has changed, so that the caller can schedule `catchUp` */
   constructor(brokerId: number, session: LocalSession, cluster: ControlledCluster, onWork: () => void) {
     this.brokerId = brokerId;
     this.#session = session;
@@ -79,7 +79,7 @@ export class Controller {
     this.#unsubscribe();
   }
 
-  /** Processes all pending changes. An error in the nodes of one topic does not delay the others. */
+  /** Processes all pending znode changes. An error in one topic does not hold up the other topics. */
   catchUp(): void {
     while (this.#areBrokersChanged || this.#isAdminChanged || this.#changedTopics.size > 0) {
       if (this.#areBrokersChanged) this.#attempt(() => this.#followBrokers());
@@ -96,7 +96,10 @@ export class Controller {
     this.#deletions.force(name);
   }
 
-  /** @throws RangeError if that broker cannot lead the partition */
+  /**
+   * Makes the given broker the leader of a partition.
+   * @throws RangeError if the broker is not a live in-sync replica
+   */
   moveLeader(topic: Topic, partition: Partition, brokerId: number): void {
     const { leadership } = partition;
     if (leadership?.isr.includes(brokerId) !== true || !this.#registered.has(brokerId)) {
@@ -115,9 +118,9 @@ export class Controller {
   }
 
   /**
-   * Lets a replica lead whose log ends at `endOffset`. The other replicas follow it, so later messages are lost.
-   *
-   * @throws RangeError if that broker has no replica of the partition, or is not registered
+   * Makes the given broker the leader of a partition and truncates the log at `endOffset`. The other replicas follow
+   * the new leader, so the messages from that offset on are lost.
+   * @throws RangeError if the broker has no replica of the partition, or is not registered
    */
   electUncleanLeader(topic: Topic, partition: Partition, brokerId: number, endOffset: number): void {
     const able = partition.replicas.filter((id) => this.#registered.has(id));
@@ -144,7 +147,7 @@ export class Controller {
     }
   }
 
-  /** Notes which part of the tree has changed. Returns false for changes that do not matter to the controller. */
+  /** Records what a znode change affects, for the next `catchUp`. Returns false if the controller can ignore it. */
   #isRelevant({ path }: TreeChange): boolean {
     const [, root, kind, name, ...below] = path.split('/');
     if (root === 'brokers' && kind === 'ids') this.#areBrokersChanged = true;
@@ -161,7 +164,8 @@ export class Controller {
     const before = this.#registered;
     const now = this.#readBrokers();
     const stayed = new Map([...now].filter(([id, { czxid }]) => (before.get(id)?.czxid ?? czxid) === czxid));
-    // A broker that was gone only for a moment has still lost the partitions that it led.
+    // A broker that has re-registered must lose its leaderships even if it was away only briefly, so first run the
+    // elections without such brokers.
     if (stayed.size < now.size) this.#setRegistered(stayed);
     this.#setRegistered(now);
     this.#deletions.finish(new Set(now.keys()));
@@ -222,7 +226,7 @@ export class Controller {
     this.#settle(topic);
   }
 
-  /** Updates leader and in-sync replicas of each partition. */
+  /** Updates the leader and in-sync replicas of each partition of a topic to match the live brokers. */
   #settle(topic: Topic): void {
     const live = new Set(this.#registered.keys());
     const keepsEpoch = this.#cluster.generation === '4';

@@ -5,11 +5,11 @@ import { type ControlledCluster, Controller } from './Controller';
 /** A broker that can become the controller. */
 interface Candidate {
   readonly id: number;
-  /** Null while it is stopped. */
+  /** The broker's ZooKeeper session, or null while the broker is stopped or isolated. */
   readonly session: LocalSession | null;
 }
 
-/** Makes sure that one of the running brokers is the controller. If there is none, the lowest id wins. */
+/** Ensures that a running broker is the controller. An election picks the running broker with the lowest id. */
 export class ControllerElection {
   readonly #candidates: readonly Candidate[];
   readonly #cluster: ControlledCluster;
@@ -22,19 +22,22 @@ export class ControllerElection {
     this.#cluster = cluster;
   }
 
-  /** -1 while there is none. */
+  /** The broker id of the controller, or -1 while there is no controller. */
   get controllerId(): number {
     return this.#controller?.isActive === true ? this.#controller.brokerId : -1;
   }
 
-  /** @throws Error while no broker runs */
+  /**
+   * The current controller, which is elected first if necessary.
+   * @throws Error if no broker is running
+   */
   get controller(): Controller {
     this.settle();
     if (this.#controller === null) throw new Error('No broker is running');
     return this.#controller;
   }
 
-  /** Elects a controller if there is none, and lets it process all pending changes. */
+  /** Elects a controller if the cluster has none, and makes the controller process all pending znode changes. */
   settle(): void {
     const session = this.#running()[0]?.session;
     if (session === undefined) {
@@ -45,7 +48,10 @@ export class ControllerElection {
     this.#controller?.catchUp();
   }
 
-  /** The same in a microtask: the change that ZooKeeper is reporting may be one of several. */
+  /**
+   * Schedules `settle` in a microtask. It is deferred because the znode change that ZooKeeper is currently reporting
+   * may be followed by more changes.
+   */
   settleSoon(): void {
     if (this.#isSettlingSoon) return;
     this.#isSettlingSoon = true;
@@ -67,7 +73,7 @@ export class ControllerElection {
   #elect(): void {
     this.retire();
     const [first] = this.#running();
-    // Another client may have created the node.
+    // There is no election if no broker is running, or if another ZooKeeper client has created /controller.
     if (first === undefined || first.session.get('/controller') !== null) return;
     const { id, session } = first;
     const data = writeControllerNode(id, this.#cluster.generation, Date.now());

@@ -15,7 +15,7 @@ const OFFSETS_CONFIG = {
   'cleanup.policy': 'compact',
 };
 
-/** Creates topics and partitions as Kafka's tools do: it writes znodes, and the controller does the rest. */
+/** Creates topics and partitions as Kafka's admin tools do, by writing znodes to which the controller then reacts. */
 export class TopicAdmin {
   readonly #cluster: AdministeredCluster;
   readonly #random: RandomNumbers;
@@ -25,7 +25,10 @@ export class TopicAdmin {
     this.#random = random;
   }
 
-  /** @throws RangeError for an invalid name or assignment, and for a topic that exists */
+  /**
+   * Creates a topic by writing its znodes.
+   * @throws RangeError for an invalid name or assignment, or if the topic already exists
+   */
   create(name: string, assignment: Assignment, config: Readonly<Record<string, string>>): void {
     if (!isTopicName(name, this.#cluster.generation)) {
       throw new RangeError(`Invalid topic name ${JSON.stringify(name)}`);
@@ -36,7 +39,10 @@ export class TopicAdmin {
     this.#write(name, assignment, config);
   }
 
-  /** @throws RangeError for an unknown topic and for unknown brokers */
+  /**
+   * Appends partitions to the assignment in a topic's znode.
+   * @throws RangeError for an unknown topic and for unknown brokers
+   */
   addPartitions(name: string, added: Assignment): void {
     this.#checkAssignment(added);
     const { zookeeper, generation } = this.#cluster;
@@ -47,7 +53,9 @@ export class TopicAdmin {
     zookeeper.set(`/brokers/topics/${name}`, writeTopicNode(generation, { ...node, assignment }));
   }
 
-  /** See KafkaState.autoCreate. */
+  /**
+   * Creates a topic with the default settings, and returns the error code for the response. See KafkaState.autoCreate.
+   */
   autoCreate(name: string): number {
     const { liveBrokers, generation } = this.#cluster;
     if (this.#exists(name)) return creationResult(generation, true);
@@ -95,10 +103,10 @@ export class TopicAdmin {
 }
 
 /**
- * Assigns replicas as Kafka does for topics that it creates automatically. Leaders take turns, starting at a random broker.
- * The distance from the leader to the other replicas grows with each round.
- *
- * @param brokers - ids, at least as many as `replicas`
+ * Assigns replicas to partitions as Kafka does for auto-created topics. Leaders are assigned round-robin, starting at a
+ * random broker. After each pass through the broker list, the followers are shifted one position further from their
+ * leader.
+ * @param brokers - the broker ids; there must be at least `replicas` of them
  */
 export function assignReplicas(
   brokers: readonly number[],

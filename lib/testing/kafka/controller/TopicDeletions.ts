@@ -6,8 +6,8 @@ const REQUESTS = '/admin/delete_topics';
 const TOPICS = '/brokers/topics';
 
 /**
- * Topics that are being deleted. Clients lose them immediately. Their nodes are deleted when all brokers with a replica are
- * alive, because each broker has to delete its replica.
+ * Tracks the topics that are being deleted. Such a topic disappears from the metadata immediately. Its znodes are
+ * deleted only when all brokers with a replica are alive, because each broker has to delete its own replica.
  */
 export class TopicDeletions {
   readonly #session: LocalSession;
@@ -26,25 +26,29 @@ export class TopicDeletions {
     return this.#pending.has(topic);
   }
 
-  /** Processes the deletion requests in ZooKeeper. */
+  /** Processes the deletion requests under /admin/delete_topics. `live` holds the ids of the live brokers. */
   take(live: ReadonlySet<number>): void {
     const isEnabled = this.#cluster.property('delete.topic.enable') === 'true';
     const keepsRequests = ['0.8', '0.9'].includes(this.#cluster.generation);
     for (const name of this.#session.children(REQUESTS) ?? []) {
       if (isEnabled && this.#session.get(`${TOPICS}/${name}`) !== null) this.#begin(name);
-      // If deletion is disabled, Kafka 0.8 and 0.9 keep all requests, even those for unknown topics.
+      // If topic deletion is disabled, Kafka 0.8 and 0.9 leave all deletion requests in ZooKeeper, even for unknown
+      // topics. In all other cases, a request that cannot be executed is removed.
       else if (isEnabled || !keepsRequests) this.#removeRecursive(`${REQUESTS}/${name}`);
     }
     this.finish(live);
   }
 
-  /** Deletes the nodes immediately, so that no later controller finds them, even if a broker with a replica is stopped. */
+  /**
+   * Deletes a topic and its znodes immediately, even if a broker with a replica is stopped, so that a later controller
+   * cannot find the topic again.
+   */
   force(name: string): void {
     this.#begin(name);
     this.#remove(name);
   }
 
-  /** Deletes the nodes of those topics whose replicas are all on live brokers. */
+  /** Completes each pending deletion whose replicas are all on live brokers, by deleting the topic's znodes. */
   finish(live: ReadonlySet<number>): void {
     for (const name of this.#pending) {
       const data = this.#session.get(`${TOPICS}/${name}`)?.data;

@@ -6,7 +6,7 @@ import { readObject } from './topicNodes';
 
 const LISTENER = /^PLAINTEXT:\/\/(.*):(\d+)$/;
 
-/** The nodes that brokers create when they start, with the first release that does so. */
+/** The persistent znodes that brokers create at startup, each with the first Kafka release that creates it. */
 const PERSISTENT_PATHS: readonly (readonly [path: string, since: Generation])[] = [
   ['/consumers', '0.8'],
   ['/brokers/ids', '0.8'],
@@ -29,8 +29,8 @@ const PRODUCER_IDS_PATH = '/latest_producer_id_block';
 const PRODUCER_ID_BLOCK = 1000;
 
 /**
- * The address that a broker advertises: the one on which it listens, unless its properties name another.
- *
+ * Returns the address that a broker advertises. This is its listening address, unless an advertised.* property
+ * overrides it.
  * @throws RangeError for an invalid advertised address
  */
 export function advertisedAddress(
@@ -56,7 +56,10 @@ export function advertisedAddress(
   };
 }
 
-/** The data of /brokers/ids/N. The fields have the order in which the release writes them. 0.8 and 0.9 have no racks. */
+/**
+ * Returns the JSON for a broker's /brokers/ids/N znode, with the fields in the order in which the Kafka release writes
+ * them. Kafka 0.8 and 0.9 do not write the rack.
+ */
 export function writeRegistration(
   { host, port, rack }: LiveBroker,
   generation: Generation,
@@ -99,7 +102,7 @@ export function writeRegistration(
   }
 }
 
-/** Null for data that is not a registration. */
+/** Parses the data of a /brokers/ids/N znode. Returns null if it is not a valid broker registration. */
 export function readRegistration(id: number, data: Buffer): LiveBroker | null {
   const node = readObject(data);
   if (node === null || typeof node['host'] !== 'string' || typeof node['port'] !== 'number') return null;
@@ -107,19 +110,22 @@ export function readRegistration(id: number, data: Buffer): LiveBroker | null {
   return { id, host, port, ...(typeof rack === 'string' && { rack }) };
 }
 
-/** The data of /controller. */
+/** Returns the JSON for the /controller znode. */
 export function writeControllerNode(brokerId: number, generation: Generation, nowMs: number): string {
   const timestamp = String(nowMs);
   if (generation !== '3.9') return JSON.stringify({ version: 1, brokerid: brokerId, timestamp });
   return JSON.stringify({ version: 2, brokerid: brokerId, timestamp, kraftControllerEpoch: -1 });
 }
 
-/** Creates the nodes that a broker of the release creates when it starts. Existing nodes are not changed. */
+/** Creates the persistent znodes that a broker of this Kafka release creates at startup, unless they already exist. */
 export function makePersistentNodes(session: LocalSession, generation: Generation): void {
   for (const [path, since] of PERSISTENT_PATHS) if (isSince(generation, since)) session.mkdirp(path);
 }
 
-/** Returns the id of the cluster that is stored; stores this one if there is none. Releases before 0.10.2 store none. */
+/**
+ * Returns the cluster id that is stored in ZooKeeper, after storing `clusterId` if no id was there yet. Releases before
+ * 0.10.2 do not store a cluster id, so for them `clusterId` is simply returned.
+ */
 export function storeClusterId(session: LocalSession, generation: Generation, clusterId: string): string {
   if (!isSince(generation, '0.10.2')) return clusterId;
   const node = session.get(CLUSTER_ID_PATH);
@@ -129,7 +135,9 @@ export function storeClusterId(session: LocalSession, generation: Generation, cl
   return clusterId;
 }
 
-/** Brokers of 1.1 reserve a block of producer ids when they start. */
+/**
+ * Reserves a block of producer ids in ZooKeeper, as Kafka 1.1 brokers do at startup. Does nothing for other releases.
+ */
 export function reserveProducerIds(session: LocalSession, generation: Generation, brokerId: number): void {
   if (generation !== '1.1') return;
   const data = session.get(PRODUCER_IDS_PATH)?.data;
@@ -139,7 +147,7 @@ export function reserveProducerIds(session: LocalSession, generation: Generation
   session.set(PRODUCER_IDS_PATH, JSON.stringify({ version: 1, broker: brokerId, ...block }));
 }
 
-/** Increments the number of controllers that the cluster has had, and returns it. */
+/** Increments the controller epoch in the /controller_epoch znode, and returns the new epoch. */
 export function nextControllerEpoch(session: LocalSession, generation: Generation): number {
   const path = '/controller_epoch';
   const node = session.get(path);
@@ -149,7 +157,10 @@ export function nextControllerEpoch(session: LocalSession, generation: Generatio
   return epoch;
 }
 
-/** A controller of 3.9 declares that the cluster has no features to agree on. */
+/**
+ * Creates the /feature znode with an empty feature list, as a Kafka 3.9 controller does. Does nothing for other
+ * releases.
+ */
 export function storeFeatures(session: LocalSession, generation: Generation): void {
   if (generation !== '3.9' || session.get('/feature') !== null) return;
   session.create('/feature', JSON.stringify({ features: {}, version: 2, status: 1 }));

@@ -3,22 +3,25 @@ import type { Leadership, Partition } from '../cluster/Partition';
 const NO_LEADER = -1;
 
 export interface ElectionRules {
-  /** Brokers that are alive. */
+  /** Ids of the live brokers. */
   readonly live: ReadonlySet<number>;
-  /** As in unclean.leader.election.enable: without a live in-sync replica, any live replica may lead. */
+  /** True if any live replica may become leader when no in-sync replica is alive (unclean.leader.election.enable). */
   readonly isUncleanAllowed: boolean;
-  /** True if the leader epoch stays the same when only a follower is lost. */
+  /** True if the leader epoch stays the same when a follower drops out of the in-sync replicas. */
   readonly keepsEpoch: boolean;
 }
 
-/** The first live replica leads a new partition. Null if all replicas are dead. */
+/** Elects the first live replica as the leader of a new partition. Returns null if no replica is alive. */
 export function firstLeadership({ replicas }: Partition, live: ReadonlySet<number>): Leadership | null {
   const isr = replicas.filter((id) => live.has(id));
   const [leader] = isr;
   return leader === undefined ? null : { leader, leaderEpoch: 0, isr };
 }
 
-/** Removes dead brokers, and elects a new leader if necessary. Returns the same object if nothing changes. */
+/**
+ * Removes dead brokers from the in-sync replicas, and elects a new leader if the leader is dead. Returns `before`
+ * itself if nothing changes.
+ */
 export function withoutDead(
   { replicas }: Partition,
   before: Leadership,
@@ -37,13 +40,14 @@ export function withoutDead(
   const [unclean] = liveReplicas;
   if (isUncleanAllowed && unclean !== undefined) return { leader: unclean, leaderEpoch, isr: [unclean] };
   if (leader === NO_LEADER) return before;
-  // If only an in-sync replica may lead, the last ones are remembered until one of them is available again.
+  // No replica can lead. If unclean elections are disabled, keep the last in-sync replicas, so that one of them can
+  // become the leader when its broker comes back.
   return { leader: NO_LEADER, leaderEpoch, isr: isUncleanAllowed ? [] : isr };
 }
 
 /**
- * Adds all live replicas to the in-sync replicas: here, a replica is in sync as soon as its broker runs. Returns the same
- * object if nothing changes.
+ * Adds all live replicas to the in-sync replicas, because an embedded replica is in sync as soon as its broker runs.
+ * Returns `now` itself if nothing changes.
  */
 export function withReturned(
   { replicas }: Partition,

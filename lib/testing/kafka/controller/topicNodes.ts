@@ -1,15 +1,18 @@
 import type { Leadership } from '../cluster/Partition';
 import { type Generation, isSince } from '../protocol/Generation';
 
-/** The data of /brokers/topics/T. */
+/** The contents of a topic's /brokers/topics/<topic> znode. */
 export interface TopicNode {
-  /** Replicas per partition. */
+  /** The replica broker ids for each partition. */
   readonly assignment: readonly (readonly number[])[];
-  /** In base64url; null for nodes written by Kafka before 2.8 or by older tools. */
+  /** The topic id in base64url, or null if the znode was written by Kafka before 2.8 or by an older tool. */
   readonly topicId: string | null;
 }
 
-/** Null for data that does not describe a topic. Partitions after a missing number are ignored. */
+/**
+ * Parses a topic's znode. Returns null if the data does not describe a topic. If the partition numbers have a gap, the
+ * partitions after the gap are ignored.
+ */
 export function readTopicNode(data: Buffer): TopicNode | null {
   const node = readObject(data);
   const partitions = asObject(node?.['partitions']);
@@ -25,7 +28,7 @@ export function readTopicNode(data: Buffer): TopicNode | null {
   };
 }
 
-/** The fields have the order in which the release writes them. */
+/** Returns the JSON for a topic's znode, with the fields in the order in which the Kafka release writes them. */
 export function writeTopicNode(generation: Generation, { assignment, topicId }: TopicNode): string {
   const partitions = Object.fromEntries(assignment.entries());
   if (!isSince(generation, '3.9') || topicId === null) return JSON.stringify({ version: 1, partitions });
@@ -38,7 +41,7 @@ export function writeTopicNode(generation: Generation, { assignment, topicId }: 
   });
 }
 
-/** Reads /brokers/topics/T/partitions/P/state. */
+/** Parses the /brokers/topics/<topic>/partitions/<partition>/state znode. Returns null for invalid data. */
 export function readStateNode(data: Buffer): Leadership | null {
   const node = readObject(data);
   if (node === null || !Array.isArray(node['isr'])) return null;
@@ -56,7 +59,7 @@ export function writeStateNode(controllerEpoch: number, { leader, leaderEpoch, i
   });
 }
 
-/** Reads /config/topics/T. Empty for data that is not a configuration. */
+/** Parses the /config/topics/<topic> znode. Returns an empty map for missing or invalid data. */
 export function readConfigNode(data: Buffer | undefined): ReadonlyMap<string, string> {
   const config = asObject(data === undefined ? null : readObject(data)?.['config']);
   return new Map(Object.entries(config ?? {}).map(([name, value]) => [name, String(value)]));
@@ -66,7 +69,7 @@ export function writeConfigNode(config: Readonly<Record<string, string>>): strin
   return JSON.stringify({ version: 1, config });
 }
 
-/** Reads /admin/preferred_replica_election. */
+/** Parses the list of partitions in the /admin/preferred_replica_election znode. */
 export function readPartitionList(data: Buffer): readonly { topic: string; partition: number }[] {
   const list = readObject(data)?.['partitions'];
   if (!Array.isArray(list)) return [];
@@ -76,7 +79,7 @@ export function readPartitionList(data: Buffer): readonly { topic: string; parti
   });
 }
 
-/** Null for data that is not a JSON object. */
+/** Parses JSON. Returns null if the data is not a JSON object. */
 export function readObject(data: Buffer): Readonly<Record<string, unknown>> | null {
   try {
     return asObject(JSON.parse(data.toString('utf8')));

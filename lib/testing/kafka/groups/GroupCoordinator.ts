@@ -23,12 +23,12 @@ import { OffsetStore, type StoredOffset } from './OffsetStore';
 const NO_LEADER = -1;
 const NO_LEADER_EPOCH = -1;
 const MIN_INT32 = -0x8000_0000;
-/** Node fires longer timers at once. */
+/** The longest delay that setTimeout supports. Node fires a timer with a longer delay immediately. */
 const MAX_DELAY_MS = 0x7fff_ffff;
 
 /**
- * The group coordinators of all brokers. The leader of a group's partition of the offsets topic coordinates the group;
- * all other brokers refuse it.
+ * Implements the group coordinator for all brokers. A group is coordinated by the leader of the group's partition of
+ * __consumer_offsets. All other brokers reject requests for the group.
  */
 export class GroupCoordinator {
   readonly offsets = new OffsetStore();
@@ -36,29 +36,35 @@ export class GroupCoordinator {
   readonly #cluster: Pick<KafkaState, 'topics' | 'property'>;
   readonly #random: RandomNumbers;
   readonly #groups = new Map<string, Group | ConsumerGroup>();
-  /** Partitions of the offsets topic whose leaders are watched, with the function that ends the watch. */
+  /** The partitions of __consumer_offsets that are watched for leader changes, each with its unsubscribe function. */
   readonly #watched = new Map<PartitionState, () => void>();
   readonly #nextExpiry = new Deadline();
 
-  /** @param random - draws member ids */
+  /** @param random - used to generate member ids */
   constructor(cluster: Pick<KafkaState, 'generation' | 'topics' | 'property'>, random: RandomNumbers) {
     this.#cluster = cluster;
     this.#random = random;
     this.traits = GROUP_TRAITS[cluster.generation];
   }
 
-  /** The error code for a request to a broker that does not coordinate the group; null if it does. */
+  /** Returns NOT_COORDINATOR if the broker does not coordinate the group, and null if it does. */
   refusal(groupId: string, brokerId: number): number | null {
     return coordinatorPartition(this.#cluster, groupId)?.leader === brokerId ? null : NOT_COORDINATOR;
   }
 
-  /** The same for SyncGroup, Heartbeat and LeaveGroup, which also check the group id in some releases. */
+  /**
+   * Returns the error code with which a broker rejects SyncGroup, Heartbeat or LeaveGroup for a group, or null if it
+   * accepts them. In addition to the coordinator check of `refusal`, some releases reject an empty group id.
+   */
   refusalOfMembers(groupId: string, brokerId: number): number | null {
     if (groupId === '' && this.traits.refusesEmptyId) return INVALID_GROUP_ID;
     return this.refusal(groupId, brokerId);
   }
 
-  /** After a change of the leader, the group is restored from what its previous coordinator stored. */
+  /**
+   * Returns a group, or undefined if it does not exist. If the group's coordinator has changed since the last call, the
+   * group is first restored from the state that the previous coordinator stored.
+   */
   find(groupId: string): Group | ConsumerGroup | undefined {
     const group = this.#groups.get(groupId);
     if (group === undefined) return undefined;
@@ -75,7 +81,7 @@ export class GroupCoordinator {
     return isKnown ? this.create(groupId, group.stored) : undefined;
   }
 
-  /** Creates a classic group, in the place of any other. */
+  /** Creates a classic group, replacing any existing group with that id. */
   create(groupId: string, stored?: StoredGroup): Group {
     const group = new Group(groupId, {
       traits: this.traits,
@@ -98,7 +104,10 @@ export class GroupCoordinator {
     );
   }
 
-  /** The group for a member that joins with the protocol of KIP-848. A missing one is created, a classic one converted. */
+  /**
+   * Returns the group for a member that joins with the consumer protocol (KIP-848), or the error to respond with. The
+   * group is created if it does not exist, and converted if it is a classic group.
+   */
   groupToJoin(groupId: string, memberId: string): ConsumerGroup | Refusal {
     const found = this.find(groupId);
     if (found?.type === 'consumer') return found;
@@ -120,17 +129,17 @@ export class GroupCoordinator {
     return group;
   }
 
-  /** Replaces a group that has only classic members with a stable classic group. */
+  /** Converts a KIP-848 group that has only classic members left into a stable classic group. */
   downgrade(group: ConsumerGroup): Group {
     return this.create(group.id, downgraded(group));
   }
 
-  /** An id for a member of a group of KIP-848 that brings none. */
+  /** Generates a member id for a member that joins a KIP-848 group without an id. */
   newConsumerId(): string {
     return this.#random.id().toString('base64url');
   }
 
-  /** Deletes a group without members, with its offsets. Returns the error code. */
+  /** Deletes an empty group and its offsets. Returns the error code for the response. */
   delete(groupId: string): number {
     const group = this.find(groupId);
     if (group === undefined) return GROUP_ID_NOT_FOUND;
@@ -141,29 +150,32 @@ export class GroupCoordinator {
     return NONE;
   }
 
-  /** An unknown group is described as "Dead". */
+  /** Returns a snapshot of a group's state and members. An unknown group has the state "Dead". */
   describeGroup(groupId: string): DescribedGroup {
     const group = this.find(groupId);
     return group === undefined ? UNKNOWN_GROUP : describe(group);
   }
 
-  /** What the group has committed with its coordinator, by topic and partition; not what is in ZooKeeper. */
+  /**
+   * Returns the offsets that a group has committed to its coordinator, by topic and partition. Offsets stored in
+   * ZooKeeper are not included.
+   */
   committedOffsets(groupId: string): ReadonlyMap<string, ReadonlyMap<number, StoredOffset>> {
     return this.offsets.topicsOf(groupId);
   }
 
-  /** The groups that this broker coordinates. */
+  /** Returns the groups that the given broker coordinates. */
   groupsOf(brokerId: number): readonly (Group | ConsumerGroup)[] {
     const ids = [...this.#groups.keys()].filter((id) => this.refusal(id, brokerId) === null);
     return ids.flatMap((id) => this.find(id) ?? []);
   }
 
-  /** Removes the offsets of a deleted topic; 0.8 and 0.9 keep them. */
+  /** Removes all committed offsets of a deleted topic, except with Kafka 0.8 and 0.9, which keep them. */
   topicDeleted(topic: string): void {
     if (this.traits.keepsEmptyGroups) this.offsets.removeTopic(topic);
   }
 
-  /** Removes expired offsets at the brokers' interval, until `stop`. */
+  /** Starts removing expired offsets every offsets.retention.check.interval.ms, until `stop` is called. */
   startExpiry(): void {
     const intervalMs = Number(this.#cluster.property('offsets.retention.check.interval.ms'));
     this.#nextExpiry.start(Math.min(intervalMs, MAX_DELAY_MS), () => {
@@ -172,7 +184,7 @@ export class GroupCoordinator {
     });
   }
 
-  /** Stops all timers; requests that wait get no response. */
+  /** Stops all timers. Pending group requests get no response. */
   stop(): void {
     this.#nextExpiry.stop();
     for (const unsubscribe of this.#watched.values()) unsubscribe();
@@ -181,7 +193,7 @@ export class GroupCoordinator {
     this.#groups.clear();
   }
 
-  /** A group without members goes with its last offset. */
+  /** Removes a group's expired offsets. If the group then has neither members nor offsets, it is deleted too. */
   #expire(groupId: string): void {
     if (!this.#isServed(groupId, this.#leaderEpochOf(groupId))) return;
     const group = this.find(groupId);
@@ -197,7 +209,10 @@ export class GroupCoordinator {
     this.#watch(coordinatorPartition(this.#cluster, group.id));
   }
 
-  /** Moves groups as soon as the leader changes, so that no request waits for the previous coordinator. */
+  /**
+   * Watches a partition of __consumer_offsets, and moves its groups to the new coordinator as soon as its leader
+   * changes. Otherwise, pending requests would keep waiting on the previous coordinator.
+   */
   #watch(partition: PartitionState | undefined): void {
     if (partition === undefined || this.#watched.has(partition)) return;
     const moved = (): void => {
@@ -216,14 +231,14 @@ export class GroupCoordinator {
   }
 }
 
-/** The group's partition of the offsets topic; undefined if the topic does not exist. */
+/** Returns the partition of __consumer_offsets that a group maps to, or undefined if that topic does not exist. */
 export function coordinatorPartition(
   { topics }: Pick<KafkaState, 'topics'>,
   groupId: string,
 ): PartitionState | undefined {
   const { partitions = [] } = topics.get(OFFSETS_TOPIC) ?? {};
   const hash = javaHash(groupId);
-  // The smallest int has no positive counterpart; Kafka uses 0 instead.
+  // The absolute value of the smallest 32-bit integer overflows in Java, so Kafka uses 0 for that hash.
   const distance = hash === MIN_INT32 ? 0 : Math.abs(hash);
   return partitions[distance % partitions.length];
 }

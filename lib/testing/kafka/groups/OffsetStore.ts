@@ -1,20 +1,25 @@
 import type { KafkaState } from '../cluster/KafkaState';
 
-/** What a group has committed for one partition. */
+/** The offset and metadata that a group has committed for one partition. */
 export interface StoredOffset {
+  /** The committed offset, which by convention is the offset of the next message to consume. */
   readonly offset: number;
-  /** -1 if the client did not send it. */
+  /** The leader epoch that was committed with the offset, or -1 if the client did not send one. */
   readonly leaderEpoch: number;
+  /** The metadata that was committed with the offset. Null metadata is stored as "", except by Kafka 0.8 and 0.9. */
   readonly metadata: string | null;
-  /** Milliseconds since 1970: when the broker received the commit, unless the client sent a time. */
+  /**
+   * The commit time in milliseconds since 1970. It is the timestamp in the commit request if there was one, and
+   * otherwise the time at which the broker received the request.
+   */
   readonly commitTimestamp: number;
-  /** Only if the client has asked for a retention of its own. */
+  /** The retention time that the commit request asked for, in milliseconds. Absent if the broker's default applies. */
   readonly retentionMs?: number;
 }
 
 type Partitions = Map<number, StoredOffset>;
 
-/** The offsets that groups have committed with their coordinators, as the offsets topic keeps them. */
+/** Stores the offsets that groups have committed to their coordinators. It stands in for __consumer_offsets. */
 export class OffsetStore {
   readonly #groups = new Map<string, Map<string, Partitions>>();
 
@@ -36,7 +41,7 @@ export class OffsetStore {
     return this.#groups.get(group)?.get(topic)?.get(partition);
   }
 
-  /** By topic and partition. */
+  /** Returns a group's committed offsets, by topic and partition. */
   topicsOf(group: string): ReadonlyMap<string, ReadonlyMap<number, StoredOffset>> {
     return this.#groups.get(group) ?? new Map<string, Partitions>();
   }
@@ -66,16 +71,22 @@ export class OffsetStore {
   }
 }
 
-/** No znode can have such a name. */
+/** Path segments that are not valid znode names. */
 const IMPOSSIBLE = ['', '.', '..'];
 
-/** Version 0 of OffsetCommit and OffsetFetch keeps offsets in ZooKeeper, where the Scala connector does. */
+/**
+ * Returns the ZooKeeper path of a group's offsets for a topic. Version 0 of OffsetCommit and OffsetFetch uses this
+ * path, which is the same one that Kafka's old Scala consumer uses.
+ */
 function pathOf(group: string, topic: string): string {
   if (group.split('/').some((name) => IMPOSSIBLE.includes(name))) throw new RangeError(`no path: ${group}`);
   return `/consumers/${group}/offsets/${topic}`;
 }
 
-/** @throws RangeError for a group that cannot be a path, ZookeeperError if ZooKeeper refuses */
+/**
+ * Writes a committed offset to ZooKeeper.
+ * @throws RangeError if the group id is not valid in a znode path, ZookeeperError if ZooKeeper rejects the write
+ */
 export function storeInZookeeper(
   { zookeeper }: Pick<KafkaState, 'zookeeper'>,
   group: string,
@@ -94,10 +105,9 @@ export function storeInZookeeper(
 }
 
 /**
- * Null if nothing is stored.
- *
- * @throws RangeError for a node without an offset and for a group that cannot be a path, ZookeeperError if ZooKeeper
- * refuses
+ * Reads a committed offset from ZooKeeper. Returns null if no offset is stored.
+ * @throws RangeError if the znode does not contain an offset or the group id is not valid in a znode path,
+ *   ZookeeperError if ZooKeeper rejects the read
  */
 export function readFromZookeeper(
   { zookeeper }: Pick<KafkaState, 'zookeeper'>,

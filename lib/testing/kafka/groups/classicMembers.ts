@@ -1,6 +1,7 @@
-/*
- * How a group of the protocol of KIP-848 responds to classic members. There is no leader and nobody waits for the others:
- * a member's generation is its own epoch, and each JoinGroup is one step towards its target.
+/**
+ * This file handles requests of the classic protocol for groups that use the consumer protocol (KIP-848). Such a group
+ * has no leader, and its members do not wait for each other. The generation that a classic member sees is its member
+ * epoch, and each JoinGroup moves the member one step closer to its target assignment.
  */
 import {
   ILLEGAL_GENERATION,
@@ -67,14 +68,20 @@ export function joinAsClassic(group: ConsumerGroup, body: JoinRequest, groups: G
   };
 }
 
-/** The classic members need a protocol in common, for the day when the group becomes classic again. */
+/**
+ * Returns true if the joining member has the group's protocol type and shares an assignment protocol with all classic
+ * members. A shared protocol is needed in case the group is later converted back to a classic group.
+ */
 function isSupported({ protocolType, members }: ConsumerGroup, body: JoinRequest): boolean {
   const isCommon = (name: string): boolean =>
     members.every(({ classic }) => classic?.protocols.some((protocol) => protocol.name === name) ?? true);
   return body.protocolType === protocolType && body.protocols.some(({ name }) => isCommon(name));
 }
 
-/** A dynamic member may join with any id. A static one without an id takes the place of its predecessor. */
+/**
+ * Finds or creates the member that a JoinGroup request is for. A dynamic member may join with any member id. A static
+ * member that sends no member id replaces the existing member with the same instance id.
+ */
 function joiningMember(group: ConsumerGroup, id: string, body: JoinRequest): ConsumerMember | Refusal {
   if (body.groupInstanceId !== null && body.memberId !== '') return group.identify(body);
   return group.staticMember(body.groupInstanceId) ?? group.get(id) ?? new ConsumerMember(id);
@@ -90,7 +97,8 @@ export function syncAsClassic(
   const isOtherType = protocolType !== null && protocolType !== group.protocolType;
   const isOtherName = protocolName !== null && protocolName !== member.classic?.protocols[0].name;
   if (isOtherType || isOtherName) return refusedSync(INCONSISTENT_GROUP_PROTOCOL);
-  // A member that has to release partitions stays in its old epoch, and must learn which ones.
+  // A member with an outdated epoch must rejoin. The exception is a member that is revoking partitions: it keeps its
+  // old epoch, and needs this response to learn which partitions to give up.
   if (member.epoch < group.epoch && member.state !== 'revoking') return refusedSync(askToJoin(group, member));
   member.deadlines.sync.stop();
   group.keepAlive(member);
@@ -102,7 +110,7 @@ export function syncAsClassic(
   };
 }
 
-/** Returns the error code. */
+/** Handles a Heartbeat request from a classic member. Returns the error code for the response. */
 export function heartbeatAsClassic(group: ConsumerGroup, body: GenerationRequest): number {
   const member = currentMember(group, body);
   if (member instanceof Refusal) return member.errorCode;
@@ -114,7 +122,10 @@ export function heartbeatAsClassic(group: ConsumerGroup, body: GenerationRequest
   return hasNextStep ? askToJoin(group, member) : NONE;
 }
 
-/** Returns an error code for each of them. Members of both protocols can be removed like this, static ones without their id. */
+/**
+ * Handles a LeaveGroup request, and returns an error code for each listed member. The request can remove members of
+ * either protocol, and can identify a static member by its instance id alone.
+ */
 export function leaveAsClassic(group: ConsumerGroup, identities: readonly MemberIdentity[]): number[] {
   const found = identities.map((identity) => {
     const byInstanceId = identity.memberId === '' ? group.staticMember(identity.groupInstanceId) : undefined;
@@ -135,7 +146,10 @@ function isTargetFree({ held }: ConsumerGroup, { target, assigned }: ConsumerMem
   return [...target].every((key) => assigned.has(key) || !held.has(key));
 }
 
-/** Returns the error code. The member's time runs from the first time that it is asked. */
+/**
+ * Returns REBALANCE_IN_PROGRESS, which tells the member to rejoin. Also starts the rebalance timeout within which the
+ * member must rejoin, unless that timeout is already running.
+ */
 function askToJoin(group: ConsumerGroup, member: ConsumerMember): number {
   if (!member.deadlines.join.isRunning) group.removeAfter(member, 'join', member.rebalanceTimeoutMs);
   return REBALANCE_IN_PROGRESS;

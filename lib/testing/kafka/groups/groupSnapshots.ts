@@ -5,36 +5,40 @@ import { NO_BYTES } from './classic/GroupMember';
 
 /** A member of a group that a broker coordinates. */
 export interface DescribedMember {
-  /** In a classic group, the coordinator makes it of the client.id and a unique suffix. */
+  /** The member id. In a classic group, the coordinator builds it from the client.id and a unique suffix. */
   readonly memberId: string;
-  /** group.instance.id of a static member (KIP-345). */
+  /** The group.instance.id of a static member (KIP-345), or null for a dynamic member. */
   readonly groupInstanceId: string | null;
-  /** client.id */
+  /** The member's client.id. */
   readonly clientId: string;
-  /** Such as "/127.0.0.1". */
+  /** The host from which the member connected, such as "/127.0.0.1". */
   readonly clientHost: string;
-  /** The member's subscription, in the bytes of the classic protocol; empty while a classic group is not stable. */
+  /** The member's subscription, encoded as in the classic protocol. It is empty while a classic group is not stable. */
   readonly metadata: Buffer;
-  /** What the member was last assigned, in the same bytes. Before Kafka 4, it is empty while the group is not stable. */
+  /**
+   * The member's latest assignment, encoded as in the classic protocol. Before Kafka 4, it is empty while the group is
+   * not stable.
+   */
   readonly assignment: Buffer;
 }
 
 /** A group that a broker coordinates. */
 export interface DescribedGroup {
-  /** "consumer" for the protocol of KIP-848. Such a group may also have classic members. */
+  /** The group's protocol. A "consumer" group uses KIP-848, but may also have members that use the classic protocol. */
   readonly type: 'classic' | 'consumer';
   /**
-   * "Empty", "Stable" or "Dead". During a rebalance, a classic group is "PreparingRebalance" or "CompletingRebalance" (up to
-   * 0.10.2 "AwaitingSync"), and one of the type "consumer" is "Assigning" or "Reconciling".
+   * The group state. Outside of a rebalance, it is "Empty", "Stable" or "Dead". During a rebalance, a classic group is
+   * "PreparingRebalance" or "CompletingRebalance" (called "AwaitingSync" up to Kafka 0.10.2), and a group of type
+   * "consumer" is "Assigning" or "Reconciling".
    */
   readonly state: string;
-  /** "" for a group that only stores offsets. */
+  /** The protocol type of the members, such as "consumer". It is "" for a group that only stores offsets. */
   readonly protocolType: string;
-  /** The assignment strategy that the members have agreed on; "" while a classic group is not stable. */
+  /** The assignment strategy that the group uses. It is "" while a classic group is not stable. */
   readonly protocol: string;
-  /** 0 before the first one. For the type "consumer", the epoch of the group. */
+  /** The generation id, which is 0 before the first rebalance. For a group of type "consumer", the group epoch. */
   readonly generation: number;
-  /** Includes members that are still joining. */
+  /** The members of the group, including those that are still joining. */
   readonly members: readonly DescribedMember[];
 }
 

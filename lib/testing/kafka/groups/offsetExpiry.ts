@@ -4,10 +4,10 @@ import type { ConsumerGroup } from './consumer/ConsumerGroup';
 import type { StoredOffset } from './OffsetStore';
 
 /**
- * When an offset expires if its group stays as it is, in milliseconds since 1970. Infinity while the group keeps it.
- *
- * @param group - undefined in releases that forget a group without members
- * @param retentionMs - the brokers' setting
+ * Returns the time at which a committed offset expires if its group does not change, in milliseconds since 1970.
+ * Returns Infinity if the offset cannot expire because the group is still using it.
+ * @param group - undefined if the Kafka release forgets groups without members and has forgotten this one
+ * @param retentionMs - the brokers' offsets.retention.minutes setting, in milliseconds
  */
 export function expiryOf(
   group: Group | ConsumerGroup | undefined,
@@ -19,12 +19,17 @@ export function expiryOf(
   if (group?.type === 'consumer') return mayRead(group, topic) ? Infinity : byCommit;
   if (group?.traits.keepsOffsetsInUse !== true || group.protocolType === null) return byCommit;
   if (group.state !== 'Empty') return mayRead(group, topic) ? Infinity : byCommit;
-  // An empty group was stored when its last member left. Commits since then do not count.
+  // For an empty group, retention counts from the time its last member left, which is when the group was last stored.
+  // Later commits do not extend the retention.
   const emptySince = stored.retentionMs === undefined ? group.stored?.timestamp : undefined;
   return emptySince === undefined ? byCommit : emptySince + retentionMs;
 }
 
-/** The coordinator knows the subscriptions of a classic group only if it is a stable group of consumers. */
+/**
+ * Returns true if a member of the group may be subscribed to the topic. The coordinator knows the subscriptions of a
+ * classic group only if the group is stable and has the protocol type "consumer". For any other classic group with
+ * members, the result is true.
+ */
 export function mayRead(group: Group | ConsumerGroup, topic: string): boolean {
   if (group.type === 'consumer') return group.members.some(({ topics }) => topics.has(topic));
   const { state, protocolType, protocolName, roster } = group;

@@ -1,6 +1,9 @@
 import type { KafkaErrorName } from '../protocol/errorCodes';
 
-/** Thrown inside a log if it refuses records or cannot convert them. The log returns the error's code. */
+/**
+ * Thrown inside PartitionLog when records are invalid or cannot be converted. PartitionLog catches it and returns its
+ * Kafka error code.
+ */
 export class AppendRefusal extends Error {
   override readonly name = 'AppendRefusal';
   readonly errorName: KafkaErrorName;
@@ -11,5 +14,8 @@ export class AppendRefusal extends Error {
   }
 }
 
-/** A refusal of the whole request, before the broker looks at the partition. The response has no log start offset. */
+/**
+ * An error for which a real broker rejects the whole Produce request before it looks at the partition. The response
+ * therefore has no log start offset.
+ */
 export class RequestRefusal extends AppendRefusal {}

@@ -1,4 +1,4 @@
-/** An epoch of a log, with the offset after its last message. */
+/** A leader epoch and its end offset, which is the offset after the last message of that epoch. */
 export interface EpochEnd {
   readonly leaderEpoch: number;
   readonly endOffset: number;
@@ -9,32 +9,34 @@ interface EpochStart {
   readonly startOffset: number;
 }
 
-/** Where each leader epoch of a log starts (KIP-101). The object never changes, so copies of a log can share it. */
+/**
+ * The start offset of each leader epoch in a log (KIP-101). Instances are immutable, so copies of a log can share them.
+ */
 export class LeaderEpochs {
-  /** Epochs and offsets both ascend. Only the last epoch can be without messages. */
+  /** Sorted by epoch, and therefore also by offset. Every epoch except the last has at least one message. */
   readonly #starts: readonly EpochStart[];
 
   constructor(starts: readonly EpochStart[] = [{ leaderEpoch: 0, startOffset: 0 }]) {
     this.#starts = starts;
   }
 
-  /** The epoch at the start of the log. */
+  /** The leader epoch at the log start offset. */
   get first(): number {
     return this.#starts[0]?.leaderEpoch ?? 0;
   }
 
-  /** The epoch of new messages. */
+  /** The current leader epoch, in which new messages are written. */
   get last(): number {
     return this.#starts.at(-1)?.leaderEpoch ?? 0;
   }
 
-  /** With a new epoch from this offset on. It replaces the epochs that start there or later. */
+  /** Returns a copy with a new epoch that starts at `startOffset`. Epochs that start at or after it are removed. */
   with(leaderEpoch: number, startOffset: number): LeaderEpochs {
     const earlier = this.#starts.filter((one) => one.startOffset < startOffset);
     return new LeaderEpochs([...earlier, { leaderEpoch, startOffset }]);
   }
 
-  /** Without the epochs whose messages are all before this offset. */
+  /** Returns a copy for a log that now starts at `startOffset`, without the epochs that end before that offset. */
   from(startOffset: number): LeaderEpochs {
     const first = this.#starts.findLastIndex((one) => one.startOffset <= startOffset);
     return new LeaderEpochs(
@@ -43,8 +45,9 @@ export class LeaderEpochs {
   }
 
   /**
-   * The end of this epoch, or of the last one before it that the log has. An epoch before the first one ends where the
-   * log starts. Null for -1, and for an epoch after the last one.
+   * Returns the end offset of a leader epoch. If the log does not have that epoch, the closest earlier epoch is used.
+   * An epoch older than all known epochs ends at the log start offset. Returns null for epoch -1 and for an epoch newer
+   * than the current epoch.
    */
   endOf(leaderEpoch: number, logEndOffset: number): EpochEnd | null {
     if (leaderEpoch === this.last) return { leaderEpoch, endOffset: logEndOffset };

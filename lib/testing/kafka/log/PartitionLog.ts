@@ -16,35 +16,41 @@ export interface LogOptions {
   readonly generation: Generation;
   /** The format in which messages are stored. Messages in other formats are converted. */
   readonly format: MessageFormat;
-  /** As `message.timestamp.type`: whether messages keep the producer's timestamp or get the broker's. */
+  /** Whether messages keep the producer's timestamp or get the broker's time (`message.timestamp.type`). */
   timestampType: 'CreateTime' | 'LogAppendTime';
-  /** As `max.message.bytes`: the largest size of an entry, including its offset and size. */
+  /** The largest allowed message or batch, including its offset and size fields (`max.message.bytes`). */
   maxMessageBytes: number;
-  /** As `message.timestamp.after.max.ms`: how far in the future a producer's timestamp may be. */
+  /** How far in the future a producer's timestamp may be (`message.timestamp.after.max.ms`). */
   maxAheadMs: number;
 }
 
 export interface AppendResult {
   readonly errorCode: number;
-  /** -1 with an error, or if there was nothing to append. */
+  /** The offset of the first appended message, or -1 if there was an error or nothing to append. */
   readonly baseOffset: number;
-  /** -1 unless the messages have the broker's time. For a batch that was sent twice, its largest timestamp. */
+  /**
+   * The broker's timestamp if the topic uses LogAppendTime, and otherwise -1. For a duplicate batch from an idempotent
+   * producer, it is the largest timestamp of the original batch.
+   */
   readonly logAppendTimeMs: number;
-  /** -1 with errors for which brokers do not return it. */
+  /** The log start offset, or -1 for those errors whose response does not include it on a real broker. */
   readonly logStartOffset: number;
 }
 
 export interface ReadLimits {
   readonly maxBytes: number;
-  /** True if the first entry is returned completely, even if it is larger than `maxBytes`. */
+  /** True if the first message or batch is returned in full, even if it is larger than `maxBytes`. */
   readonly isFirstWhole: boolean;
 }
 
 export interface Readable {
   readonly errorCode: number;
-  /** The size of the stored data. Converted data can have another size. */
+  /** The number of bytes to read, as stored in the log. Conversion to an older format can change the size. */
   readonly sizeBytes: number;
-  /** True if not even the first entry fits. From version 3 on, Fetch then returns nothing instead of its beginning. */
+  /**
+   * True if even the first message or batch exceeds the size limit. From Fetch version 3 on, the response then has no
+   * data instead of a truncated message.
+   */
   readonly isFirstCut: boolean;
 }
 
@@ -55,9 +61,9 @@ export interface ReadResult extends Pick<Readable, 'errorCode' | 'isFirstCut'> {
 const NOTHING = Buffer.alloc(0);
 
 /**
- * The messages of a partition, in memory, stored as a broker of its release does: entries (messages, compressed sets or
- * batches) stay unchanged if the real broker leaves them unchanged. All replicas share the log, so its end is also the
- * high watermark.
+ * The in-memory log of a partition. It consists of entries, each of which is a single message, a compressed message set
+ * or a record batch. Entries are stored as a real broker of the imitated release stores them, so they are rewritten
+ * only if that broker would rewrite them. All replicas share the log, so its end offset is also the high watermark.
  */
 export class PartitionLog {
   readonly options: LogOptions;
@@ -68,7 +74,7 @@ export class PartitionLog {
   #startOffset = 0;
   #endOffset = 0;
 
-  /** Options that are not readonly may change at any time. */
+  /** @param options - the log keeps a reference to this object, whose mutable fields may be changed at any time */
   constructor(options: LogOptions) {
     this.options = options;
     this.#producers = new ProducerStates(options.generation);
@@ -79,26 +85,26 @@ export class PartitionLog {
     return this.#startOffset;
   }
 
-  /** Offset of the next message. */
+  /** The offset that the next message will get. */
   get endOffset(): number {
     return this.#endOffset;
   }
 
-  /** The leader epoch at the start of the log. */
+  /** The leader epoch at the log start offset. */
   get firstEpoch(): number {
     return this.#epochs.first;
   }
 
-  /** The latest timestamp that a new message may have at this moment. */
+  /** The largest timestamp that the log would accept in a message right now. */
   get latestTimestampMs(): number {
     const { timestampType, maxAheadMs } = this.options;
     return timestampType === 'CreateTime' ? Date.now() + maxAheadMs : Infinity;
   }
 
   /**
-   * Appends the records that a Produce request of this version has for the partition, either all or none. Throws
-   * RangeError where real brokers close the connection: for null, and in 1.1 for record sets that are not allowed from
-   * version 3 on.
+   * Appends one partition's records from a Produce request. Either all records are appended or none.
+   * @throws RangeError where a real broker closes the connection: if `records` is null, and in Kafka 1.1 if the records
+   *   violate the rules of Produce version 3 and later
    */
   append(records: Buffer | null, produceVersion: number): AppendResult {
     try {
@@ -111,9 +117,9 @@ export class PartitionLog {
   }
 
   /**
-   * Reads from the beginning of the entry that contains `offset`, in this format or an older one. Like a broker, it
-   * cuts the last entry if it does not fit. Reading at the end returns nothing; an offset after the end or before the
-   * start is an error.
+   * Reads from the start of the message or batch that contains `offset`. Data in a newer format than `format` is
+   * converted down. As on a real broker, the last message or batch is truncated if it exceeds the size limit. Reading
+   * at the end offset returns no data, and an offset outside the log returns OFFSET_OUT_OF_RANGE.
    */
   read(offset: number, limits: ReadLimits, format: MessageFormat): ReadResult {
     const { errorCode, sizeBytes, isFirstCut } = this.measure(offset, limits);
@@ -121,7 +127,7 @@ export class PartitionLog {
     const { generation, format: storedFormat } = this.options;
     try {
       const stored = this.#entries.read(offset, sizeBytes);
-      // Like brokers, this checks only the log's format, not that of the stored entries.
+      // As on a real broker, the log's configured format decides whether to convert, not the format of the stored data.
       const needsOlder = storedFormat > format;
       const records = needsOlder ? convertedSet(stored, { generation, format, fromOffset: offset }) : stored;
       return { errorCode: NONE, records, isFirstCut };
@@ -131,7 +137,7 @@ export class PartitionLog {
     }
   }
 
-  /** How much `read` would return, without reading it. */
+  /** Returns how many bytes `read` would read, without copying any data. */
   measure(offset: number, { maxBytes, isFirstWhole }: ReadLimits): Readable {
     if (offset < this.#startOffset || offset > this.#endOffset) {
       return { errorCode: OFFSET_OUT_OF_RANGE, sizeBytes: 0, isFirstCut: false };
@@ -142,19 +148,24 @@ export class PartitionLog {
     return { errorCode: NONE, sizeBytes, isFirstCut: limitBytes < firstBytes };
   }
 
-  /** The first message with this timestamp or a later one, for ListOffsets from version 1 on; null if there is none. */
+  /**
+   * Returns the first message whose timestamp is at least `timestampMs`, or null if there is none. Used by ListOffsets
+   * version 1 and later.
+   */
   offsetForTimestamp(timestampMs: number): FoundTimestamp | null {
-    // Format 0 has no timestamps.
+    // Message format 0 has no timestamps to search.
     if (this.options.format === 0) return null;
     return this.#entries.findTimestamp(timestampMs, this.#startOffset);
   }
 
-  /** The message with the largest timestamp, for ListOffsets from version 7 on; null if there is none. */
+  /**
+   * Returns the message with the largest timestamp, or null if there is none. Used by ListOffsets version 7 and later.
+   */
   newestMessage(): FoundTimestamp | null {
     return this.#entries.findNewest(this.#startOffset);
   }
 
-  /** Moves the start of the log, as retention does. Throws RangeError for an offset after the end. */
+  /** Advances the log start offset, as retention does. Throws a RangeError if `offset` is beyond the end offset. */
   deleteBefore(offset: number): void {
     if (offset > this.#endOffset)
       throw new RangeError(`Offset ${offset} is after the end of the log, ${this.#endOffset}`);
@@ -165,29 +176,38 @@ export class PartitionLog {
     this.#epochs = this.#epochs.from(offset);
   }
 
-  /** True for the start of the log and the end of each entry: a replica that lags ends at such an offset. */
+  /**
+   * Returns true if the log can be truncated at `offset`, which must be the log start offset or the end of a batch.
+   * Only at those offsets can the log of a lagging replica end.
+   */
   canEndAt(offset: number): boolean {
     return offset === this.#startOffset || (offset > this.#startOffset && this.#entries.endsBefore(offset));
   }
 
-  /** Deletes all messages from an offset on at which the log can end. A new epoch must begin next. */
+  /**
+   * Deletes all messages from `endOffset` on. `canEndAt` must be true for that offset, and the caller must call
+   * `beginEpoch` afterwards.
+   */
   truncate(endOffset: number): void {
     this.#endOffset = endOffset;
     this.#entries.deleteFrom(endOffset);
     this.#producers.forgetFrom(endOffset);
   }
 
-  /** Batches that are appended from now on have this leader epoch. */
+  /** Starts a new leader epoch. Batches that are appended from now on are stamped with it. */
   beginEpoch(leaderEpoch: number): void {
     this.#epochs = this.#epochs.with(leaderEpoch, this.#endOffset);
   }
 
-  /** See LeaderEpochs.endOf. Formats before 2 have no epochs. */
+  /**
+   * Returns the end offset of a leader epoch (see LeaderEpochs.endOf). Returns null for message formats 0 and 1, which
+   * have no leader epochs.
+   */
   endOfEpoch(leaderEpoch: number): EpochEnd | null {
     return this.options.format < 2 ? null : this.#epochs.endOf(leaderEpoch, this.#endOffset);
   }
 
-  /** A log with the same messages and epochs, which knows no producers. */
+  /** Returns a copy of the log with the same messages and leader epochs, but without the idempotent producer state. */
   copy(): PartitionLog {
     const copy = new PartitionLog({ ...this.options });
     for (const entry of this.#entries) copy.#entries.push(entry);
@@ -197,9 +217,9 @@ export class PartitionLog {
     return copy;
   }
 
-  /** Calls the listener after each append that added messages, until the returned function is called. */
+  /** Registers a listener that is called after each append that adds messages. Returns a function that removes it. */
   onAppend(listener: () => void): () => void {
-    // A new function, so that a listener that is added twice is called twice.
+    // Wrap the listener, so that the Set does not deduplicate a listener that is added twice.
     const call = (): void => listener();
     this.#listeners.add(call);
     return () => void this.#listeners.delete(call);
@@ -248,7 +268,7 @@ export class PartitionLog {
   }
 
   #refusal(refusal: AppendRefusal): AppendResult {
-    // Brokers before 2.4 have no separate error code for an invalid record.
+    // Brokers before Kafka 2.4 do not have INVALID_RECORD, and return CORRUPT_MESSAGE instead.
     const isOlder = refusal.errorName === 'INVALID_RECORD' && !isSince(this.options.generation, '3.9');
     const errorName = isOlder ? 'CORRUPT_MESSAGE' : refusal.errorName;
     const isTold =

@@ -2,11 +2,11 @@ import { type Generation, isSince } from '../protocol/Generation';
 import { AppendRefusal } from './AppendRefusal';
 import type { BatchHeader } from './recordBatch';
 
-/** Number of batches per producer that a broker remembers. */
+/** How many recent batches a broker remembers for each producer, to detect duplicates. */
 const KNOWN_BATCHES = 5;
 const MAX_SEQUENCE = 0x7fff_ffff;
 
-/** A batch that was appended. */
+/** The sequence numbers and offsets of a batch that has been appended to the log. */
 interface KnownBatch {
   readonly baseSequence: number;
   readonly lastSequence: number;
@@ -17,21 +17,21 @@ interface KnownBatch {
 
 interface ProducerState {
   readonly epoch: number;
-  /** The last batches of this epoch, in order; at least one. */
+  /** The producer's most recent batches in this producer epoch, oldest first. The list is never empty. */
   readonly batches: readonly KnownBatch[];
 }
 
-/** What a log knows about idempotent producers. It uses this to find duplicate and missing batches. */
+/** Tracks the idempotent producers of a partition, to detect duplicate batches and gaps in sequence numbers. */
 export class ProducerStates {
   readonly #generation: Generation;
-  /** By producer id. */
+  /** The state of each producer, keyed by producer id. */
   readonly #states = new Map<number, ProducerState>();
 
   constructor(generation: Generation) {
     this.#generation = generation;
   }
 
-  /** Returns the batch if it was appended before. */
+  /** Returns the previously appended batch that this batch duplicates, or null if it is not a duplicate. */
   duplicateOf({ producerId, producerEpoch, ...batch }: BatchHeader): KnownBatch | null {
     const state = this.#states.get(producerId);
     if (state?.epoch !== producerEpoch) return null;
@@ -42,11 +42,12 @@ export class ProducerStates {
     return same ?? null;
   }
 
-  /** Throws AppendRefusal unless the batch is the next one of its producer. */
+  /** Throws an AppendRefusal unless the batch has a valid producer epoch and the next expected sequence number. */
   check({ producerId, producerEpoch, baseSequence }: BatchHeader): void {
     const state = this.#states.get(producerId);
     if (state === undefined) {
-      // From 2.5 on, a producer that the log does not know (any more) may start with any sequence number (KIP-360).
+      // Since Kafka 2.5, a producer that is unknown to the log may start with any sequence number (KIP-360). Before
+      // that, it must start with 0.
       if (isSince(this.#generation, '3.9') || baseSequence === 0) return;
       throw new AppendRefusal('UNKNOWN_PRODUCER_ID', `unknown producer ${producerId}`);
     }
@@ -75,7 +76,7 @@ export class ProducerStates {
     this.#states.set(producerId, { epoch: producerEpoch, batches: [...others, known] });
   }
 
-  /** Forgets the batches that a truncation has removed. */
+  /** Forgets the batches at or after `offset`, because the log has been truncated there. */
   forgetFrom(offset: number): void {
     for (const [producerId, { epoch, batches }] of this.#states) {
       const kept = batches.filter(({ lastOffset }) => lastOffset < offset);
@@ -84,7 +85,10 @@ export class ProducerStates {
     }
   }
 
-  /** Forgets producers whose batches were deleted; brokers from 2.5 on remember them. */
+  /**
+   * Forgets the producers whose batches all lie before `offset`, the new log start offset. Does nothing for Kafka 2.5
+   * and later, where brokers remember such producers.
+   */
   forgetBefore(offset: number): void {
     if (isSince(this.#generation, '3.9')) return;
     for (const [producerId, { batches }] of this.#states) {
@@ -93,7 +97,7 @@ export class ProducerStates {
   }
 }
 
-/** After the largest int32, sequence numbers start at 0 again. */
+/** Returns the sequence number of a batch's last record. Sequence numbers wrap around to 0 after the largest int32. */
 function lastSequenceOf({
   baseSequence,
   baseOffset,

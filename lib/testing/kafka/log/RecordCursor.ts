@@ -6,7 +6,7 @@ import { type BatchHeader, RECORDS_AT } from './recordBatch';
 const MAX_VARINT_BYTES = 5;
 const MAX_VARLONG_BYTES = 10;
 
-/** Iterates over the records of a batch. All methods throw AppendRefusal for invalid bytes. */
+/** Iterates over the records of a record batch. All methods throw an AppendRefusal if the data is malformed. */
 export class RecordCursor {
   readonly #header: BatchHeader;
   /** The uncompressed records. */
@@ -16,12 +16,12 @@ export class RecordCursor {
   #timestampMs = -1;
   #offset = -1;
   #keyAt = 0;
-  /** -1 for null. */
+  /** The length of the current record's key, or -1 if the key is null. */
   #keyBytes = -1;
   #valueAt = 0;
-  /** -1 for null. */
+  /** The length of the current record's value, or -1 if the value is null. */
   #valueBytes = -1;
-  /** Position of the number of headers. */
+  /** The position of the current record's header count in `#bytes`. */
   #headersAt = 0;
 
   constructor(batch: Buffer, header: BatchHeader) {
@@ -49,7 +49,7 @@ export class RecordCursor {
     const sizeBytes = this.#varint();
     const end = this.#at + sizeBytes;
     if (sizeBytes <= 0 || end > this.#bytes.length) throw refusal(`a record of ${sizeBytes} bytes`);
-    this.#skip(1); // attributes, which are unused
+    this.#skip(1); // the record's attributes byte, which Kafka does not use
     const { baseOffset, baseTimestampMs, maxTimestampMs, isAppendTime } = this.#header;
     const timestampMs = baseTimestampMs + this.#varlong();
     this.#timestampMs = isAppendTime ? maxTimestampMs : timestampMs;
@@ -66,7 +66,7 @@ export class RecordCursor {
     return true;
   }
 
-  /** The current record. */
+  /** Returns the current record. */
   message(): LoggedMessage {
     return {
       offset: this.#offset,
@@ -124,7 +124,7 @@ export class RecordCursor {
     return this.#signed(MAX_VARLONG_BYTES);
   }
 
-  /** Zigzag encoding, seven bits per byte, the lowest first. */
+  /** Reads a zigzag-encoded varint of at most `maxBytes` bytes. */
   #signed(maxBytes: number): number {
     let value = 0;
     let factor = 1;

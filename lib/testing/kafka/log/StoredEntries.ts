@@ -3,20 +3,20 @@ import { readTimestamp } from './messageEntry';
 import { messagesOf } from './readEntry';
 import { readBatchHeader } from './recordBatch';
 
-/** An entry of the log: a message, a compressed set or a batch. */
+/** An entry of the log: a single message, a compressed message set or a record batch. */
 export interface StoredEntry {
   readonly bytes: Buffer;
   readonly lastOffset: number;
-  /** -1 without timestamps. */
+  /** The largest timestamp in the entry, or -1 if its messages have no timestamps. */
   readonly maxTimestampMs: number;
-  /** -1 if the format does not have it. */
+  /** The leader epoch of the batch, or -1 for message formats 0 and 1, which have none. */
   readonly leaderEpoch: number;
 }
 
 export interface FoundTimestamp {
   readonly timestampMs: number;
   readonly offset: number;
-  /** -1 if the format does not have it. */
+  /** The leader epoch of the message's batch, or -1 for message formats 0 and 1, which have none. */
   readonly leaderEpoch: number;
 }
 
@@ -28,10 +28,10 @@ export function storedEntry(bytes: Buffer): StoredEntry {
   return { bytes, lastOffset: readInt64(bytes, 0), maxTimestampMs: readTimestamp(bytes), leaderEpoch: -1 };
 }
 
-/** The entries of a log, ordered by offset. */
+/** The messages and record batches of a log, ordered by offset. */
 export class StoredEntries {
   #entries: StoredEntry[] = [];
-  /** For each entry, the number of bytes that were stored before it. */
+  /** The byte position of each entry, counted from the first entry that the log ever had. */
   #positions: number[] = [];
   #storedBytes = 0;
 
@@ -45,7 +45,9 @@ export class StoredEntries {
     this.#storedBytes += entry.bytes.length;
   }
 
-  /** The entries from the one that contains `offset`, up to `maxBytes`. The last one may be cut. */
+  /**
+   * Returns up to `maxBytes` bytes, starting with the entry that contains `offset`. The last entry may be truncated.
+   */
   read(offset: number, maxBytes: number): Buffer {
     const parts: Buffer[] = [];
     let left = maxBytes;
@@ -60,12 +62,12 @@ export class StoredEntries {
     return first !== undefined && parts.length === 1 ? first : Buffer.concat(parts);
   }
 
-  /** Size of the entry that contains `offset`, or of the next one; 0 if there is none. */
+  /** Returns the size in bytes of the first entry that ends at or after `offset`, or 0 if there is no such entry. */
   sizeAt(offset: number): number {
     return this.#entries[this.#indexOf(offset)]?.bytes.length ?? 0;
   }
 
-  /** Size of all entries from the one that contains `offset`. */
+  /** Returns the total size in bytes of the entry that contains `offset` and all later entries. */
   sizeFrom(offset: number): number {
     return this.#storedBytes - (this.#positions[this.#indexOf(offset)] ?? this.#storedBytes);
   }
@@ -84,12 +86,12 @@ export class StoredEntries {
     this.#positions = this.#positions.slice(0, index);
   }
 
-  /** True if an entry ends just before this offset. */
+  /** Returns true if the last offset of some entry is exactly `offset - 1`. */
   endsBefore(offset: number): boolean {
     return this.#entries[this.#indexOf(offset - 1)]?.lastOffset === offset - 1;
   }
 
-  /** The first message at or after `startOffset` with this timestamp or a later one. */
+  /** Returns the first message at or after `startOffset` whose timestamp is at least `timestampMs`, or null. */
   findTimestamp(timestampMs: number, startOffset: number): FoundTimestamp | null {
     for (const { bytes, maxTimestampMs, leaderEpoch } of this.#entries) {
       if (maxTimestampMs < timestampMs || maxTimestampMs === -1) continue;
@@ -101,14 +103,16 @@ export class StoredEntries {
     return null;
   }
 
-  /** The first of the messages with the largest timestamp; null if no message has a timestamp. */
+  /** Returns the first message that has the largest timestamp in the log, or null if no message has a timestamp. */
   findNewest(startOffset: number): FoundTimestamp | null {
     let newestMs = -1;
     for (const { maxTimestampMs } of this.#entries) newestMs = Math.max(newestMs, maxTimestampMs);
     return newestMs === -1 ? null : this.findTimestamp(newestMs, startOffset);
   }
 
-  /** Index of the first entry whose last offset is at least `offset`. */
+  /**
+   * Returns the index of the first entry whose last offset is at least `offset`, or the entry count if there is none.
+   */
   #indexOf(offset: number): number {
     let low = 0;
     let high = this.#entries.length;

@@ -19,22 +19,23 @@ import { writeEntries } from './writeEntries';
 
 interface Acceptance {
   readonly generation: Generation;
-  /** The format of the log. */
+  /** The message format in which the log stores messages. */
   readonly format: MessageFormat;
   readonly maxMessageBytes: number;
-  /** Offset of the first new message. */
+  /** The offset to assign to the first new message. */
   readonly nextOffset: number;
-  /** The broker's time if it replaces the producer's timestamps; otherwise null. */
+  /** The timestamp to give all messages if the topic uses LogAppendTime, and otherwise null. */
   readonly appendTimeMs: number | null;
-  /** Messages with a later timestamp are refused. */
+  /** The largest timestamp that a message may have. Messages with a larger timestamp are rejected. */
   readonly latestTimestampMs: number;
   readonly leaderEpoch: number;
 }
 
 /**
- * Returns what brokers from 0.10 on store for a produced set whose entries have passed checkEntries(). Entries in the
- * log's format are stored as they are, with new offsets and timestamps; if they are compressed, only if their inner
- * offsets start at 0. Otherwise all messages are written again, together. Throws AppendRefusal.
+ * Returns the entries that a broker of Kafka 0.10 or later stores for produced records. The entries must have passed
+ * checkEntries(). Entries that already have the log's format only get new offsets and timestamps, provided that the
+ * offsets inside a compressed entry start at 0. In all other cases, the messages are decoded and re-encoded together.
+ * Throws an AppendRefusal for invalid records.
  */
 export function acceptSet(entries: readonly Buffer[], acceptance: Acceptance): Buffer[] {
   const { generation, format, maxMessageBytes } = acceptance;
@@ -47,7 +48,8 @@ export function acceptSet(entries: readonly Buffer[], acceptance: Acceptance): B
     const placed = placedSet(first, acceptance);
     if (placed !== null) return [placed];
     if (isSince(generation, '3.9') && format === 2) {
-      // The real broker has skipped keys and values by then, so it fails to write them again.
+      // A real broker would have to re-encode this batch. It fails, because it has skipped the keys and values while
+      // validating.
       throw new AppendRefusal('UNKNOWN_SERVER_ERROR', 'a compressed batch whose offsets do not start at 0');
     }
   }
@@ -64,7 +66,7 @@ function checkOneBatch(entries: readonly Buffer[], codec: number): void {
   if (formats.size > 1) throw new AppendRefusal('INVALID_RECORD', 'two formats in one set');
 }
 
-/** Sets offsets and timestamps of messages or batches that are not compressed. */
+/** Returns copies of uncompressed messages or batches, with their log offsets and timestamps filled in. */
 function placedEntries(entries: readonly Buffer[], acceptance: Acceptance): Buffer[] {
   const { format, appendTimeMs, leaderEpoch } = acceptance;
   let offset = acceptance.nextOffset;
@@ -83,7 +85,10 @@ function placedEntries(entries: readonly Buffer[], acceptance: Acceptance): Buff
   });
 }
 
-/** Sets offsets and timestamps of a compressed set. Returns null if its inner offsets do not start at 0. */
+/**
+ * Returns a copy of a compressed message set or batch, with its log offset and timestamp filled in. Returns null if the
+ * offsets inside it do not count up from 0.
+ */
 function placedSet(entry: Buffer, acceptance: Acceptance): Buffer | null {
   const { count, maxTimestampMs, countsFromZero } = surveyed(entry, acceptance);
   if (!countsFromZero) return null;
@@ -106,7 +111,10 @@ interface Survey {
   readonly countsFromZero: boolean;
 }
 
-/** Checks all messages of an entry. Throws AppendRefusal for what clients may not send. */
+/**
+ * Validates all messages of an entry, and returns their count, their largest timestamp and whether their offsets count
+ * up from 0. Throws an AppendRefusal for a message that clients may not send.
+ */
 function surveyed(entry: Buffer, acceptance: Acceptance): Survey {
   let count = 0;
   let maxTimestampMs = NO_TIMESTAMP;
@@ -134,7 +142,7 @@ function rewrittenSet(entries: readonly Buffer[], codec: number, acceptance: Acc
   return writeEntries(format, messages, traits, producer);
 }
 
-/** A message of an entry. The message itself is created only when it is needed. */
+/** The offset and timestamp of a message inside an entry. The full message is decoded only if `message` is called. */
 interface MessagePlace {
   readonly offset: number;
   readonly timestampMs: number;
@@ -167,26 +175,27 @@ function checkTime(
 ): void {
   if (!isExactTime(timestampMs) || timestampMs > latestTimestampMs)
     throw new AppendRefusal('INVALID_TIMESTAMP', `invalid timestamp ${timestampMs}`);
-  // From 3.9 on, Kafka checks who set the timestamp only if it does not check the timestamp itself.
+  // A producer must not set the LogAppendTime flag. From 3.9 on, Kafka checks the flag only if it does not validate the
+  // timestamp itself, that is, if the topic uses LogAppendTime or the message has no timestamp.
   const isSeen = !isSince(generation, '3.9') || appendTimeMs !== null || timestampMs === NO_TIMESTAMP;
   if (isAppendTime && isSeen)
     throw new AppendRefusal('INVALID_TIMESTAMP', 'only brokers may set append times');
 }
 
-/** Limit for compressed sets inside compressed sets, because each level needs a stack frame. */
+/** How deeply compressed message sets may be nested. The limit prevents a stack overflow while unpacking them. */
 const MAX_NESTED = 8;
 
 interface OldAcceptance {
   readonly generation: Generation;
   readonly maxMessageBytes: number;
-  /** Offset of the first new message. */
+  /** The offset to assign to the first new message. */
   readonly nextOffset: number;
 }
 
 /**
- * Returns what brokers before 0.10 store for a produced set. Plain messages are stored as they are, with new offsets.
- * If any message is compressed, all go into one new compressed set, because the offsets are inside. The messages are
- * not checked.
+ * Returns the entries that a broker before Kafka 0.10 stores for a produced message set. Uncompressed messages only get
+ * new offsets. If any message is compressed, all messages are recompressed into one new message set, because the
+ * offsets are part of the compressed data. The individual messages are not validated.
  */
 export function acceptOldSet(entries: readonly Buffer[], acceptance: OldAcceptance): Buffer[] {
   const { generation, maxMessageBytes, nextOffset } = acceptance;
@@ -214,7 +223,10 @@ function numbered(entries: readonly Buffer[], firstOffset: number): Buffer[] {
   });
 }
 
-/** Kafka 0.8 opens compressed sets inside compressed sets; 0.9 stores them as messages. */
+/**
+ * Decompresses an entry into its messages. Kafka 0.8 also unpacks nested compressed message sets, whereas 0.9 stores a
+ * nested set as a single message.
+ */
 function openedEntries(entry: Buffer, generation: Generation, depth: number): Buffer[] {
   if (codecOfEntry(entry) === NO_CODEC || (generation === '0.9' && depth > 0)) return [entry];
   if (depth === MAX_NESTED) throw new AppendRefusal('CORRUPT_MESSAGE', 'too many nested sets');

@@ -6,14 +6,14 @@ import { hasValidMessageCrc } from './messageEntry';
 import { codecOfEntry } from './readEntry';
 import { type BatchHeader, hasValidBatchCrc } from './recordBatch';
 
-/** From this version on, Produce has exactly one record batch for each partition. */
+/** The first Produce version that requires exactly one record batch per partition. */
 const ONE_BATCH_SINCE = 3;
 const ZSTD_SINCE = 7;
 
 /**
- * Splits the records that a Produce request of this version has for a partition. Throws AppendRefusal, or
- * RequestRefusal if the whole request is invalid. Throws RangeError for Kafka 1.1, which detects this while reading the
- * request, and closes the connection.
+ * Splits one partition's records from a Produce request into messages or record batches. Throws an AppendRefusal for
+ * invalid records, or a RequestRefusal if they invalidate the whole request. For Kafka 1.1 it throws a RangeError
+ * instead, because that release detects the problem while parsing the request and closes the connection.
  */
 export function producedEntries(records: Buffer, generation: Generation, produceVersion: number): Buffer[] {
   if (produceVersion < ONE_BATCH_SINCE) return splitEntries(records);
@@ -40,7 +40,7 @@ function checkOneBatch(entries: readonly Buffer[], generation: Generation, produ
 }
 
 const NEWEST_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
-  '0.8': 1, // It never looks: format 1 is stored as it comes, though nothing in it is understood.
+  '0.8': 1, // Kafka 0.8 never checks the magic byte, so it stores format 1 without understanding it.
   '0.9': 1,
   '0.10.2': 1,
   '1.1': 2,
@@ -48,7 +48,10 @@ const NEWEST_FORMAT: Readonly<Record<Generation, MessageFormat>> = {
   '4': 2,
 };
 
-/** Checks each entry of a produced set without its content. Throws AppendRefusal. */
+/**
+ * Validates the format, size, checksum and codec of each produced message or batch, without decoding its contents.
+ * Throws an AppendRefusal for the first violation.
+ */
 export function checkEntries(
   entries: readonly Buffer[],
   { generation, maxMessageBytes }: { readonly generation: Generation; readonly maxMessageBytes: number },
@@ -75,7 +78,7 @@ export function checkEntries(
   }
 }
 
-/** max.message.bytes limits a whole message or batch, including its offset and size. */
+/** Throws an AppendRefusal if a message or batch, including its offset and size fields, exceeds max.message.bytes. */
 export function checkSize(entry: Buffer, maxMessageBytes: number): void {
   if (entry.length > maxMessageBytes) {
     throw new AppendRefusal(
@@ -86,8 +89,8 @@ export function checkSize(entry: Buffer, maxMessageBytes: number): void {
 }
 
 /**
- * Checks the header of a client's batch. Throws AppendRefusal. Transactions are not supported, so transactional batches
- * are refused with 'INVALID_TXN_STATE'.
+ * Validates the header of a produced record batch, and throws an AppendRefusal if it is invalid. Transactional batches
+ * are rejected with INVALID_TXN_STATE, because embedded brokers do not support transactions.
  */
 export function checkBatch(header: BatchHeader, logFormat: MessageFormat): void {
   const { baseOffset, lastOffset, count, producerId, baseSequence } = header;

@@ -7,18 +7,22 @@ import { snappy } from './compression/snappy';
 import { zstd } from './compression/zstd';
 import type { MessageFormat } from './entryLayout';
 
-/** The index is the codec's number in the attributes of messages and batches. */
+/** The compression codecs. A codec's index in this array is its id in the attributes of messages and batches. */
 export const CODEC_NAMES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
+/** The name of a compression codec: "none", "gzip", "snappy", "lz4" or "zstd". */
 export type LogCodec = (typeof CODEC_NAMES)[number];
 
 export const NO_CODEC = 0;
 export const LZ4 = 3;
 export const ZSTD = 4;
 
-/** Limit for the uncompressed size, so that a small set cannot fill the memory. */
+/** The maximum size of decompressed data, so that a small compressed batch cannot exhaust the memory. */
 const MAX_INFLATED_BYTES = 256 * 1024 * 1024;
 
-/** Decompresses a set. Throws AppendRefusal with the error code that brokers return for damaged ones. */
+/**
+ * Decompresses a message set or record batch. If the data is corrupt, throws an AppendRefusal with the error code that
+ * real brokers return.
+ */
 export function inflated(codec: number, format: MessageFormat, compressed: Buffer): Buffer {
   const inflate = inflaterOf(builtInCodecs, codec, format);
   if (inflate === null) throw new AppendRefusal('UNKNOWN_SERVER_ERROR', `unknown codec ${codec}`);
@@ -32,7 +36,7 @@ export function inflated(codec: number, format: MessageFormat, compressed: Buffe
   }
 }
 
-/** Compresses a set of messages in this format. */
+/** Compresses encoded messages with a codec. `format` is their message format, which affects the lz4 header. */
 export function compressed(codec: number, format: MessageFormat, bytes: Buffer): Buffer {
   switch (CODEC_NAMES[codec]) {
     case 'gzip':

@@ -15,18 +15,19 @@ import { writeEntries } from './writeEntries';
 
 interface Conversion {
   readonly generation: Generation;
-  /** The newest format that the client can read. */
+  /** The newest message format that the client can read. */
   readonly format: MessageFormat;
   /** The offset that the client requested. */
   readonly fromOffset: number;
 }
 
-/** Brokers from 2.0 on fill up a response in pieces of at most this size. */
+/** The largest piece of padding that brokers since Kafka 2.0 write at a time to fill up a down-converted response. */
 const MAX_FILLED_BYTES = 128 * 1024;
 
 /**
- * Converts a set that was read from a log to a format that the client can read. A cut entry at the end is dropped, but
- * a set with nothing else stays unchanged. Throws AppendRefusal for zstd, which old formats do not support.
+ * Down-converts data that was read from a log to a message format that the client can read. A truncated entry at the
+ * end is dropped. If the data consists of nothing but a truncated entry, it is returned unchanged, except by Kafka 3.9,
+ * which returns nothing. Throws an AppendRefusal for zstd, which the old formats do not support.
  */
 export function convertedSet(set: Buffer, conversion: Conversion): Buffer {
   const { generation, format } = conversion;
@@ -38,7 +39,10 @@ export function convertedSet(set: Buffer, conversion: Conversion): Buffer {
   return Buffer.concat(entries.flatMap((entry) => convertedEntry(entry, conversion)));
 }
 
-/** Converts one entry. Messages before the requested offset are dropped, unless the set has to be compressed again. */
+/**
+ * Down-converts one message or record batch. Messages before the requested offset are dropped, unless the entry is
+ * compressed.
+ */
 function convertedEntry(entry: Buffer, { format, fromOffset }: Conversion): Buffer[] {
   const magic = entry.readInt8(MAGIC_AT);
   if (magic <= format) return [entry];
@@ -52,8 +56,8 @@ function convertedEntry(entry: Buffer, { format, fromOffset }: Conversion): Buff
 }
 
 /**
- * Kafka 0.10 compresses all messages with the codec of the first entry. If that one is plain, the others become plain,
- * too.
+ * Down-converts entries as Kafka 0.10 does, by re-encoding all their messages with the codec of the first entry. If the
+ * first entry is uncompressed, so is the whole result.
  */
 function mergedEntries(entries: readonly Buffer[], format: MessageFormat): Buffer[] {
   const groups = entries.map(messagesOf);
@@ -63,9 +67,9 @@ function mergedEntries(entries: readonly Buffer[], format: MessageFormat): Buffe
 }
 
 /**
- * Brokers from 2.0 on convert while they send. They have already announced the size of the stored data, or of the first
- * converted entry if that is larger. Anything after that size is cut off, and missing bytes are filled with an entry
- * that is longer than the response.
+ * Down-converts entries as brokers since Kafka 2.0 do. These brokers convert while sending, so they must announce the
+ * size beforehand: the size of the stored data, or of the first converted entry if that is larger. Converted data
+ * beyond that size is cut off. If the converted data is shorter, it is padded with what looks like a truncated entry.
  */
 function filledSet(storedBytes: number, entries: readonly Buffer[], conversion: Conversion): Buffer {
   const parts: Buffer[] = [];
@@ -85,13 +89,16 @@ function filledSet(storedBytes: number, entries: readonly Buffer[], conversion: 
   return Buffer.concat(parts, promisedBytes);
 }
 
-/** Null if the entry cannot be converted, and the response already has earlier entries. */
+/**
+ * Down-converts one entry. Returns null if the entry uses zstd and `mayEnd` is true, which means that the response
+ * already has data and can simply end before this entry.
+ */
 function convertedOrNone(entry: Buffer, conversion: Conversion, mayEnd: boolean): Buffer | null {
   if (mayEnd && codecOfEntry(entry) === ZSTD) return null;
   return Buffer.concat(convertedEntry(entry, conversion));
 }
 
-/** The beginning of an entry that is longer than the remaining bytes. */
+/** Returns padding that clients ignore: the start of an entry whose declared size exceeds the bytes that are left. */
 function filler(leftBytes: number): Buffer {
   const entry = Buffer.alloc(Math.max(ENTRY_HEADER_BYTES, Math.min(leftBytes + 1, MAX_FILLED_BYTES)));
   writeInt64(entry, -1, 0);

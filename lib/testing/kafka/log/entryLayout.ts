@@ -5,40 +5,41 @@ export interface MessageHeader {
   readonly value: Buffer | null;
 }
 
-/** A message of a log, independent of the stored format. */
+/** A decoded message, independent of the format in which the log stores it. */
 export interface LoggedMessage {
   readonly offset: number;
-  /** -1 without a timestamp. */
+  /** The timestamp in milliseconds since 1970, or -1 if the message has none. */
   readonly timestampMs: number;
   readonly key: Buffer | null;
   readonly value: Buffer | null;
-  /** Only format 2 has headers. */
+  /** The message headers. The list is empty for message formats 0 and 1. */
   readonly headers: readonly MessageHeader[];
 }
 
-/** The format of messages and record batches, which is their magic number. */
+/** The version of Kafka's message format, also known as the magic byte. */
 export type MessageFormat = 0 | 1 | 2;
 
-/*
- * A set is a sequence of entries. Each starts with an offset (int64) and a size (int32). The magic number is at the
- * same position in all formats. In formats 0 and 1, an entry is a message; in format 2, it is a record batch.
+/**
+ * A message set is a sequence of entries. In formats 0 and 1, an entry is a message. In format 2, it is a record batch.
+ * Each entry starts with an offset (int64) and a size (int32), and the magic byte is at the same position in all
+ * formats.
  */
 export const ENTRY_HEADER_BYTES = 12;
 export const SIZE_AT = 8;
 export const MAGIC_AT = 16;
 
-/** Bits of the attributes, in all formats. */
+/** Bit masks for the attributes field. They are the same in all message formats. */
 export const CODEC_BITS = 0x07;
 export const APPEND_TIME_BIT = 0x08;
 
-/** Stands for a missing timestamp. */
+/** The timestamp value of a message that has no timestamp. */
 export const NO_TIMESTAMP = -1;
 
 const WORD = 0x1_0000_0000;
-/** Larger timestamps lose precision when zigzag encoding doubles them. */
+/** The largest supported timestamp. Larger values would lose precision when zigzag encoding doubles them. */
 const MAX_TIME_MS = 2 ** 51;
 
-/** An int64 as a number. Beyond 2^53, it is rounded. */
+/** Reads an int64 as a JavaScript number. Values beyond 2^53 are rounded. */
 export function readInt64(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at) * WORD + bytes.readUInt32BE(at + 4);
 }
@@ -48,7 +49,7 @@ export function writeInt64(bytes: Buffer, value: number, at: number): void {
   bytes.writeUInt32BE(value - Math.floor(value / WORD) * WORD, at + 4);
 }
 
-/** True for timestamps that can be stored exactly. */
+/** Returns true if the timestamp is small enough to be encoded without losing precision. */
 export function isExactTime(timestampMs: number): boolean {
   return timestampMs >= -MAX_TIME_MS && timestampMs <= MAX_TIME_MS;
 }
@@ -57,12 +58,15 @@ export function viewOf(bytes: Buffer): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** CRC, magic, attributes, key length and value length: a message of format 0 with null key and value. */
+/**
+ * The size of the smallest valid message, which has format 0 and a null key and value. It consists of the CRC, magic
+ * byte, attributes, key length and value length.
+ */
 const MIN_SIZE_BYTES = 14;
 
 /**
- * Splits a set into its entries, without copying them. An entry that is cut at the end is left out. Throws
- * AppendRefusal for an invalid size.
+ * Splits a message set into its messages or record batches, without copying. A truncated entry at the end is omitted.
+ * Throws an AppendRefusal if an entry has an invalid size.
  */
 export function splitEntries(set: Buffer): Buffer[] {
   const entries: Buffer[] = [];

@@ -15,9 +15,9 @@ import {
   writeInt64,
 } from './entryLayout';
 
-/*
- * An entry of format 0 or 1: CRC-32 of the rest (int32), magic (int8), attributes (int8), in format 1 a timestamp
- * (int64), key, value.
+/**
+ * Layout of a message in format 0 or 1, after its offset and size: CRC-32 of the remaining bytes (int32), magic (int8),
+ * attributes (int8), timestamp (int64, only in format 1), key, value.
  */
 const CRC_AT = 12;
 export const MESSAGE_ATTRIBUTES_AT = 17;
@@ -25,10 +25,10 @@ const TIMESTAMP_AT = 18;
 const TIMESTAMP_BYTES = 8;
 const LENGTH_BYTES = 4;
 
-/** A message with the fields that only formats 0 and 1 have. */
+/** A decoded message of format 0 or 1, including the fields that are specific to those formats. */
 export interface MessageInEntry extends LoggedMessage {
   readonly format: 0 | 1;
-  /** If not 0, the value is a compressed set. */
+  /** The id of the compression codec. If it is not 0, the message's value is a compressed message set. */
   readonly codec: number;
   /** True if the broker set the timestamp. */
   readonly isAppendTime: boolean;
@@ -43,7 +43,10 @@ interface MessageToWrite {
   readonly value: Buffer | null;
 }
 
-/** Reads an entry, with the offset that it has. Throws AppendRefusal if its fields exceed its size. */
+/**
+ * Decodes a message of format 0 or 1, taking its offset field as it is. Throws an AppendRefusal if the key or value
+ * extends beyond the end of the message.
+ */
 export function readMessage(entry: Buffer): MessageInEntry {
   const format = entry.readInt8(MAGIC_AT);
   if (format !== 0 && format !== 1)
@@ -78,7 +81,10 @@ function sizedBytes(entry: Buffer, at: number): Buffer | null {
   return entry.subarray(start, start + sizeBytes);
 }
 
-/** -1 in format 0. Even the smallest entry has enough bytes for it. */
+/**
+ * Returns the timestamp of a message, or -1 for format 0. No bounds check is needed, because even the smallest valid
+ * entry is long enough to contain the timestamp field.
+ */
 export function readTimestamp(entry: Buffer): number {
   return entry.readInt8(MAGIC_AT) === 0 ? NO_TIMESTAMP : readInt64(entry, TIMESTAMP_AT);
 }
@@ -108,7 +114,7 @@ function putSized(entry: Buffer, bytes: Buffer | null, at: number): void {
   bytes?.copy(entry, at + LENGTH_BYTES);
 }
 
-/** Sets the timestamp of an entry of format 1, and whether the broker set it. */
+/** Sets the timestamp and the LogAppendTime flag of a format 1 message, and updates its checksum. */
 export function setMessageTime(entry: Buffer, timestampMs: number, isAppendTime: boolean): void {
   writeInt64(entry, timestampMs, TIMESTAMP_AT);
   const others = entry.readInt8(MESSAGE_ATTRIBUTES_AT) & ~APPEND_TIME_BIT;
@@ -121,8 +127,8 @@ function setMessageCrc(entry: Buffer): void {
 }
 
 /**
- * The messages in a compressed set of format 0 or 1, with their offsets in the log and their effective timestamps.
- * Throws AppendRefusal for a set that brokers from 0.10 on refuse.
+ * Decompresses a wrapper message of format 0 or 1. Returns the inner messages with their absolute offsets and effective
+ * timestamps. Throws an AppendRefusal for a message set that Kafka 0.10 and later reject.
  */
 export function innerMessages(wrapper: MessageInEntry): MessageInEntry[] {
   const entries = compressedEntries(wrapper);
@@ -148,15 +154,15 @@ export function innerMessages(wrapper: MessageInEntry): MessageInEntry[] {
   }));
 }
 
-/** The entries in a compressed set, unchanged. */
+/** Decompresses a wrapper message, and returns the raw bytes of each inner message. */
 export function compressedEntries({ codec, format, value }: MessageInEntry): Buffer[] {
   if (value === null) throw new AppendRefusal('INVALID_RECORD', 'a compressed set without a value');
   return splitEntries(inflated(codec, format, value));
 }
 
 /**
- * In format 1, inner offsets start at 0, and the wrapper has the offset of the last message. Some producers leave it at
- * 0.
+ * Returns the offset to add to the relative inner offsets of a compressed format 1 message set. The wrapper message
+ * normally has the absolute offset of the last inner message, but some producers leave the wrapper's offset at 0.
  */
 function baseOffset(wrapperOffset: number, lastInside: number): number {
   if (wrapperOffset === 0) return 0;

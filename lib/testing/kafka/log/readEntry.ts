@@ -4,15 +4,15 @@ import { innerMessages, MESSAGE_ATTRIBUTES_AT, readMessage } from './messageEntr
 import { BATCH_CODEC_AT, readBatchHeader } from './recordBatch';
 import { RecordCursor } from './RecordCursor';
 
-/** The messages of an entry, with what they have in common. */
+/** The decoded messages of one log entry, with the codec and append time that they share. */
 export interface MessageGroup {
   readonly messages: readonly LoggedMessage[];
   readonly codec: number;
-  /** The broker's time if it replaces all timestamps; otherwise null. */
+  /** The broker's timestamp if the entry uses LogAppendTime, and otherwise null. */
   readonly appendTimeMs: number | null;
 }
 
-/** Reads all messages of a stored entry. */
+/** Decodes all messages of a stored message, compressed message set or record batch. */
 export function messagesOf(entry: Buffer): MessageGroup {
   if (entry.readInt8(MAGIC_AT) === 2) return recordsOf(entry);
   const message = readMessage(entry);
@@ -30,7 +30,7 @@ function recordsOf(batch: Buffer): MessageGroup {
   return { messages, codec, appendTimeMs: isAppendTime ? maxTimestampMs : null };
 }
 
-/** The codec that brokers use for all entries of a set: that of the last compressed one. */
+/** Returns the codec that a broker applies to a whole message set, which is the codec of its last compressed entry. */
 export function codecOf(entries: readonly Buffer[]): number {
   return entries.map(codecOfEntry).findLast((codec) => codec !== NO_CODEC) ?? NO_CODEC;
 }

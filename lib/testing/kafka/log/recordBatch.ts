@@ -9,16 +9,16 @@ import {
   writeInt64,
 } from './entryLayout';
 
-/*
- * A record batch (format 2) is an entry with the offset of its first record. Its fields: leader epoch (int32), magic
- * (int8), CRC-32C of the rest (int32), attributes (int16), last offset delta (int32), base and max timestamp (int64),
- * producer id (int64) and epoch (int16), base sequence (int32), record count (int32), and the records, which are
- * compressed together.
+/**
+ * Layout of a record batch (format 2), after its base offset and size: leader epoch (int32), magic (int8), CRC-32C of
+ * the remaining bytes (int32), attributes (int16), last offset delta (int32), base timestamp (int64), max timestamp
+ * (int64), producer id (int64), producer epoch (int16), base sequence (int32), record count (int32), and the records,
+ * which are compressed together.
  */
 const LEADER_EPOCH_AT = 12;
 const CRC_AT = 17;
 const ATTRIBUTES_AT = 21;
-/** The low byte of the attributes, which has the codec. */
+/** The position of the low byte of the attributes field, which contains the codec id. */
 export const BATCH_CODEC_AT = 22;
 const LAST_OFFSET_DELTA_AT = 23;
 const BASE_TIMESTAMP_AT = 27;
@@ -32,14 +32,14 @@ export const RECORDS_AT = 61;
 const TRANSACTIONAL_BIT = 0x10;
 const CONTROL_BIT = 0x20;
 
-/** Identifies a batch of an idempotent producer. */
+/** The header fields with which an idempotent producer identifies a batch. */
 export interface ProducerOfBatch {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly baseSequence: number;
 }
 
-/** The same for all other producers. */
+/** The producer fields of a batch from a producer that is not idempotent. */
 export const NO_PRODUCER: ProducerOfBatch = { producerId: -1, producerEpoch: -1, baseSequence: -1 };
 
 export interface BatchHeader extends ProducerOfBatch {
@@ -55,7 +55,7 @@ export interface BatchHeader extends ProducerOfBatch {
   readonly count: number;
 }
 
-/** The header for {@link finishBatch}. */
+/** The header fields that {@link finishBatch} needs to write a batch. */
 export type BatchToWrite = Omit<BatchHeader, 'isTransactional' | 'isControl'>;
 
 export function readBatchHeader(batch: Buffer): BatchHeader {
@@ -78,7 +78,7 @@ export function readBatchHeader(batch: Buffer): BatchHeader {
   };
 }
 
-/** Returns false for an entry that is too small for a batch. */
+/** Returns true if the batch's checksum is correct. Returns false if it is wrong or the batch header is incomplete. */
 export function hasValidBatchCrc(batch: Buffer): boolean {
   return batch.length >= RECORDS_AT && batch.readInt32BE(CRC_AT) === batchCrc(batch);
 }
@@ -87,13 +87,16 @@ function batchCrc(batch: Buffer): number {
   return crc32c(viewOf(batch), ATTRIBUTES_AT, batch.length);
 }
 
-/** Sets offset and leader epoch of a batch. The checksum does not include them. */
+/** Sets the base offset and leader epoch of a batch in place. The checksum does not cover them, so it stays valid. */
 export function placeBatch(batch: Buffer, baseOffset: number, leaderEpoch: number): void {
   writeInt64(batch, baseOffset, 0);
   batch.writeInt32BE(leaderEpoch, LEADER_EPOCH_AT);
 }
 
-/** Sets the largest timestamp of a batch, and whether the broker set it; if so, it applies to all records. */
+/**
+ * Sets the max timestamp and the LogAppendTime flag of a batch in place, and updates the checksum. If the flag is set,
+ * the max timestamp applies to all records.
+ */
 export function setBatchTime(batch: Buffer, maxTimestampMs: number, isAppendTime: boolean): void {
   const attributes = batch.readInt16BE(ATTRIBUTES_AT);
   const wanted = (attributes & ~APPEND_TIME_BIT) | (isAppendTime ? APPEND_TIME_BIT : 0);
@@ -103,7 +106,10 @@ export function setBatchTime(batch: Buffer, maxTimestampMs: number, isAppendTime
   batch.writeInt32BE(batchCrc(batch), CRC_AT);
 }
 
-/** Writes a batch with this header and these records, which are already compressed. */
+/**
+ * Builds a record batch from a header and the encoded records, which must already be compressed with the header's
+ * codec.
+ */
 export function finishBatch(header: BatchToWrite, records: Buffer): Buffer {
   const batch = Buffer.allocUnsafe(RECORDS_AT + records.length);
   placeBatch(batch, header.baseOffset, header.leaderEpoch);

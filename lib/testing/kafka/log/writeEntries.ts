@@ -6,21 +6,22 @@ import { finishBatch, NO_PRODUCER, type ProducerOfBatch } from './recordBatch';
 export interface OutgoingMessage {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
-  /** Dropped in formats 0 and 1. */
+  /** The message headers. They are dropped in message formats 0 and 1. */
   readonly headers?: readonly MessageHeader[];
-  /** Default: that of RecordsOptions. Dropped in format 0. */
+  /** The message timestamp. Defaults to `RecordsOptions.timestampMs`, and is dropped in message format 0. */
   readonly timestampMs?: number;
 }
 
 export interface RecordsOptions {
   readonly format: MessageFormat;
   readonly codec: LogCodec;
-  /** For messages without a timestamp. */
+  /** The timestamp to use for messages that have none of their own. */
   readonly timestampMs: number;
 }
 
 /**
- * A record set as producers send it, with offsets from 0. In format 2, it is one batch. Empty if there are no messages.
+ * Encodes messages as a producer sends them, with offsets starting at 0. In format 2, the result is a single record
+ * batch. Returns an empty buffer if there are no messages.
  */
 export function encodeRecords(
   messages: readonly OutgoingMessage[],
@@ -32,21 +33,25 @@ export function encodeRecords(
   return Buffer.concat(writeEntries(format, logged, traits));
 }
 
-/** How messages are written together. */
+/** Settings that apply to all messages that are encoded together. */
 export interface EntryTraits {
-  /** Number of the codec. */
+  /** The id of the compression codec. */
   readonly codec: number;
-  /** The broker's time, which replaces the producers' timestamps; null to keep them. */
+  /** The broker's timestamp, which replaces the producer's timestamps (LogAppendTime), or null to keep them. */
   readonly appendTimeMs: number | null;
-  /** Written only in format 2; -1 if unknown. */
+  /** The leader epoch of the batch, or -1 if it is unknown. Only format 2 stores it. */
   readonly leaderEpoch: number;
-  /** True if messages in a compressed set keep their timestamps, even if the wrapper has the broker's time. */
+  /**
+   * True if the inner messages of a compressed set keep their own timestamps even when `appendTimeMs` is set. The
+   * broker's timestamp is then written only to the wrapper message.
+   */
   readonly keepsTimesInside?: boolean;
 }
 
 /**
- * Writes at least one message as entries of this format. Format 2: one batch. Formats 0 and 1: one entry per message,
- * or a single compressed one. Only format 2 keeps headers; format 0 drops timestamps.
+ * Encodes a non-empty list of messages in the given format. Format 2 produces one record batch. Formats 0 and 1 produce
+ * one entry per message, or a single wrapper message if a codec is used. Only format 2 keeps headers, and format 0 also
+ * drops timestamps.
  */
 export function writeEntries(
   format: MessageFormat,
@@ -58,7 +63,7 @@ export function writeEntries(
   const { codec, appendTimeMs, keepsTimesInside = false } = traits;
   const isAppendTime = appendTimeMs !== null;
   const messageTimeMs = codec !== NO_CODEC && keepsTimesInside ? null : appendTimeMs;
-  // In a compressed set of format 1, offsets start at 0.
+  // In a compressed message set of format 1, the inner offsets are relative and start at 0.
   const base = format === 1 && codec !== NO_CODEC ? (messages[0]?.offset ?? 0) : 0;
   let maxTimestampMs = NO_TIMESTAMP;
   const entries = messages.map(({ offset, timestampMs, key, value }) => {
@@ -84,7 +89,7 @@ export function writeEntries(
   return [wrapper];
 }
 
-/** Writes at least one message as one batch, which has the offset of the first message. */
+/** Encodes a non-empty list of messages as one record batch, whose base offset is the offset of the first message. */
 function writeRecordBatch(
   messages: readonly LoggedMessage[],
   { codec, appendTimeMs, leaderEpoch }: EntryTraits,
@@ -128,12 +133,12 @@ function writeRecordBatch(
   );
 }
 
-/** Writes the fields of records, most of which have a variable length. */
+/** A growing buffer for encoding the varints and length-prefixed fields of records. */
 class RecordWriter {
   #bytes = Buffer.allocUnsafe(1024);
   #length = 0;
 
-  /** A view of everything that was written. */
+  /** The bytes written so far. This is a view of the internal buffer, not a copy. */
   get written(): Buffer {
     return this.#bytes.subarray(0, this.#length);
   }
@@ -142,7 +147,7 @@ class RecordWriter {
     this.#length = 0;
   }
 
-  /** Zigzag encoding, seven bits per byte, the lowest first. */
+  /** Writes a zigzag-encoded varint. */
   varint(value: number): void {
     let rest = value < 0 ? -2 * value - 1 : 2 * value;
     for (; rest > 0x7f; rest = Math.floor(rest / 128)) this.byte((rest % 128) | 0x80);

@@ -4,24 +4,23 @@ import type { Readable, Writable } from '../../../kafka/protocol/encoding/types'
 import { hasTaggedResponseHeader, type Layout } from '../../../kafka/protocol/wire';
 import type { Generation } from './Generation';
 
-/** One kind of request and its response, in all versions that embedded brokers support. */
+/** Describes one Kafka API: its request and response formats, in all versions that embedded brokers support. */
 export interface Api<Q, R> extends Pick<Layout, 'key' | 'name' | 'flexibleSince'> {
-  /** The oldest version in releases that have removed some (KIP-896). Default 0. */
+  /** The oldest supported version, for releases that have removed old versions (KIP-896). Default 0. */
   readonly oldest?: Readonly<Partial<Record<Generation, number>>>;
-  /** The newest version that each release supports; null if it does not know the request. */
+  /** The newest version that each Kafka release supports, or null if the release does not have this API. */
   readonly newest: Readonly<Record<Generation, number | null>>;
   readonly request: Readable<Q>;
   readonly response: Writable<R>;
 }
 
-/** What the request of an API looks like when it has been read. */
+/** The type of an API's decoded request. */
 export type RequestOf<A extends { readonly request: Readable<unknown> }> = ReturnType<A['request']['read']>;
-/** What has to be given to write the response of an API. */
+/** The type of the object from which an API's response is encoded. */
 export type ResponseOf<A extends { readonly response: Writable<never> }> = Parameters<
   A['response']['write']
 >[1];
 
-/** The header of a request. */
 export interface RequestHeader {
   readonly apiKey: number;
   readonly version: number;
@@ -53,7 +52,7 @@ export function readRequest<Q>(
   return api.request.read(new ByteReader(body, version, version >= api.flexibleSince));
 }
 
-/** The whole response frame, without its length. */
+/** Encodes a response with its header, but without the length prefix. */
 export function writeResponse<R>(
   api: { readonly key: number; readonly flexibleSince: number; readonly response: Writable<R> },
   { version, correlationId }: Pick<RequestHeader, 'version' | 'correlationId'>,

@@ -50,7 +50,10 @@ export const UNSUPPORTED_ASSIGNOR = 112;
 export const STALE_MEMBER_EPOCH = 113;
 export const INVALID_REGULAR_EXPRESSION = 128;
 
-/** @throws RangeError for an unknown name */
+/**
+ * Returns the numeric code of a Kafka error.
+ * @throws RangeError for an unknown name
+ */
 export function errorCodeOf(name: KafkaErrorName): number {
   if (name === 'UNKNOWN_SERVER_ERROR') return UNKNOWN_SERVER_ERROR;
   const code = ERROR_NAMES.indexOf(name);

@@ -5,35 +5,38 @@ import type { GroupCoordinator } from '../groups/GroupCoordinator';
 import type { Api, RequestHeader } from '../protocol/Api';
 import type { Generation } from '../protocol/Generation';
 
-/** What a handler knows besides the fields of the request. */
+/** The information that a request handler gets in addition to the request body. */
 export interface RequestContext {
   readonly header: RequestHeader;
-  /** Address of the client, as brokers write it into a group's members: "/127.0.0.1". */
+  /** The client's address, in the form in which brokers report it for group members, such as "/127.0.0.1". */
   readonly clientHost: string;
-  /** Aborted when the connection is closed or the broker stops: nobody waits for the response any more. */
+  /** Aborted when the connection closes or the broker stops, after which the response is no longer needed. */
   readonly signal: AbortSignal;
-  /** The broker that received the request. */
+  /** The id of the broker that received the request. */
   readonly brokerId: number;
   readonly generation: Generation;
   /** The cluster as this broker sees it. */
   readonly cluster: KafkaState;
   readonly groups: GroupCoordinator;
   readonly fetchSessions: FetchSessions;
-  /** By API key, the versions that the broker supports. */
+  /** The API versions that the broker supports, keyed by API key. */
   readonly versions: ReadonlyMap<number, VersionRange>;
 }
 
 interface Handling<Q, R> {
   /**
-   * Returns null if the request gets no response, such as Produce with acks 0. Throws RangeError where a real broker
-   * closes the connection.
+   * Executes a request and returns the response, or null if the request gets no response (such as Produce with acks=0).
+   * Throws a RangeError where a real broker would close the connection.
    */
   respond(request: Q, context: RequestContext): R | null | Promise<R | null>;
-  /** The response with the error code in every place that has one. */
+  /** Returns an error response that has `errorCode` in every error code field. */
   fail(request: Q, errorCode: number, context: RequestContext): R;
-  /** The same for `failNextRequest`, if what the broker remembers of earlier requests matters. Default: `fail`. */
+  /**
+   * Returns the error response for a failure that was injected with `failNextRequest`. Defaults to `fail`. A handler
+   * overrides it if the response depends on broker state from earlier requests, such as a fetch session.
+   */
   failOnBroker?(request: Q, errorCode: number, context: RequestContext): R;
-  /** The topics that the request names. Default: none. */
+  /** Returns the topics that a request refers to. Defaults to an empty list. */
   topicsOf?(request: Q, context: RequestContext): readonly (string | null | undefined)[];
 }
 

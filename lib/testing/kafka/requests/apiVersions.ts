@@ -1,6 +1,6 @@
-/*
- * ApiVersions: versions 0 to 4, in each Kafka release up to `apiVersions.newest`; 0.8 and 0.9 do not know it.
- * Leaves out: features (3.9 has none to agree on, and those of 4 are not imitated) and quotas.
+/**
+ * Handles ApiVersions, versions 0 to 4. Kafka 0.8 and 0.9 do not have this API. Not implemented: quotas and feature
+ * flags (3.9 has no features, and those of Kafka 4 are not imitated).
  */
 import { API_VERSIONS } from '../../../kafka/protocol/apiVersions';
 import type { Api, ResponseOf } from '../protocol/Api';
@@ -17,7 +17,7 @@ export const apiVersions = {
 type Response = ResponseOf<typeof apiVersions>;
 type SupportedVersions = NonNullable<Response['apiKeys']>[number];
 
-/** First version in which clients send their name. */
+/** The first ApiVersions version in which clients send their software name and version. */
 const FIRST_WITH_SOFTWARE = 3;
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
@@ -25,14 +25,17 @@ export const apiVersionsHandler = requestHandler(apiVersions, {
   respond({ clientSoftwareName, clientSoftwareVersion }, { header, versions }) {
     const isNamed = SOFTWARE.test(clientSoftwareName) && SOFTWARE.test(clientSoftwareVersion);
     if (header.version >= FIRST_WITH_SOFTWARE && !isNamed) return { errorCode: INVALID_REQUEST, apiKeys: [] };
-    // The epoch says that this cluster could agree on features, but has none.
+    // A features epoch of 0 with no features means that the cluster supports feature flags but has none.
     return { errorCode: NONE, apiKeys: supportedVersions(versions), finalizedFeaturesEpoch: 0 };
   },
 
   fail: (_request, errorCode) => ({ errorCode, apiKeys: [] }),
 });
 
-/** The response to a version of ApiVersions that the broker does not support. It is sent in version 0. */
+/**
+ * Returns the response to an ApiVersions request whose version the broker does not support. The caller must encode it
+ * as version 0.
+ */
 export function unsupportedApiVersions(
   generation: Generation,
   versions: RequestContext['versions'],
@@ -45,7 +48,8 @@ function supportedVersions(versions: RequestContext['versions']): readonly Suppo
   const supported = [...versions].sort(([a], [b]) => a - b);
   return supported.map(([apiKey, { min, max }]) => ({
     apiKey,
-    // Kafka 4 lists the versions of Produce that it refuses, because librdkafka does not compress without them.
+    // Kafka 4 advertises Produce from version 0 although it rejects the old versions, because librdkafka disables
+    // compression otherwise.
     minVersion: apiKey === produce.key ? 0 : min,
     maxVersion: max,
   }));

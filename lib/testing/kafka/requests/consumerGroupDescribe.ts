@@ -1,6 +1,6 @@
-/*
- * ConsumerGroupDescribe (KIP-848): versions 0 and 1, in Kafka 4.
- * Leaves out: the racks of classic members, authorization (clients may do everything) and quotas.
+/**
+ * Handles ConsumerGroupDescribe (KIP-848), versions 0 and 1. Only Kafka 4 has this API. Not implemented: the racks of
+ * classic members, authorization (clients may do everything) and quotas.
  */
 import { CONSUMER_GROUP_DESCRIBE } from '../../../kafka/protocol/consumerGroupDescribe';
 import { consumerSettings } from '../cluster/consumerSettings';
@@ -27,7 +27,7 @@ const CONSUMER_MEMBER = 1;
 export const consumerGroupDescribeHandler = requestHandler(consumerGroupDescribe, {
   respond({ groupIds, includeAuthorizedOperations }, { groups, brokerId, cluster }) {
     if (!consumerSettings(cluster).isEnabled) return failed(groupIds, UNSUPPORTED_VERSION);
-    // Kafka 4.0.0 cannot write its refusal of a group without a name.
+    // Kafka 4.0.0 fails to encode its error response for an empty group id, so the whole request fails.
     if (groupIds.includes('')) return failed(groupIds, UNKNOWN_SERVER_ERROR);
     return {
       groups: groupIds.map((groupId) => {

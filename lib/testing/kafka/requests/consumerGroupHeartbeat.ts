@@ -1,6 +1,6 @@
-/*
- * ConsumerGroupHeartbeat (KIP-848): versions 0 and 1, in Kafka 4.
- * Leaves out: subscriptions by regular expression, which are refused; authorization and quotas.
+/**
+ * Handles ConsumerGroupHeartbeat (KIP-848), versions 0 and 1. Only Kafka 4 has this API. Not implemented: regular
+ * expression subscriptions (they are rejected), authorization and quotas.
  */
 import {
   CONSUMER_GROUP_HEARTBEAT,
@@ -34,7 +34,7 @@ type Request = RequestOf<typeof consumerGroupHeartbeat>;
 type Response = ResponseOf<typeof consumerGroupHeartbeat>;
 
 const UNCHANGED = -1;
-/** In version 0, a member may leave its id to the broker. */
+/** The first version in which a member must generate its own id. In version 0, the broker can generate it. */
 const FIRST_WITH_OWN_ID = 1;
 
 export const consumerGroupHeartbeatHandler = requestHandler(consumerGroupHeartbeat, {
@@ -61,7 +61,7 @@ export const consumerGroupHeartbeatHandler = requestHandler(consumerGroupHeartbe
   topicsOf: ({ subscribedTopicNames }) => subscribedTopicNames ?? [],
 });
 
-/** As after Java's `trim`. */
+/** Returns true if Java's `String.trim` would reduce the text to an empty string. */
 function isBlank(text: string): boolean {
   return Array.from(text).every((char) => char <= ' ');
 }
@@ -97,7 +97,7 @@ function refusalOfWishes(
     );
   }
   if (subscribedTopicRegex === null || subscribedTopicRegex === '') return null;
-  // JavaScript's dialect would select other topics than Kafka's RE2J, and nobody would notice.
+  // Reject regular expressions, because JavaScript's syntax could silently match different topics than Kafka's RE2J.
   return new Refusal(
     INVALID_REGULAR_EXPRESSION,
     'Embedded brokers evaluate no regular expressions. Subscribe to topics by name.',
@@ -109,7 +109,8 @@ function leave(group: ConsumerGroup, { memberId, instanceId, memberEpoch }: Requ
   if (member instanceof Refusal) return member;
   if (memberEpoch === LEAVE_EPOCH) group.remove([member]);
   else {
-    // Its session runs on, from its last heartbeat.
+    // A static member that leaves temporarily stays in the group until its session times out. The timeout still counts
+    // from its last heartbeat.
     member.epoch = STATIC_LEAVE_EPOCH;
     member.revoked = NO_PARTITIONS;
     member.deadlines.release.stop();
@@ -140,7 +141,7 @@ function heartbeat(
     new Set(subscribedTopicNames ?? member.topics),
     topicPartitions && partitionsIn(topicPartitions),
   );
-  // Each join is a full request.
+  // A full request, such as a join, sets all optional fields. Its response always includes the assignment.
   const isFull = rebalanceTimeoutMs !== UNCHANGED && hasSubscription(body) && topicPartitions !== null;
   const hasNews = isFull || !areSame(before, member.assigned);
   const assignment = hasNews ? { topicPartitions: byTopicId(member.assigned) } : null;
@@ -158,7 +159,8 @@ function admit(group: ConsumerGroup, body: Request): ConsumerMember | Refusal {
     const member = group.get(memberId) ?? new ConsumerMember(memberId);
     return instanceId === null ? unlessFenced(member, body) : member;
   }
-  // Classic members cannot say that they leave for a restart.
+  // A static member can be replaced only after it has announced that it is leaving. Classic members are exempt, because
+  // their protocol has no such announcement.
   if (predecessor.classic === null && predecessor.epoch !== STATIC_LEAVE_EPOCH) {
     return new Refusal(
       UNRELEASED_INSTANCE_ID,
@@ -169,7 +171,11 @@ function admit(group: ConsumerGroup, body: Request): ConsumerMember | Refusal {
   return predecessor;
 }
 
-/** A member that has missed one response is forgiven, unless it claims more than it may have. */
+/**
+ * Returns the member if the request's member epoch is acceptable, and otherwise FENCED_MEMBER_EPOCH. The previous epoch
+ * is accepted in case a response was lost, provided that the member reports only partitions that are still assigned to
+ * it.
+ */
 function unlessFenced(
   member: ConsumerMember,
   { memberEpoch, topicPartitions }: Request,

@@ -1,7 +1,4 @@
-/*
- * DeleteGroups: versions 0 to 2, in each Kafka release up to `deleteGroups.newest`; it came with 1.1.
- * Leaves out: authorization and quotas.
- */
+/** Handles DeleteGroups, versions 0 to 2. The API exists since Kafka 1.1. Not implemented: authorization and quotas. */
 import { DELETE_GROUPS } from '../../../kafka/protocol/deleteGroups';
 import type { Api } from '../protocol/Api';
 import { requestHandler } from './RequestHandler';

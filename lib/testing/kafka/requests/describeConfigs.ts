@@ -1,6 +1,7 @@
-/*
- * DescribeConfigs: versions 1 to 4, only in Kafka 4 and only for groups. Each group has the brokers' settings.
- * Leaves out: other resources, which are refused; the settings of share groups, documentation, authorization and quotas.
+/**
+ * Handles DescribeConfigs, versions 1 to 4. Embedded brokers support it only for Kafka 4 and only for groups, and every
+ * group reports the broker defaults. Not implemented: other resource types (they are rejected), share group settings,
+ * config documentation, authorization and quotas.
  */
 import { DESCRIBE_CONFIGS, GROUP_RESOURCE } from '../../../kafka/protocol/describeConfigs';
 import type { Api } from '../protocol/Api';
@@ -14,7 +15,7 @@ export const describeConfigs = {
   newest: { ...ONLY_IN_4, '4': 4 },
 } satisfies Api<unknown, never>;
 
-/** The brokers' properties have the prefix "group.". */
+/** The group configs that can be described. Each value comes from the broker property "group.<name>". */
 const GROUP_SETTINGS = ['consumer.session.timeout.ms', 'consumer.heartbeat.interval.ms'];
 const SOURCE_DEFAULT = 5;
 const TYPE_INT = 3;

@@ -1,6 +1,6 @@
-/*
- * DescribeGroups: versions 0 to 6, in each Kafka release up to `describeGroups.newest`; 0.8 does not know it.
- * Leaves out: authorization (clients may do everything) and quotas.
+/**
+ * Handles DescribeGroups, versions 0 to 6. Kafka 0.8 does not have this API. Not implemented: authorization (clients
+ * may do everything) and quotas.
  */
 import { DESCRIBE_GROUPS } from '../../../kafka/protocol/describeGroups';
 import { UNKNOWN_GROUP } from '../groups/groupSnapshots';
@@ -13,9 +13,9 @@ export const describeGroups = {
   newest: { '0.8': null, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 5, '4': 6 },
 } satisfies Api<unknown, never>;
 
-/** A bit for each operation; without an authorizer, a client may do all of them. */
+/** The authorized operations on a group, as a bit mask. There is no authorizer, so all operations are allowed. */
 const GROUP_OPERATIONS = 0x0148;
-/** Groups of Kafka 4 also have a configuration that clients may describe and alter. */
+/** The authorized operations on a group in Kafka 4, which adds describing and altering the group's configuration. */
 export const GROUP_OPERATIONS_OF_4 = 0x0d48;
 const FIRST_WITH_UNKNOWN_GROUP = 6;
 

@@ -1,7 +1,4 @@
-/*
- * Fetch: versions 0 to 17, in each Kafka release from `oldest` to `newest`.
- * Leaves out: transactions (no batch is ever aborted), snapshots and quotas.
- */
+/** Handles Fetch, versions 0 to 17. Not implemented: transactions (no batch is ever aborted), snapshots and quotas. */
 import { FETCH } from '../../../kafka/protocol/fetch';
 import {
   type FetchSession,
@@ -38,7 +35,7 @@ type Request = RequestOf<typeof fetch>;
 type Response = ResponseOf<typeof fetch>;
 type PartitionResponses = ReadonlyMap<WantedPartition, PartitionResponse>;
 
-/** The partitions that a request stands for, and how their responses become the whole response. */
+/** The plan for one Fetch request: the partitions to read, and a function that builds the response from the results. */
 interface Round {
   readonly wanted: readonly WantedPartition[];
   finish(responses: PartitionResponses): Response;
@@ -46,10 +43,13 @@ interface Round {
 
 const FIRST_WITH_ORDER = 3;
 const FIRST_BY_TOPIC_ID = 13;
-/* The session epochs of requests that name all their partitions. */
+/**
+ * The session epochs that mark a full Fetch request, which lists all its partitions. Epoch 0 opens a new fetch session,
+ * and -1 fetches without a session.
+ */
 const NEW_SESSION = 0;
 const NO_SESSION = -1;
-/** These errors are about the whole request. */
+/** Fetch session errors, which are reported at the top level of the response rather than per partition. */
 const SESSION_ERRORS = [
   FETCH_SESSION_ID_NOT_FOUND,
   INVALID_FETCH_SESSION_EPOCH,
@@ -60,7 +60,8 @@ export const fetchHandler = requestHandler(fetch, {
   async respond(body, context) {
     const round = beginRound(body, context);
     const { wanted } = round;
-    // While the request waits, sizes are measured but nothing is read: otherwise each append would copy all the data.
+    // While the request waits for data, only measure the available bytes. Reading them would copy all the data after
+    // every append.
     const isEnough = (): boolean => hasEnough(wanted, body, context);
     if (body.maxWaitMs > 0 && !isEnough()) {
       const partitions = wanted.flatMap((one) => partitionOf(one, context) ?? []);
@@ -80,7 +81,10 @@ export const fetchHandler = requestHandler(fetch, {
     };
   },
 
-  /** The error also hits the partitions that only the session names, and the session goes on. */
+  /**
+   * Returns an injected error for all partitions of the fetch session, including those that an incremental request does
+   * not list. The session stays open.
+   */
   failOnBroker(body, errorCode, context) {
     if (SESSION_ERRORS.includes(errorCode)) return { errorCode };
     const round = beginRound(body, context);
@@ -106,7 +110,7 @@ function beginRound(body: Request, context: RequestContext): Round {
   return fullRound({ ...body, sessionEpoch: NO_SESSION }, context);
 }
 
-/** The request names all its partitions, and ends the session that it names. */
+/** Plans a full Fetch request, which lists all its partitions. Closes the request's previous fetch session, if any. */
 function fullRound(body: Request, context: RequestContext): Round {
   const { fetchSessions } = context;
   fetchSessions.close(body.sessionId);
@@ -121,13 +125,13 @@ function fullRound(body: Request, context: RequestContext): Round {
   };
 }
 
-/** The response has only the partitions with changes. */
+/** Plans an incremental Fetch request. It reads all partitions of the session, but returns only those that changed. */
 function incrementalRound(session: FetchSession, context: RequestContext): Round {
   const { id: sessionId, epoch, partitions } = session;
   return {
     wanted: partitions,
     finish(responses) {
-      // The next request has arrived on another connection.
+      // While this request was waiting, a newer request for the same session arrived on another connection.
       if (session.epoch !== epoch) return { errorCode: INVALID_FETCH_SESSION_EPOCH, sessionId };
       const changed = [...responses].filter(([wanted, one]) => session.report(wanted, outcomeOf(one)));
       return { ...responseOf(new Map(changed), context), sessionId };
@@ -151,7 +155,7 @@ function topicIn(
   return usesTopicIds(context) ? { topic: topicNameOf(topicId, context), topicId } : { topic, topicId: null };
 }
 
-/** A partition that is named twice is read once, from the offset that was named last. */
+/** Returns the partitions that a request lists. If a partition is listed twice, only its last entry is used. */
 function wantedIn({ topics }: Request, context: RequestContext): readonly WantedPartition[] {
   const all = topics.flatMap((one) => {
     const topic = topicIn(one, context);
@@ -177,7 +181,10 @@ function outcomeOf(response: PartitionResponse): PartitionOutcome {
   };
 }
 
-/** From version 3 on, the partitions keep their order, so a topic can appear several times. */
+/**
+ * Builds the Fetch response by grouping the partition results by topic. From version 3 on, the order of the partitions
+ * is preserved, so a topic can appear more than once.
+ */
 function responseOf(partitions: PartitionResponses, { header, cluster }: RequestContext): Response {
   const topics: { topic: string; topicId?: string; partitions: PartitionResponse[] }[] = [];
   const leaders = new Set<number>();

@@ -1,6 +1,6 @@
-/*
- * FindCoordinator: versions 0 to 6, in each Kafka release up to `findCoordinator.newest`.
- * Leaves out: coordinators of transactions and of share groups (none is ever available), and quotas.
+/**
+ * Handles FindCoordinator, versions 0 to 6. Not implemented: transaction and share group coordinators (they are always
+ * reported as unavailable) and quotas.
  */
 import { FIND_COORDINATOR } from '../../../kafka/protocol/findCoordinator';
 import type { KafkaState } from '../cluster/KafkaState';
@@ -16,7 +16,7 @@ export const findCoordinator = {
   newest: { '0.8': 0, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 6, '4': 6 },
 } satisfies Api<unknown, never>;
 
-/* Key types. 1 is a transactional id. */
+/** Values of the request's key type field. The value 1, not listed here, means a transactional id. */
 const GROUP = 0;
 const SHARE = 2;
 const FIRST_WITH_SHARE = 6;
@@ -25,7 +25,7 @@ const INVALID_REQUEST_TEXT =
   'This most likely occurs because of a request being malformed by the client library or the message was sent to an ' +
   'incompatible broker. See the broker logs for more details.';
 
-/** The error messages of brokers from 3.9 on, in versions 1 to 3. */
+/** The error messages that Kafka 3.9 and later send in response versions 1 to 3, keyed by error code. */
 const MESSAGES: ReadonlyMap<number, string> = new Map([
   [NONE, 'NONE'],
   [COORDINATOR_NOT_AVAILABLE, 'The coordinator is not available.'],
@@ -41,10 +41,10 @@ interface Found {
 
 export const findCoordinatorHandler = requestHandler(findCoordinator, {
   respond({ key, keyType, coordinatorKeys }, { header, generation, cluster }) {
-    // With default settings, Kafka 4.0 refuses this type in all versions.
+    // Only Kafka 3.9 accepts the share group key type. With default settings, Kafka 4.0 rejects it in all versions.
     const knowsShare = generation === '3.9' && header.version >= FIRST_WITH_SHARE;
     const isKnownType = keyType >= GROUP && (keyType < SHARE || (keyType === SHARE && knowsShare));
-    // Up to 1.1, brokers cannot even read such a request.
+    // Up to Kafka 1.1, a broker fails to parse a request with an unknown key type, and closes the connection.
     if (!isKnownType && !isSince(generation, '3.9')) throw new RangeError(`unknown key type ${keyType}`);
     const found = isKnownType ? find(cluster, keyType, key) : notFound(INVALID_REQUEST);
     return {
@@ -64,7 +64,7 @@ export const findCoordinatorHandler = requestHandler(findCoordinator, {
   }),
 });
 
-/** The first request for a group creates the offsets topic. */
+/** Looks up the coordinator for a key. The first lookup of a group auto-creates __consumer_offsets. */
 function find(cluster: KafkaState, keyType: number, key: string): Found {
   if (keyType !== GROUP) return notFound(COORDINATOR_NOT_AVAILABLE);
   if (!cluster.topics.has(OFFSETS_TOPIC)) cluster.autoCreate(OFFSETS_TOPIC);

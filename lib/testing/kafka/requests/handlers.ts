@@ -21,7 +21,7 @@ import { produceHandler } from './produce';
 import type { RequestHandler } from './RequestHandler';
 import { syncGroupHandler } from './syncGroup';
 
-/** All requests that embedded brokers support, by the name of the API. */
+/** The handlers of all requests that embedded brokers support, keyed by API name. */
 export const HANDLERS = {
   Produce: produceHandler,
   Fetch: fetchHandler,
@@ -46,7 +46,7 @@ export const HANDLERS = {
   ConsumerGroupDescribe: consumerGroupDescribeHandler,
 };
 
-/** The same by API key. */
+/** The request handlers, keyed by numeric API key. */
 export const HANDLERS_BY_KEY: ReadonlyMap<number, RequestHandler<unknown, unknown>> = new Map(
   Object.values(HANDLERS).map((one): [number, RequestHandler<unknown, unknown>] => [one.api.key, one]),
 );

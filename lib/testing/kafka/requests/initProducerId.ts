@@ -1,6 +1,6 @@
-/*
- * InitProducerId: versions 0 to 5, in each Kafka release up to `initProducerId.newest`; known from 1.1 on.
- * Leaves out: transactions (a transactional id is refused) and quotas.
+/**
+ * Handles InitProducerId, versions 0 to 5, for Kafka 1.1 and later. Not implemented: transactions (a transactional id
+ * is rejected) and quotas.
  */
 import type { Api, ResponseOf } from '../protocol/Api';
 import { INVALID_REQUEST, NONE, TRANSACTIONAL_ID_AUTHORIZATION_FAILED } from '../protocol/errorCodes';
@@ -34,9 +34,9 @@ export const initProducerId = {
 export const initProducerIdHandler = requestHandler(initProducerId, {
   respond({ transactionalId, producerId, producerEpoch }, { cluster, brokerId }) {
     if (transactionalId === '') return failed(INVALID_REQUEST);
-    // Producers treat this error as fatal, so they do not retry.
+    // Transactions are not supported. Respond with an error that producers treat as fatal, so that they do not retry.
     if (transactionalId !== null) return failed(TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-    // A producer has both an id and an epoch, or neither.
+    // The request must contain both a producer id and a producer epoch, or neither.
     if (producerId < 0 !== producerEpoch < 0) return failed(INVALID_REQUEST);
     return { errorCode: NONE, producerId: cluster.nextProducerId(brokerId), producerEpoch: 0 };
   },

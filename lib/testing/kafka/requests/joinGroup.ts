@@ -1,6 +1,6 @@
-/*
- * JoinGroup: versions 0 to 9, in each Kafka release from `oldest` to `newest`; 0.8 does not know it.
- * Leaves out: group.max.size, the reason that a client gives, and quotas.
+/**
+ * Handles JoinGroup, versions 0 to 9. Kafka 0.8 does not have this API. Not implemented: group.max.size, the request's
+ * `reason` field and quotas.
  */
 import { JOIN_GROUP } from '../../../kafka/protocol/groupRequests';
 import type { RandomNumbers } from '../../util/RandomNumbers';
@@ -33,7 +33,7 @@ const FIRST_WITH_REBALANCE_TIMEOUT = 1;
 const FIRST_WITH_REQUIRED_MEMBER_ID = 4;
 const FIRST_WITH_SKIPPED_ASSIGNMENT = 9;
 
-/** The response comes when all members have joined. */
+/** Handles JoinGroup. During a rebalance, the response is delayed until all members have joined. */
 export const joinGroupHandler = requestHandler(joinGroup, {
   respond(body, context) {
     const { groups, cluster, brokerId } = context;
@@ -49,7 +49,7 @@ export const joinGroupHandler = requestHandler(joinGroup, {
     const group = found?.type === 'classic' ? found : memberId === '' ? groups.create(groupId) : undefined;
     if (group === undefined) return refusedJoin(groups.traits, memberId, UNKNOWN_MEMBER_ID);
     const result = join(group, joinRequestOf(body, context));
-    // This may be the member that the others have been waiting for.
+    // Complete the join phase if this was the last member that the group was waiting for.
     group.checkJoin();
     return result;
   },
@@ -89,7 +89,7 @@ function join(group: Group, body: JoinRequest): Result {
   return rejoin(group, member, body);
 }
 
-/** True if the group can work with the protocols of the member. */
+/** Returns true if the joining member's protocol type and assignment protocols are compatible with the group. */
 function isSupported({ state, traits, protocolType, roster }: Group, body: JoinRequest): boolean {
   if (state === 'Empty') {
     return !traits.checksFirstMember || (body.protocolType !== '' && body.protocols.length > 0);
@@ -109,7 +109,7 @@ function joinAsNew(group: Group, body: JoinRequest): Result {
   return refusedJoin(group.traits, id, MEMBER_ID_REQUIRED);
 }
 
-/** The name with a random UUID (version 4) appended. */
+/** Generates a member id as Kafka does: `name`, a hyphen and a random version 4 UUID. */
 function newMemberId(name: string, random: RandomNumbers): string {
   const id = random.id();
   id.writeUInt8((id.readUInt8(6) & 0x0f) | 0x40, 6);
@@ -128,7 +128,8 @@ function add(group: Group, id: string, body: JoinRequest): Result {
 function rejoin(group: Group, member: GroupMember, body: JoinRequest): Result {
   const isSame = member.hasSameProtocols(body.protocols);
   const isLeader = member.id === group.roster.leader;
-  // If the leader joins a stable group again, it wants a rebalance, for example because the topics have changed.
+  // A repeated JoinGroup with unchanged protocols just gets the current generation again. The exception is the leader
+  // of a stable group, which rejoins to request a rebalance, for example because the topics have changed.
   const isRepeated =
     group.state === 'CompletingRebalance' ? isSame : group.state === 'Stable' && isSame && !isLeader;
   if (isRepeated) return joined(group, member.id);
@@ -138,7 +139,10 @@ function rejoin(group: Group, member: GroupMember, body: JoinRequest): Result {
   return result;
 }
 
-/** A static member joins again without its id: it gets a new one, and requests with the former id are fenced. */
+/**
+ * Handles a static member that rejoins without its member id after a restart. The member gets a new id, and requests
+ * with the old id are fenced.
+ */
 function restart(group: Group, member: GroupMember, id: string, body: JoinRequest): Result {
   const { roster } = group;
   const formerId = member.id;
@@ -152,7 +156,8 @@ function restart(group: Group, member: GroupMember, id: string, body: JoinReques
     group.store();
     const isLeader = id === roster.leader;
     if (body.canSkipAssignment) return { ...joined(group, id), skipAssignment: isLeader };
-    // The response names the leader's former id, so that the member does not act as the leader and assigns nothing.
+    // This request version has no `skipAssignment`. Report the leader's old member id instead, so that a restarted
+    // leader does not consider itself the leader and does not compute an assignment.
     return { ...joined(group, id), leader: formerLeader ?? '', members: [] };
   }
   const result = member.awaitJoin();

@@ -1,6 +1,6 @@
-/*
- * LeaveGroup: versions 0 to 5, in each Kafka release up to `leaveGroup.newest`; 0.8 does not know it.
- * Leaves out: the reasons that a client gives, and quotas.
+/**
+ * Handles LeaveGroup, versions 0 to 5. Kafka 0.8 does not have this API. Not implemented: the request's `reason` fields
+ * and quotas.
  */
 import { LEAVE_GROUP } from '../../../kafka/protocol/groupRequests';
 import { leaveAsClassic } from '../groups/classicMembers';
@@ -44,7 +44,10 @@ export const leaveGroupHandler = requestHandler(leaveGroup, {
   fail: (_request, errorCode) => ({ errorCode }),
 });
 
-/** Returns the error code for the member. A static member can be removed by its group.instance.id alone. */
+/**
+ * Removes a member from a classic group, and returns the error code for that member. A static member can be identified
+ * by its group.instance.id alone.
+ */
 function remove({ memberId, groupInstanceId }: MemberIdentity, group: Group): number {
   const { roster } = group;
   if (roster.isPending(memberId)) {

@@ -1,7 +1,4 @@
-/*
- * ListGroups: versions 0 to 5, in each Kafka release up to `listGroups.newest`; 0.8 does not know it.
- * Leaves out: share groups and quotas.
- */
+/** Handles ListGroups, versions 0 to 5. Kafka 0.8 does not have this API. Not implemented: share groups and quotas. */
 import { LIST_GROUPS } from '../../../kafka/protocol/listGroups';
 import type { Api } from '../protocol/Api';
 import { NONE } from '../protocol/errorCodes';

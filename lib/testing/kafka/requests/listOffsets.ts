@@ -1,6 +1,6 @@
-/*
- * ListOffsets: versions 0 to 10, in each Kafka release from `oldest` to `newest`.
- * Leaves out: transactions, tiered storage and quotas. A log has a single segment, which shows in version 0.
+/**
+ * Handles ListOffsets, versions 0 to 10. Not implemented: transactions, tiered storage and quotas. Version 0 returns
+ * segment boundaries, and treats each log as a single segment.
  */
 import { LIST_OFFSETS } from '../../../kafka/protocol/listOffsets';
 import type { PartitionState } from '../cluster/KafkaState';
@@ -28,16 +28,19 @@ type WantedPartition = Request['topics'][number]['partitions'][number];
 type Response = ResponseOf<typeof listOffsets>;
 type PartitionResponse = NonNullable<NonNullable<Response['topics']>[number]['partitions']>[number];
 
-/* Timestamps with a special meaning. */
+/** Special values of the request's timestamp field. */
 const LATEST = -1;
 const EARLIEST = -2;
 const MAX_TIMESTAMP = -3;
 const EARLIEST_LOCAL = -4;
 const LATEST_TIERED = -5;
-/** A replica id with which any replica may respond. */
+/** A special replica id in the request that allows a follower to respond, not just the leader. */
 const DEBUGGING_CONSUMER = -2;
 
-/** From 3.9 on, the first version that accepts each of them. Older brokers treat -3 and below as plain times. */
+/**
+ * Maps each special timestamp to the first request version that accepts it in Kafka 3.9 and later. Older brokers treat
+ * -3 and below as ordinary timestamps.
+ */
 const SINCE: ReadonlyMap<number, number> = new Map([
   [LATEST, 0],
   [EARLIEST, 0],
@@ -71,7 +74,10 @@ export const listOffsetsHandler = requestHandler(listOffsets, {
   topicsOf: ({ topics }) => namesOf(topics),
 });
 
-/** Brokers of 3.9 respond for each place in which a partition is named, all others once. */
+/**
+ * Removes duplicate partitions from a request, so that each gets one result. Kafka 3.9 keeps the duplicates and returns
+ * a result for each occurrence.
+ */
 function withoutRepetitions(topics: Request['topics'], { generation }: RequestContext): Request['topics'] {
   if (generation === '3.9') return topics;
   const wanted = groupByTopic(
@@ -123,12 +129,15 @@ function find(
   return { partitionIndex, errorCode: NONE, ...offsetAt(partition, timestamp, isModern) };
 }
 
-/** The newest comes first. The log is one segment; the end of an empty segment is not listed separately. */
+/**
+ * Returns the segment boundaries for a version 0 response, newest first. The log counts as one segment. If it is empty,
+ * its start and end offset are equal and are listed only once.
+ */
 function segmentOffsets({ log, lastWriteMs }: PartitionState, timestamp: number): number[] {
   const isEmpty = log.endOffset === log.startOffset;
   if (timestamp === EARLIEST) return [log.startOffset];
   if (timestamp === LATEST) return isEmpty ? [log.endOffset] : [log.endOffset, log.startOffset];
-  // What counts is when a segment was last written to, not the timestamps of its messages.
+  // Version 0 compares the timestamp with the segment's last write time, not with the message timestamps.
   if (timestamp >= Date.now() && !isEmpty) return [log.endOffset, log.startOffset];
   return timestamp >= lastWriteMs ? [log.startOffset] : [];
 }

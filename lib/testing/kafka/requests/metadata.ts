@@ -1,7 +1,4 @@
-/*
- * Metadata: versions 0 to 13, in each Kafka release up to `metadata.newest`.
- * Leaves out: authorization (clients may do everything) and quotas.
- */
+/** Handles Metadata, versions 0 to 13. Not implemented: authorization (clients may do everything) and quotas. */
 import { NO_UUID } from '../../../kafka/protocol/encoding/types';
 import { METADATA } from '../../../kafka/protocol/metadata';
 import type { PartitionState, TopicState } from '../cluster/KafkaState';
@@ -34,9 +31,12 @@ type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 const NO_LEADER = -1;
 /** First version whose requests have a field for topic ids. */
 const FIRST_WITH_TOPIC_ID = 10;
-/** First version in which clients may ask for topics by id. */
+/** The first version in which clients may actually look up topics by id. */
 const FIRST_BY_TOPIC_ID = 12;
-/* A bit for each operation; without an authorizer, a client may do all of them. */
+/**
+ * The authorized operations on a topic and on the cluster, as bit masks. There is no authorizer, so all operations are
+ * allowed.
+ */
 const TOPIC_OPERATIONS = 0x0df8;
 const CLUSTER_OPERATIONS = 0x1fa0;
 
@@ -53,7 +53,7 @@ export const metadataHandler = requestHandler(metadata, {
       if (topic === undefined) unknown.push(failedTopic(name, createMissing(name, body, context)));
       else known.push(describeTopic(topic, body, context));
     }
-    // In 0.8, one invalid name makes the whole request fail.
+    // In Kafka 0.8, one invalid topic name makes all topics of the request fail.
     if (generation === '0.8' && unknown.some(({ errorCode }) => errorCode === INVALID_TOPIC_EXCEPTION)) {
       return { topics: [...(names ?? [])].map((name) => failedTopic(name, INVALID_TOPIC_EXCEPTION)) };
     }
@@ -84,18 +84,18 @@ function describeCluster(
   };
 }
 
-/** Null for all topics. */
+/** Returns the topic names that a request asks for, or null if it asks for all topics. */
 function wantedNames({ topics }: Request, { header }: RequestContext): ReadonlySet<string> | null {
   if (topics === null || (header.version === 0 && topics.length === 0)) return null;
   const names = new Set<string>();
   for (const { name, topicId } of topics) {
-    // If a topic has both, the id takes precedence.
+    // If the request gives both a name and an id for a topic, the name is ignored.
     if (name !== null && topicId === NO_UUID) names.add(name);
   }
   return names;
 }
 
-/** The error code that refuses the whole request, or NONE. */
+/** Validates how a request identifies its topics. Returns the error code that fails the whole request, or NONE. */
 function refusalOf({ topics }: Request, version: number): number {
   if (topics === null || version < FIRST_WITH_TOPIC_ID) return NONE;
   if (version >= FIRST_BY_TOPIC_ID) {
@@ -106,7 +106,7 @@ function refusalOf({ topics }: Request, version: number): number {
   return isById ? INVALID_REQUEST : NONE;
 }
 
-/** Such a response says nothing about the cluster. */
+/** Builds the response to an invalid request. It contains no brokers, cluster id or controller. */
 function refused({ topics }: Request, errorCode: number): Response {
   const named = (topics ?? []).map(({ name, topicId }) => ({ errorCode, name: name ?? '', topicId }));
   return { brokers: [], clusterId: null, controllerId: -1, topics: named, errorCode };
@@ -122,10 +122,13 @@ function topicsById(body: Request, context: RequestContext): readonly TopicRespo
   });
 }
 
-/** Creates a missing topic if client and brokers allow it. Returns the error code for this request. */
+/**
+ * Auto-creates a missing topic if both the request and the broker settings allow it. Returns the topic's error code for
+ * the response.
+ */
 function createMissing(name: string, body: Request, { cluster, generation }: RequestContext): number {
   const isAllowed = cluster.property('auto.create.topics.enable') === 'true' && body.allowAutoTopicCreation;
-  // Brokers of 1.1 check the name only when they create the topic.
+  // Kafka 1.1 validates a topic name only when it is about to create the topic.
   if (generation === '1.1' && !isAllowed && !isInternal(name)) return UNKNOWN_TOPIC_OR_PARTITION;
   if (!isTopicName(name, generation)) return INVALID_TOPIC_EXCEPTION;
   return isAllowed || isInternal(name) ? cluster.autoCreate(name) : UNKNOWN_TOPIC_OR_PARTITION;
@@ -154,7 +157,7 @@ function describePartition(
 ): PartitionResponse {
   const offlineReplicas = replicas.filter((id) => !live.has(id));
   const hasLeader = live.has(leader);
-  // Brokers of 0.10.2 lose the order of the replicas on the way from the controller.
+  // Kafka 0.10.2 brokers do not preserve the replica order that the controller sent, so list the replicas by id.
   const replicaNodes = generation === '0.10.2' ? [...replicas].sort((a, b) => a - b) : replicas;
   const isrNodes = hasLeader || isSince(generation, '3.9') ? isr : [];
   const common = { partitionIndex, leaderId: hasLeader ? leader : NO_LEADER, leaderEpoch, offlineReplicas };
@@ -162,7 +165,7 @@ function describePartition(
     const errorCode = hasLeader ? NONE : LEADER_NOT_AVAILABLE;
     return { ...common, errorCode, replicaNodes, isrNodes };
   }
-  // Version 0 leaves out dead brokers, and reports an error if there are any.
+  // Version 0 omits dead brokers from the replica lists, and reports an error if any replica is dead.
   const areAllLive = offlineReplicas.length === 0 && isr.every((id) => live.has(id));
   return {
     ...common,

@@ -1,7 +1,6 @@
-/*
- * OffsetCommit: versions 0 to 9, in each Kafka release from `oldest` to `newest`. Version 0 stores offsets in
- * ZooKeeper, later versions with the group's coordinator.
- * Leaves out: transactions and quotas.
+/**
+ * Handles OffsetCommit, versions 0 to 9. Version 0 stores offsets in ZooKeeper, and later versions store them with the
+ * group's coordinator. Not implemented: transactions and quotas.
  */
 import { OFFSET_COMMIT } from '../../../kafka/protocol/offsetCommit';
 import type { ConsumerGroup } from '../groups/consumer/ConsumerGroup';
@@ -37,7 +36,7 @@ type Committed = Request['topics'][number]['partitions'][number];
 /** Stores the offset of a partition, and returns the error code. */
 type Commit = (topic: string, partition: Committed) => number;
 
-/** First version with an error code for a group that does not exist. */
+/** The first version that can return GROUP_ID_NOT_FOUND for a group that does not exist. */
 const FIRST_WITH_UNKNOWN_GROUP = 9;
 const FIRST_WITH_MEMBER_EPOCH = 9;
 
@@ -78,21 +77,25 @@ function commitInZookeeper({ groupId }: Request, context: RequestContext): Commi
     try {
       storeInZookeeper(context.cluster, groupId, topic, partition.partitionIndex, partition.committedOffset);
     } catch {
-      // Kafka has no error code for a refusal of ZooKeeper.
+      // Kafka has no specific error code for a failed ZooKeeper write.
       return UNKNOWN_SERVER_ERROR;
     }
     return NONE;
   };
 }
 
-/** In 0.8, a commit is a message to the offsets topic: it is refused like one, and the topics are not checked. */
+/**
+ * Commits offsets as Kafka 0.8 does. That release handles a commit as a Produce request to __consumer_offsets, so the
+ * errors depend on who leads that partition, and the committed topics are not checked for existence.
+ */
 function commitAsMessages(body: Request, context: RequestContext): Commit {
   const { brokerId, cluster } = context;
   const partitionOfGroup = coordinatorPartition(cluster, body.groupId);
   const isReplica = partitionOfGroup?.replicas.includes(brokerId) === true;
   const isLeader = partitionOfGroup?.leader === brokerId;
   return (topic, partition) => {
-    // Metadata that is too long is refused, but OffsetFetch returns it from now on.
+    // Kafka 0.8 stores the offset even if its metadata is too large. Such a commit gets an error, but OffsetFetch still
+    // returns it.
     if (isLeader) store(body, topic, partition, context);
     const refusal = refusalOfMetadata(partition, context);
     if (refusal !== null) return refusal;
@@ -105,7 +108,7 @@ function commitInGroup(body: Request, context: RequestContext): Commit {
   const isAnyKnown = body.topics.some(({ name, partitions }) =>
     partitions.some((partition) => refusalOfPartition(name, partition, context) === null),
   );
-  // If all partitions are unknown, the group is neither checked nor created.
+  // If none of the request's partitions exists, the group is neither validated nor created.
   const refusalOfGroup = isAnyKnown ? refusalInGroup(body, context) : null;
   return (topic, partition) => {
     const refusal =
@@ -118,7 +121,10 @@ function commitInGroup(body: Request, context: RequestContext): Commit {
   };
 }
 
-/** The error code if the whole commit is rejected, otherwise null. A commit without a generation creates a missing group. */
+/**
+ * Returns the error code if the coordinator rejects the whole commit, and otherwise null. A commit with generation -1
+ * creates the group if it does not exist.
+ */
 function refusalInGroup(
   body: Request,
   { groups, brokerId, generation, header }: RequestContext,
@@ -138,7 +144,7 @@ function refusalInGroup(
 function refusalOfMember(body: Request, group: Group): number | null {
   const { memberId, generationIdOrMemberEpoch: generationId } = body;
   const { state, roster, traits } = group;
-  // Clients that are not members commit with generation -1, which needs a group without members.
+  // A client that is not a group member commits with generation -1, which is allowed only while the group is empty.
   if (generationId < 0 && state === 'Empty') return null;
   const ofState = state === 'CompletingRebalance' ? REBALANCE_IN_PROGRESS : null;
   const ofMember = roster.refusal(body) ?? (generationId === group.generationId ? null : ILLEGAL_GENERATION);
@@ -148,7 +154,10 @@ function refusalOfMember(body: Request, group: Group): number | null {
   return refusal;
 }
 
-/** Nobody checks that the partitions are the member's, and the commit does not renew its session. */
+/**
+ * Validates a commit to a KIP-848 group. Returns the error code, or null if the commit is allowed. The coordinator does
+ * not check that the member owns the partitions, and a commit does not extend the member's session.
+ */
 function refusalOfConsumer(body: Request, group: ConsumerGroup, version: number): number | null {
   const { memberId, generationIdOrMemberEpoch: epoch } = body;
   if (epoch < 0 && group.state === 'Empty') return null;
@@ -157,7 +166,10 @@ function refusalOfConsumer(body: Request, group: ConsumerGroup, version: number)
   return refusalOfEpoch(member, epoch);
 }
 
-/** From 3.9 on, brokers check the partition as well as the topic. */
+/**
+ * Returns UNKNOWN_TOPIC_OR_PARTITION if the topic does not exist, and otherwise null. Kafka 3.9 and later also check
+ * that the partition exists.
+ */
 function refusalOfPartition(
   topic: string,
   { partitionIndex }: Committed,

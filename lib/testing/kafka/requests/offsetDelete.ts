@@ -1,6 +1,6 @@
-/*
- * OffsetDelete: version 0; it came with Kafka 2.4.
- * Leaves out: authorization and quotas. While a classic group rebalances, all topics count as subscribed.
+/**
+ * Handles OffsetDelete, version 0. The API exists since Kafka 2.4. While a classic group is rebalancing, it counts as
+ * subscribed to all topics, so no offsets can be deleted. Not implemented: authorization and quotas.
  */
 import { OFFSET_DELETE } from '../../../kafka/protocol/offsetDelete';
 import { mayRead } from '../groups/offsetExpiry';
@@ -40,7 +40,7 @@ export const offsetDeleteHandler = requestHandler(offsetDelete, {
         errorCode: remove(name, partitionIndex),
       })),
     }));
-    // An empty group goes with its last offset. Kafka 4 leaves that to the next expiry.
+    // Kafka 3.9 deletes an empty group together with its last offset. Kafka 4 does so at the next offset expiry check.
     if (generation === '3.9' && !groups.offsets.has(groupId)) groups.delete(groupId);
     return { errorCode: NONE, topics: results };
   },

@@ -1,7 +1,6 @@
-/*
- * OffsetFetch: versions 0 to 9, in each Kafka release from `oldest` to `newest`. Version 0 reads offsets from
- * ZooKeeper, later versions from the group's coordinator.
- * Leaves out: transactions (`requireStable` has no effect) and quotas.
+/**
+ * Handles OffsetFetch, versions 0 to 9. Version 0 reads offsets from ZooKeeper, and later versions read them from the
+ * group's coordinator. Not implemented: transactions (`requireStable` has no effect) and quotas.
  */
 import { OFFSET_FETCH } from '../../../kafka/protocol/offsetFetch';
 import type { KafkaState } from '../cluster/KafkaState';
@@ -35,7 +34,7 @@ interface Fetched {
   readonly topics: readonly { readonly name: string; readonly partitions: readonly FetchedPartition[] }[];
 }
 
-/** First version with an error code for the whole response. */
+/** The first version whose response has a top-level error code. */
 const FIRST_WITH_ERROR = 2;
 const FIRST_WITH_GROUPS = 8;
 const NOTHING: StoredOffset = { offset: -1, leaderEpoch: -1, metadata: '', commitTimestamp: -1 };
@@ -78,7 +77,10 @@ function failedTopics(wanted: WantedTopics, errorCode: number) {
   }));
 }
 
-/** From version 9 on, a member of a group of KIP-848 may name itself, and is then checked. */
+/**
+ * Fetches a group's offsets. From version 9 on, a member of a KIP-848 group may include its member id and epoch in the
+ * request, in which case they are validated.
+ */
 function fetchAsMember(
   { groupId, memberId, memberEpoch, topics }: WantedGroup,
   context: RequestContext,
@@ -96,12 +98,13 @@ function fetchGroup(groupId: string, wanted: WantedTopics, context: RequestConte
   const { header, generation, brokerId, groups } = context;
   const refusal = groups.refusal(groupId, brokerId);
   if (refusal !== null) {
-    // Version 1 can report the error only in the partitions; brokers from 3.9 on leave them out.
+    // Version 1 has no top-level error code, so the error is reported for each partition. Kafka 3.9 and later return no
+    // partitions at all in that case.
     const isInPartitions = header.version < FIRST_WITH_ERROR && !isSince(generation, '3.9');
     const topics = isInPartitions ? refusedTopics(wanted ?? [], refusal, context) : [];
     return { errorCode: refusal, topics };
   }
-  // In 0.9, an empty list of topics asks for all.
+  // A null topic list requests all of the group's offsets. In Kafka 0.9, an empty list does too.
   if (wanted === null || (generation === '0.9' && wanted.length === 0)) {
     return { errorCode: NONE, topics: fetchAll(groupId, context) };
   }
@@ -121,7 +124,10 @@ function fetchAll(groupId: string, { groups }: RequestContext): Fetched['topics'
   }));
 }
 
-/** In 0.8, an unknown partition has an error; later releases only say that nothing is stored. */
+/**
+ * Returns the committed offset of one partition. For a partition that does not exist, Kafka 0.8 returns an error,
+ * whereas later releases just report that no offset is stored.
+ */
 function fetchOne(
   groupId: string,
   topic: string,
@@ -160,7 +166,10 @@ function fetchFromZookeeper(
   }));
 }
 
-/** In all releases, a partition without a node has an error. */
+/**
+ * Returns the offset of one partition from ZooKeeper. If the offset's znode does not exist, all Kafka releases return
+ * UNKNOWN_TOPIC_OR_PARTITION.
+ */
 function fetchOneFromZookeeper(
   groupId: string,
   topic: string,
@@ -174,12 +183,12 @@ function fetchOneFromZookeeper(
     if (offset === null) return fetched(partition, UNKNOWN_TOPIC_OR_PARTITION);
     return fetched(partition, NONE, { ...NOTHING, offset });
   } catch {
-    // Kafka has no error code for a refusal of ZooKeeper, nor for a node without an offset.
+    // Kafka has no specific error code for a failed ZooKeeper read, or for a znode that does not contain an offset.
     return fetched(partition, UNKNOWN_SERVER_ERROR);
   }
 }
 
-/** Before Kafka 4, a partition that is named twice appears once in the response. */
+/** Removes duplicate partitions, because before Kafka 4, a partition that is requested twice is returned only once. */
 function distinct(partitions: readonly number[]): readonly number[] {
   return [...new Set(partitions)];
 }

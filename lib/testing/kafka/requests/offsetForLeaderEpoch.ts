@@ -1,7 +1,4 @@
-/*
- * OffsetForLeaderEpoch: versions 0 to 4, in each Kafka release from `oldest` to `newest`.
- * Leaves out: quotas.
- */
+/** Handles OffsetForLeaderEpoch, versions 0 to 4. Not implemented: quotas. */
 import { OFFSET_FOR_LEADER_EPOCH } from '../../../kafka/protocol/offsetForLeaderEpoch';
 import type { Api } from '../protocol/Api';
 import { NONE } from '../protocol/errorCodes';

@@ -10,19 +10,19 @@ import { isSince } from '../protocol/Generation';
 import type { RequestContext } from './RequestHandler';
 
 export interface PartitionAccess {
-  /** NONE, or why the broker refuses requests for the partition. */
+  /** NONE if the broker may serve the partition, and otherwise the error code for the response. */
   readonly errorCode: number;
   readonly partition: PartitionState | null;
 }
 
 export interface AccessOptions {
-  /** The epoch that the client knows; -1 (the default) if it knows none. */
+  /** The leader epoch that the client sent, or -1 (the default) if it sent none. */
   readonly leaderEpoch?: number;
-  /** True if followers may respond, too. */
+  /** True if a follower may serve the request too, not just the leader. */
   readonly isFollowerEnough?: boolean;
 }
 
-/** Finds a partition, and checks that the broker that received the request can respond for it. */
+/** Looks up a partition, and checks that the broker that received the request may serve it. */
 export function accessPartition(
   topic: string,
   index: number,
@@ -32,7 +32,7 @@ export function accessPartition(
   const partition = cluster.topics.get(topic)?.partitions[index];
   if (partition === undefined) return { errorCode: UNKNOWN_TOPIC_OR_PARTITION, partition: null };
   const isReplica = partition.replicas.includes(brokerId);
-  // Up to 1.1, a broker knows only partitions of which it has a replica.
+  // Up to Kafka 1.1, a broker treats a partition as unknown unless it has a replica of it.
   if (!isReplica && !isSince(generation, '3.9')) {
     return { errorCode: UNKNOWN_TOPIC_OR_PARTITION, partition };
   }
@@ -44,12 +44,12 @@ export function accessPartition(
   return { errorCode: isAble ? NONE : NOT_LEADER_OR_FOLLOWER, partition };
 }
 
-/** The current leader, for responses that say that another broker leads the partition. */
+/** Returns the partition's leader id and epoch, for error responses that point the client to the current leader. */
 export function leaderOf({ leader, leaderEpoch }: PartitionState): { leaderId: number; leaderEpoch: number } {
   return { leaderId: leader, leaderEpoch };
 }
 
-/** The addresses of these leaders. */
+/** Returns the advertised addresses of the given brokers. Brokers that are not alive are omitted. */
 export function endpointsOf(
   cluster: KafkaState,
   leaderIds: ReadonlySet<number>,
@@ -60,8 +60,8 @@ export function endpointsOf(
 }
 
 /**
- * The replica from which a client in this rack reads instead of the leader, as RackAwareReplicaSelector chooses it; null if it
- * reads from the leader.
+ * Returns the broker id of the replica from which a client in `rack` should fetch, as chosen by Kafka's
+ * RackAwareReplicaSelector. Returns null if the client should fetch from the leader.
  */
 export function preferredReplica(
   { leader, isr }: PartitionState,
@@ -70,13 +70,14 @@ export function preferredReplica(
 ): number | null {
   const near = liveBrokers.filter((broker) => broker.rack === rack && isr.includes(broker.id));
   if (near.some(({ id }) => id === leader)) return null;
-  // No replica lags here. Then the highest id wins.
+  // Kafka picks the most caught-up replica and breaks ties by the highest id. Embedded replicas never lag, so the
+  // highest id always wins.
   return near.at(-1)?.id ?? null;
 }
 
 /**
- * The partitions of a request, by topic and index. Like real brokers, this keeps a partition that is named twice in its
- * first place, but with the values of the last one.
+ * Groups the partitions of a request by topic and partition number. As on real brokers, a partition that is listed
+ * twice keeps the position of its first entry and the values of its last entry.
  */
 export function groupByTopic<P>(
   topics: Iterable<readonly [topic: string, partitions: readonly P[]]>,

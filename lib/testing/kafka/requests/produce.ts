@@ -1,7 +1,7 @@
-/*
- * Produce: versions 0 to 12, in each Kafka release from `oldest` to `newest`.
- * Leaves out: transactions (a transactional batch is refused), quotas, and the errors of single records. Replicas share
- * one log, so acks=all never waits for followers; it only checks min.insync.replicas.
+/**
+ * Handles Produce, versions 0 to 12. All replicas share one log, so acks=all never waits for followers and only checks
+ * min.insync.replicas. Not implemented: transactions (transactional batches are rejected), quotas and per-record
+ * errors.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -95,10 +95,13 @@ interface TopicResponse {
 const NO_RESPONSE = 0;
 const LEADER_ONLY = 1;
 const ALL_IN_SYNC = -1;
-/** The longest delay of a timer, 25 days. */
+/** The longest delay that setTimeout supports, about 25 days. */
 const MAX_DELAY_MS = 0x7fff_ffff;
 const MIN_IN_SYNC = 'min.insync.replicas';
-/** A client that wants no response learns of an error only from the end of the connection. */
+/**
+ * The message of the exception that closes the connection when a request with acks=0 fails. Such a request gets no
+ * response, so closing the connection is the only way to tell the client.
+ */
 const UNREPORTABLE = 'an error that cannot be reported, because the client wants no response';
 
 export const produceHandler = requestHandler(produce, {
@@ -117,7 +120,8 @@ export const produceHandler = requestHandler(produce, {
     );
     if (isNull && context.generation === '0.9') return null;
     if (isNull && isSince(context.generation, '3.9')) {
-      // The real broker's handler fails, and the broker ignores everything else that arrives on the connection.
+      // On null records, a real broker's request handler crashes and the connection hangs. Imitate that by never
+      // responding, which also blocks all later requests on the connection.
       await elapsed(MAX_DELAY_MS, context.signal);
       return null;
     }
@@ -136,7 +140,8 @@ export const produceHandler = requestHandler(produce, {
       if (codes.some((code) => code !== NONE)) throw new RangeError(UNREPORTABLE);
       return null;
     }
-    // Kafka 0.8 waits for as many replicas as `acks` says, and there are never that many.
+    // Kafka 0.8 treats an `acks` value other than -1, 0 and 1 as a number of replicas to wait for. The embedded broker
+    // never reaches that number, so the request times out.
     if (!isAcksKnown && !isRefused) {
       await elapsed(timeoutMs, context.signal);
       return { responses: responses.map(timedOut) };
@@ -157,12 +162,12 @@ export const produceHandler = requestHandler(produce, {
   topicsOf: ({ topicData }) => namesOf(topicData),
 });
 
-/** Resolves after that time, or when nobody waits for the response any more. */
+/** Resolves after `ms` milliseconds, or earlier if the signal is aborted. */
 async function elapsed(ms: number, signal: AbortSignal): Promise<void> {
   await delay(ms, undefined, { signal }).catch(() => undefined);
 }
 
-/** The records stay appended. */
+/** Turns the successful partition results into REQUEST_TIMED_OUT errors. The appended records remain in the log. */
 function timedOut({ name, partitionResponses }: TopicResponse): TopicResponse {
   return {
     name,
@@ -198,7 +203,7 @@ function append(
 function minInSync(topic: string, { replicas }: PartitionState, context: RequestContext): number {
   const { cluster, generation } = context;
   const ofTopic = cluster.topics.get(topic)?.config.get(MIN_IN_SYNC);
-  // Brokers of 0.8 do not apply their own setting to topics.
+  // Kafka 0.8 ignores the broker-level min.insync.replicas, and uses only the topic-level setting.
   const min = Number(ofTopic ?? (generation === '0.8' ? 1 : cluster.property(MIN_IN_SYNC)));
   return isSince(generation, '3.9') ? Math.min(min, replicas.length) : min;
 }

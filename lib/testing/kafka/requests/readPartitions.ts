@@ -1,4 +1,4 @@
-/** Reads the partitions of a Fetch request, within its size limits. */
+/** This file reads the partitions of a Fetch request, within the request's size limits. */
 import type { FETCH } from '../../../kafka/protocol/fetch';
 import { RACK_AWARE } from '../cluster/BrokerProperties';
 import type { WantedPartition } from '../cluster/FetchSession';
@@ -23,15 +23,15 @@ type Request = RequestOf<typeof FETCH>;
 type TopicResponse = NonNullable<ResponseOf<typeof FETCH>['responses']>[number];
 export type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 
-/** A partition that the broker may read, or the response that tells the client why it gets no records. */
+/** Either the partition, if the broker may read from it, or a response that tells the client why it gets no records. */
 type Access =
   | { readonly partition: PartitionState; readonly refusal: null }
   | { readonly partition: null; readonly refusal: PartitionResponse };
 
-/** The part of the response's size limit that is not used yet. */
+/** How much space is left in a Fetch response. */
 interface Room {
   readonly leftBytes: number;
-  /** True until the response has any records. */
+  /** True as long as no partition has added records to the response. */
   readonly isFirst: boolean;
 }
 
@@ -52,7 +52,9 @@ export function partitionOf(
   return topic === null ? undefined : cluster.topics.get(topic)?.partitions[partition];
 }
 
-/** True if the response would have at least `minBytes`, or an error. */
+/**
+ * Returns true if a Fetch request can be answered now, because `minBytes` are available or a partition has an error.
+ */
 export function hasEnough(
   wanted: readonly WantedPartition[],
   body: Request,
@@ -73,7 +75,7 @@ export function hasEnough(
   return wanted.length === 0 || bytes >= body.minBytes;
 }
 
-/** In the order of the response. */
+/** Reads the requested partitions, and returns their results in the order in which the response lists them. */
 export function readPartitions(
   wanted: readonly WantedPartition[],
   body: Request,
@@ -92,7 +94,10 @@ export function readPartitions(
   return responses;
 }
 
-/** Brokers from 3.9 on put unknown topic ids after the other partitions, and unknown partitions last. */
+/**
+ * Sorts partitions into response order. Kafka 3.9 and later list existing partitions first, then those with an unknown
+ * topic id, and then the other unknown partitions. Older releases keep the order of the request.
+ */
 function inOrder(wanted: readonly WantedPartition[], context: RequestContext): readonly WantedPartition[] {
   if (!isSince(context.generation, '3.9')) return wanted;
   const rankOf = (one: WantedPartition): number =>
@@ -118,7 +123,7 @@ function access(wanted: WantedPartition, body: Request, context: RequestContext)
   if (partition === null || errorCode === UNKNOWN_TOPIC_OR_PARTITION) {
     return refuse(unknown(index, errorCode, context));
   }
-  // The topic was created again after the id had been looked up.
+  // The topic was deleted and recreated after the request's topic id had been resolved to a name.
   if (topicId !== null && topicId !== context.cluster.topics.get(topic)?.topicId) {
     return refuse(failedPartition(index, INCONSISTENT_TOPIC_ID));
   }
@@ -128,7 +133,10 @@ function access(wanted: WantedPartition, body: Request, context: RequestContext)
   return refusal === null ? { partition, refusal } : refuse(refusal);
 }
 
-/** The response that names a nearer replica; null if the client reads from this broker. */
+/**
+ * Returns a response that redirects the client to a preferred read replica in its rack, or null if the client should
+ * fetch from this broker.
+ */
 function redirection(
   { fetchOffset }: WantedPartition,
   partition: PartitionState,
@@ -146,7 +154,10 @@ function redirection(
     : { ...emptyResponse(partition, body, context), preferredReadReplica };
 }
 
-/** The response to a client that has read messages which this log lacks; otherwise null. */
+/**
+ * Detects log truncation. If the client's last fetched epoch and offset do not match this log, returns a response with
+ * the diverging epoch or with OFFSET_OUT_OF_RANGE. Otherwise returns null.
+ */
 function divergence(
   { lastFetchedEpoch, fetchOffset }: WantedPartition,
   partition: PartitionState,
@@ -212,12 +223,18 @@ function emptyResponse(
   };
 }
 
-/** The newest message format that clients of this version can read. Older formats are not converted. */
+/**
+ * Returns the newest message format that a client with this Fetch version can read. Data in an older format is returned
+ * as it is.
+ */
 function formatOf(version: number): MessageFormat {
   return version < 2 ? 0 : version < 4 ? 1 : 2;
 }
 
-/** Brokers from 3.9 on return an empty list of aborted transactions here, and null for all other errors. */
+/**
+ * Builds the error response for an unknown topic id or partition. For these errors only, Kafka 3.9 and later set
+ * `abortedTransactions` to an empty list rather than null.
+ */
 function unknown(
   partitionIndex: number,
   errorCode: number,

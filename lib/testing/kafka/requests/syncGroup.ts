@@ -1,7 +1,4 @@
-/*
- * SyncGroup: versions 0 to 5, in each Kafka release up to `syncGroup.newest`; 0.8 does not know it.
- * Leaves out: quotas.
- */
+/** Handles SyncGroup, versions 0 to 5. Kafka 0.8 does not have this API. Not implemented: quotas. */
 import { SYNC_GROUP } from '../../../kafka/protocol/groupRequests';
 import { syncAsClassic } from '../groups/classicMembers';
 import type { Group } from '../groups/classic/Group';
@@ -24,7 +21,7 @@ type Request = RequestOf<typeof syncGroup>;
 
 const FIRST_WITH_PROTOCOL = 5;
 
-/** The leader sends the assignment; the responses to the other members wait for it. */
+/** Handles SyncGroup. The responses to the other members are delayed until the group leader has sent the assignment. */
 export const syncGroupHandler = requestHandler(syncGroup, {
   respond(body, { header, brokerId, groups }) {
     const lacksProtocol = body.protocolType === null || body.protocolName === null;

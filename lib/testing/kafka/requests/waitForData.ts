@@ -1,11 +1,12 @@
-// Not the global timers: a test that fakes those must not stop the brokers.
+// Import the timers instead of using the globals, so that the brokers keep running when a test installs fake timers.
 import { clearTimeout, setTimeout } from 'node:timers';
 
 import type { PartitionState } from '../cluster/KafkaState';
 
 /**
- * Resolves when `isEnough` returns true, after `maxWaitMs`, or when nobody waits for the response any more. `isEnough` is
- * called after appends to the partitions and after changes of their leaders.
+ * Implements the long poll of a Fetch request. Resolves when `isEnough` returns true, when `maxWaitMs` has passed, or
+ * when the signal is aborted. `isEnough` is re-evaluated after each append to one of the partitions and after each
+ * leader change.
  */
 export function waitForData(
   partitions: readonly PartitionState[],
@@ -37,7 +38,8 @@ export function waitForData(
         reject(error);
       }
     };
-    // One request can append to many partitions: they are checked once, after all of its appends.
+    // One Produce request can append to many partitions. Defer the check to a microtask, so that it runs once after all
+    // those appends.
     const planCheck = (): void => {
       if (isCheckPlanned) return;
       isCheckPlanned = true;

@@ -1,21 +1,21 @@
 import type { JuteReader } from '../protocol/JuteReader';
 import type { JuteWriter } from '../protocol/JuteWriter';
 
-/** Bits of `perms`. */
+/** The permission bits in the `perms` field of an ACL entry. */
 export const PERMISSION = { read: 1, write: 2, create: 4, delete: 8, admin: 16 } as const;
 
-/** An identity that a client has authenticated as, or that an entry of an access list names. */
+/** A ZooKeeper identity, as held by an authenticated client or named in an ACL entry. */
 export interface AccessId {
   readonly scheme: string;
   readonly id: string;
 }
 
-/** One entry of a node's access list. */
+/** One entry of a znode's ACL. */
 export interface AccessEntry extends AccessId {
   readonly perms: number;
 }
 
-/** An entry as clients send it. */
+/** An ACL entry as a client sent it, before validation. */
 export interface RequestedEntry {
   readonly perms: number;
   readonly scheme: string | null;

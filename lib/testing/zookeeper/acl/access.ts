@@ -3,10 +3,10 @@ import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 import type { AccessEntry, AccessId, RequestedEntry } from './AccessEntry';
 import { isDigestId } from './AuthIds';
 
-/** This identity may do everything, whatever the access lists say. */
+/** The superuser identity, which bypasses all ACLs. */
 export const SUPER: AccessId = { scheme: 'super', id: '' };
 
-/** @throws NO_AUTH if the list gives the permission to none of the ids */
+/** Throws a ZookeeperError with NO_AUTH unless the ACL grants the permission to at least one of the identities. */
 export function requireAccess(
   acl: readonly AccessEntry[],
   permission: number,
@@ -29,9 +29,8 @@ export function isAllowed(
 }
 
 /**
- * Checks the access list that a client sends, and replaces "auth" with the client's ids.
- *
- * @throws INVALID_ACL
+ * Validates an ACL that a client sent, and replaces each "auth" entry with the client's authenticated identities.
+ * @throws ZookeeperError with INVALID_ACL, or with MARSHALLING_ERROR if a required part is null
  */
 export function fixAccessList(
   requested: readonly RequestedEntry[] | null,
@@ -68,7 +67,7 @@ function isUsable(entry: AccessEntry, release: ZookeeperRelease): boolean {
   return release === '3.4' ? isAddress(entry.id) : isAddressRange(entry.id);
 }
 
-/** 3.4 puts the entries for "auth" last. */
+/** Orders ACL entries as a real server stores them. ZooKeeper 3.4 moves the "auth" entries to the end. */
 function inOrder(entries: readonly AccessEntry[], release: ZookeeperRelease): readonly AccessEntry[] {
   if (release === '3.8') return entries;
   const isOwn = ({ scheme }: AccessEntry): boolean => scheme === 'auth';
@@ -97,7 +96,7 @@ function complete(
 const NUMBER = /^[+-]?\d+$/;
 const ADDRESS_BITS = 32;
 
-/** An address in dotted form as a number; null if it is invalid. */
+/** Parses a dotted IPv4 address into a number. Returns null if it is invalid. */
 function parseAddress(text: string): number | null {
   const parts = text.split('.');
   if (parts.length !== 4) return null;
@@ -110,7 +109,7 @@ function parseAddress(text: string): number | null {
   return address;
 }
 
-/** An address and its prefix length; null if it is invalid. */
+/** Parses an IPv4 address with an optional prefix length, such as "10.0.0.0/8". Returns null if it is invalid. */
 function parseRange(text: string): { readonly address: number; readonly bits: number } | null {
   const slash = text.indexOf('/');
   const address = parseAddress(slash < 0 ? text : text.slice(0, slash));

@@ -1,4 +1,4 @@
-/** A change of the tree, reported when it is committed. */
+/** A committed change of a znode, as reported to in-process listeners. */
 export interface TreeChange {
   readonly type: 'created' | 'deleted' | 'changed';
   readonly path: string;
@@ -7,10 +7,10 @@ export interface TreeChange {
 
 type ChangeListener = (change: TreeChange) => void;
 
-/** Notifies listeners in this process of changes, in order, even if a listener makes further changes. */
+/** Delivers znode changes to in-process listeners. The order is preserved even if a listener makes further changes. */
 export class ChangeFeed {
   readonly #listeners = new Set<ChangeListener>();
-  /** Changes that listeners have not been notified of. */
+  /** Changes that have not been delivered to the listeners yet. */
   #waiting: TreeChange[] = [];
   #isNotifying = false;
 
@@ -23,7 +23,10 @@ export class ChangeFeed {
     if (this.#listeners.size > 0) this.#waiting.push(change);
   }
 
-  /** Returns when listeners know all changes; immediately if a listener calls it. */
+  /**
+   * Delivers all pending changes synchronously. A call from inside a listener returns immediately, because the outer
+   * call delivers the remaining changes.
+   */
   notify(): void {
     if (this.#isNotifying || this.#waiting.length === 0) return;
     this.#isNotifying = true;

@@ -11,21 +11,21 @@ import type { Watches } from '../watches/Watches';
 import { ChangeFeed } from './ChangeFeed';
 import { OperationLog, type RecordedPart } from './OperationLog';
 
-/** The result of a transaction with several changes: either all were made, or none because one of them failed. */
+/** The result of a multi: either the results of all operations, or the index and error code of the failed operation. */
 export type MultiOutcome =
   { readonly results: readonly TxnResult[] } | { readonly failedAt: number; readonly code: ZookeeperCode };
 
-/** Number of low bits in a transaction id that count transactions within an epoch. */
+/** The number of low bits of a zxid that count the transactions within an epoch. The high bits hold the epoch. */
 const COUNTER_BITS = 32n;
 
-/** What all servers share: the tree, the sessions and the order of transactions. */
+/** The state that all servers of the ensemble share: the data tree, the sessions and the zxid counter. */
 export class Database {
   readonly release: ZookeeperRelease;
   readonly tree: DataTree;
   readonly sessions: SessionTable;
   readonly operations = new OperationLog();
   readonly changes = new ChangeFeed();
-  /** The watches of each server. */
+  /** The watches of the ensemble, with one `Watches` object per server. */
   readonly #watches = new Set<Watches>();
   #lastZxid = 0n;
   #nextZxid = 1n;
@@ -43,7 +43,7 @@ export class Database {
     });
   }
 
-  /** The id of the last transaction, even if it was refused. */
+  /** The zxid of the most recent transaction, including failed transactions. */
   get lastZxid(): bigint {
     return this.#lastZxid;
   }
@@ -52,12 +52,14 @@ export class Database {
     this.#watches.add(watches);
   }
 
-  /** Each new leader begins a new epoch, in which it counts transactions from 1. */
+  /**
+   * Starts a new epoch after a leader election: increments the epoch part of the zxid and restarts its counter at 1.
+   */
   beginEpoch(): void {
     this.#nextZxid = (((this.#nextZxid >> COUNTER_BITS) + 1n) << COUNTER_BITS) + 1n;
   }
 
-  /** Every transaction has an id, even if it is refused. */
+  /** Allocates the next zxid. Every transaction uses up a zxid, even if it fails. */
   takeZxid(): bigint {
     this.#lastZxid = this.#nextZxid;
     this.#nextZxid += 1n;
@@ -72,16 +74,16 @@ export class Database {
   }
 
   /**
-   * Ends a session, deletes its ephemeral nodes and closes its connections.
-   *
-   * @param requester - the connection on which the client requested it; it stays open for the response
+   * Ends a session, deletes its ephemeral znodes and closes its connections.
+   * @param requester - the connection on which the client asked to close the session, or null if the server ends the
+   *   session. This connection stays open so that the response can be sent.
    */
   closeSession(session: Session, requester: SessionConnection | null = null): void {
     const zxid = this.takeZxid();
     this.sessions.remove(session);
     const ephemerals = this.tree.ephemerals.get(session.id);
     this.tree.forgetOwner(session.id);
-    // 3.8 deletes from a copy of the set, which can have a different order.
+    // ZooKeeper 3.8 iterates over a clone of the Java HashSet, which can delete the znodes in a different order.
     const paths = this.release === '3.8' ? ephemerals?.clone() : ephemerals;
     for (const path of paths?.values() ?? []) this.#announce(this.tree.delete(path, zxid), zxid);
     for (const connection of [...session.connections]) {
@@ -90,7 +92,10 @@ export class Database {
     if (requester === null) session.onExpired?.();
   }
 
-  /** @param refusal - the error code of a planned failure, or null */
+  /**
+   * Validates, records and applies a single write. Throws a ZookeeperError if the write fails.
+   * @param refusal - an injected error with which the write must fail, or null
+   */
   write(author: Author, request: WriteRequest, refusal: ZookeeperCode | null): TxnResult {
     const zxid = this.takeZxid();
     try {
@@ -104,7 +109,10 @@ export class Database {
     }
   }
 
-  /** Makes all changes or none. For `refusal`, see `write`. */
+  /**
+   * Executes the writes of a multi atomically.
+   * @param refusal - an injected error with which the whole multi must fail, or null
+   */
   writeAll(author: Author, requests: readonly WriteRequest[], refusal: ZookeeperCode | null): MultiOutcome {
     const zxid = this.takeZxid();
     const transaction = new Transaction(this.release, this.tree, author);
@@ -120,7 +128,8 @@ export class Database {
       );
       this.#recordMulti(author, zxid, parts, code);
       const isMoved = code === 'SESSION_MOVED' && this.release === '3.8';
-      // These errors concern the whole request. 3.4 reports SESSION_MOVED as the result of one change instead.
+      // These errors fail the whole request instead of being reported for one operation. SESSION_MOVED does so only in
+      // ZooKeeper 3.8, whereas 3.4 reports it as the result of an operation.
       if (refusal !== null || code === 'MARSHALLING_ERROR' || isMoved) throw error;
       return { failedAt: txns.length, code };
     }
@@ -157,7 +166,7 @@ export class Database {
   }
 }
 
-/** A client that has moved to another server cannot change anything on this one. */
+/** Validates a write. It fails with SESSION_MOVED if the client's session has moved to another server. */
 function prepare(request: WriteRequest, transaction: Transaction): Txn {
   if (transaction.author.hasMoved) throw new ZookeeperError('SESSION_MOVED', request.path);
   return request.prepare(transaction);

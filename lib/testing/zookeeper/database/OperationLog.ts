@@ -1,35 +1,40 @@
 import type { ZookeeperCode } from '../protocol/ZookeeperError';
 import type { WriteType } from '../tree/Transaction';
 
-/** One of the operations of a transaction. */
+/** A recorded ZooKeeper write to one znode, either on its own or as part of a multi. */
 export interface RecordedPart {
+  /** The type of the write, such as "create" or "set". */
   readonly type: WriteType;
-  /** Full path. If a sequential node was created, the path includes its number. */
+  /** The full path of the znode. If a sequential znode was created, the path includes its sequence number. */
   readonly path: string;
-  /** The data to write; null for none. */
+  /** The data that the request wanted to write, as text, or null if it had no data. */
   readonly data: string | null;
+  /** The outcome of the write: "ok" if it succeeded, and otherwise the name of the ZooKeeper error. */
   readonly result: 'ok' | ZookeeperCode;
 }
 
-/** A write that a session has requested. */
+/** A record of a ZooKeeper write that a session requested, whether it succeeded or failed. */
 export interface RecordedOperation extends RecordedPart {
-  /** `performance.now()`. */
+  /** The time at which the write was processed, as a `performance.now()` value. */
   readonly atMs: number;
-  /** Such as "0x15c0ffee". */
+  /** The id of the session that requested the write, such as "0x15c0ffee". */
   readonly sessionId: string;
-  /** Id of the transaction; refused writes have one, too. */
+  /** The ZooKeeper transaction id. Failed writes have a transaction id too. */
   readonly zxid: bigint;
-  /** The operations of a multi, whose `path` is that of the first one; otherwise empty. */
+  /**
+   * The individual operations of a multi, or an empty list for any other write. A multi's own `path` is the path of its
+   * first operation.
+   */
   readonly parts: readonly RecordedPart[];
 }
 
 const MAX_OPERATIONS = 200_000;
-/** Total length of paths and data, in characters. */
+/** The limit on the total length of all recorded paths and data, in characters. */
 const MAX_SIZE = 64 * 1024 * 1024;
 
 /**
- * The writes since the start, the oldest first. Above 200,000 operations, or 64 Mi characters of paths and data, the
- * oldest are dropped until half of that limit is left.
+ * Records ZooKeeper writes, oldest first. When the log exceeds 200,000 operations or 64 Mi characters of paths and
+ * data, the oldest operations are dropped until it is within half of both limits.
  */
 export class OperationLog {
   #operations: RecordedOperation[] = [];

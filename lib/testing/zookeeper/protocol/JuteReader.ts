@@ -1,8 +1,8 @@
 import { ZookeeperError } from './ZookeeperError';
 
 /**
- * Reads a record that a client sent. Invalid bytes are a MARSHALLING_ERROR, and so is a null where the server needs a
- * value. Bytes after the record are ignored.
+ * Decodes a client request in Jute, ZooKeeper's serialization format. Malformed data causes a MARSHALLING_ERROR, and so
+ * does a null where the server needs a value. Trailing bytes are ignored.
  */
 export class JuteReader {
   readonly #bytes: Buffer;
@@ -28,7 +28,7 @@ export class JuteReader {
     return this.#bytes.readBigInt64BE(this.#take(8));
   }
 
-  /** Copied, because frames share their memory with the frames before and after them. */
+  /** Reads a byte array, or null. The bytes are copied, because a frame shares its memory with neighboring frames. */
   bytesOrNull(): Buffer | null {
     const length = this.int32();
     if (length === -1) return null;
@@ -49,12 +49,13 @@ export class JuteReader {
     return text;
   }
 
-  /** Null for the length -1; other negative lengths are an empty list. */
+  /** Reads a list. Returns null if the encoded length is -1, and an empty list for any other negative length. */
   listOrNull<T>(item: () => T): T[] | null {
     const length = this.int32();
     if (length === -1) return null;
     const items: T[] = [];
-    // Each item has at least one byte, so reading a list with a wrong length fails at the end of the frame.
+    // The length needs no upper limit. Each item has at least one byte, so a bogus length fails at the end of the
+    // frame.
     for (let index = 0; index < length; index += 1) items.push(item());
     return items;
   }

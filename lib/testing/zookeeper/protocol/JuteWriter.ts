@@ -1,16 +1,19 @@
 const INITIAL_BYTES = 256;
 
-/** Writes records for clients. */
+/** Encodes responses in Jute, ZooKeeper's serialization format. */
 export class JuteWriter {
   #bytes = Buffer.allocUnsafe(INITIAL_BYTES);
   #at = 0;
 
-  /** A view of everything that was written. Change it only after the last write. */
+  /**
+   * The bytes written so far. This is a view of a buffer that later writes may replace, so modify it only after the
+   * last write.
+   */
   get written(): Buffer {
     return this.#bytes.subarray(0, this.#at);
   }
 
-  /** Leaves space for bytes that are filled in later. */
+  /** Skips `length` bytes, to leave space for a header that is filled in later. */
   skip(length: number): void {
     this.#reserve(length);
     this.#at += length;
@@ -39,7 +42,7 @@ export class JuteWriter {
     return this.int32(value.length).raw(value);
   }
 
-  /** Writes bytes without their length. */
+  /** Writes bytes without a length prefix. */
   raw(value: Buffer): this {
     this.#reserve(value.length);
     this.#at += value.copy(this.#bytes, this.#at);

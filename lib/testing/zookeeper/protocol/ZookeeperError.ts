@@ -1,4 +1,4 @@
-/** ZooKeeper's error codes by name, as in the header of a response. */
+/** Maps the name of each ZooKeeper error to the numeric code that is sent in the response header. */
 export const ERROR_NUMBERS = {
   SYSTEM_ERROR: -1,
   RUNTIME_INCONSISTENCY: -2,
@@ -28,7 +28,7 @@ export const ERROR_NUMBERS = {
 /** Name of a ZooKeeper error. */
 export type ZookeeperCode = keyof typeof ERROR_NUMBERS;
 
-/** An error with which the embedded ZooKeeper refuses a request. */
+/** An error with which the embedded ZooKeeper rejects a request. */
 export class ZookeeperError extends Error {
   override readonly name = 'ZookeeperError';
   readonly code: ZookeeperCode;
@@ -38,7 +38,7 @@ export class ZookeeperError extends Error {
     this.code = code;
   }
 
-  /** The error code in the protocol. */
+  /** The numeric error code that is sent to the client. */
   get number(): number {
     return ERROR_NUMBERS[this.code];
   }

@@ -1,4 +1,4 @@
-/** Types of requests. */
+/** The op codes that identify ZooKeeper's request types. */
 export const OP = {
   create: 1,
   delete: 2,
@@ -33,7 +33,7 @@ export const OP = {
   closeSession: -11,
 } as const;
 
-/** The name that `cons` shows for a connection's last operation. */
+/** The abbreviation for each op code that the four-letter command `cons` shows as a connection's last operation. */
 const LABELS: ReadonlyMap<number, string> = new Map([
   [OP.create, 'CREA'],
   [OP.create2, 'CREA'],

@@ -28,18 +28,23 @@ const OPERATIONS = [
   'closeSession',
 ] as const;
 
-/** Name of a client's request. */
+/** The name of a type of ZooKeeper request. */
 export type OperationName = (typeof OPERATIONS)[number];
 
-/** Which requests of clients fail, and how. A request must match all fields that are set. */
+/**
+ * Describes which ZooKeeper requests should fail, and with which error. A request must match all filters that are set.
+ */
 export interface OperationFailure {
-  /** Default: any except a ping. */
+  /** If set, only requests of this type fail. By default, any request except a ping matches. */
   readonly operation?: OperationName;
-  /** Full path, with the chroot. For a multi, one of its paths. Default: any, including none. */
+  /**
+   * If set, only requests for this full path (including the chroot) fail. A multi matches if any of its paths does. By
+   * default, the path is ignored, so requests without a path match too.
+   */
   readonly path?: string | RegExp;
   /**
-   * The error of the response. With CONNECTION_LOSS and SESSION_MOVED, there is no response, and the connection ends.
-   * In no case does the tree change.
+   * The error to respond with. For CONNECTION_LOSS and SESSION_MOVED, the server closes the connection instead of
+   * responding. A failed request never changes any znode.
    */
   readonly code: ZookeeperCode;
   /** How many requests fail. Default 1. */
@@ -49,7 +54,7 @@ export interface OperationFailure {
 const FIELDS = ['operation', 'path', 'code', 'times'] as const;
 const EXPECTED = "an object such as { operation: 'create', code: 'NO_AUTH' }";
 
-/** The planned failures of requests. */
+/** Holds the errors that tests have scheduled for upcoming ZooKeeper requests. */
 export class FailurePlan {
   readonly #planned = new PlannedFailures<OperationFailure>();
 
@@ -57,7 +62,10 @@ export class FailurePlan {
     return this.#planned.isEmpty;
   }
 
-  /** @throws TypeError for an invalid failure */
+  /**
+   * Schedules a failure.
+   * @throws TypeError for an invalid failure
+   */
   add(failure: OperationFailure): PlannedFailure {
     validateFailure(failure);
     return this.#planned.add({ ...failure }, failure.times ?? 1);
@@ -67,7 +75,10 @@ export class FailurePlan {
     this.#planned.clear();
   }
 
-  /** The error code for a request that has to fail, which counts as one of its times; null for all other requests. */
+  /**
+   * If the request matches a scheduled failure, decrements that failure's remaining count and returns its error code.
+   * Otherwise returns null.
+   */
   take(operation: OperationName, paths: readonly string[]): ZookeeperCode | null {
     return this.#planned.take((failure) => isMeant(failure, operation, paths))?.code ?? null;
   }
@@ -77,7 +88,7 @@ function isMeant(failure: OperationFailure, operation: OperationName, paths: rea
   if (failure.operation === undefined ? operation === 'ping' : failure.operation !== operation) return false;
   const { path } = failure;
   if (path === undefined) return true;
-  // Not test(), which starts at `lastIndex` if the flags g or y are set.
+  // Use search() rather than test(), because test() keeps state in `lastIndex` if the pattern has the g or y flag.
   return paths.some((one) => (typeof path === 'string' ? one === path : one.search(path) >= 0));
 }
 

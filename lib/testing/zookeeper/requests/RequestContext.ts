@@ -10,7 +10,10 @@ import type { Watches } from '../watches/Watches';
 import type { Watcher } from '../watches/WatchTable';
 import type { FailurePlan, OperationName } from './FailurePlan';
 
-/** Whether a request has a complete response, a response that ends with an error, or none. */
+/**
+ * What to send after a handler has run: its response (`complete`), the partial response that it wrote together with
+ * MARSHALLING_ERROR (`cutOff`), or nothing (`none`).
+ */
 export type Outcome = 'complete' | 'cutOff' | 'none';
 
 /** Reads a request, executes it, and writes the body of the response. */
@@ -26,7 +29,7 @@ export interface RequestContextParts {
   readonly authIds: AuthIds;
 }
 
-/** What handlers know about the client and the server. */
+/** Gives a request handler access to the client's session and the server's state. */
 export class RequestContext {
   readonly database: Database;
   readonly watches: Watches;
@@ -53,14 +56,17 @@ export class RequestContext {
     return { sessionId: this.session.id, ids: this.#authIds.list(), hasMoved: this.hasMoved };
   }
 
-  /** @throws ZookeeperError if this request is planned to fail */
+  /** Throws a ZookeeperError if a test has scheduled a failure that matches this request. */
   mayFail(operation: OperationName, ...paths: readonly string[]): void {
     if (this.#failures.isEmpty) return;
     const code = this.#failures.take(operation, paths);
     if (code !== null) throw new ZookeeperError(code, 'planned failure');
   }
 
-  /** A write that cannot be read still uses up a transaction id. */
+  /**
+   * Parses a write request by calling `read`. If parsing fails, the request still uses up a zxid before the error is
+   * rethrown.
+   */
   readWrite<T>(read: () => T): T {
     try {
       return read();

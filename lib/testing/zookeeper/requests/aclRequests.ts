@@ -13,7 +13,7 @@ import { nextVersion, type Transaction, type WriteRequest } from '../tree/Transa
 import { writeStat } from '../tree/TreeNode';
 import type { Handler } from './RequestContext';
 
-/** 3.4 shows access lists to every client. */
+/** Handles getACL. ZooKeeper 3.4 returns a znode's ACL to any client, whereas 3.8 requires read or admin permission. */
 export const handleGetAcl: Handler = (request, context, response) => {
   const path = request.text();
   context.mayFail('getAcl', path);
@@ -29,7 +29,7 @@ export const handleGetAcl: Handler = (request, context, response) => {
   return 'complete';
 };
 
-/** Clients without admin permission do not see password hashes. */
+/** Masks the password hash of a digest ACL entry, for clients that do not have admin permission. */
 function withoutSecret(entry: AccessEntry): AccessEntry {
   return entry.scheme === 'digest' ? { ...entry, id: entry.id.replace(/:.*/, ':x') } : entry;
 }

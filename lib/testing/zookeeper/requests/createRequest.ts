@@ -8,7 +8,10 @@ import { requireParent, requireValid } from '../tree/paths';
 import type { Transaction, WriteRequest } from '../tree/Transaction';
 import { CONTAINER_OWNER, writeStat } from '../tree/TreeNode';
 
-/** Values of `flags`. The last two are for nodes with a time to live, which servers refuse by default. */
+/**
+ * The values of a create request's `flags` field. The two TTL modes are rejected, as they are by default on real
+ * servers.
+ */
 export const FLAGS = {
   persistent: 0,
   ephemeral: 1,
@@ -19,7 +22,7 @@ export const FLAGS = {
   ttlSequential: 6,
 } as const;
 
-/** Result types in the response to a multi. */
+/** The op codes that identify the result of a create in a multi response. */
 const CREATED = 1;
 const CREATED_WITH_STAT = 15;
 
@@ -34,7 +37,7 @@ export interface CreateArguments {
 
 type CreateKind = 'plain' | 'container';
 
-/** The response has only the path. */
+/** Builds a create operation whose response contains only the path of the new znode. */
 export function createRequest(args: CreateArguments): WriteRequest {
   return {
     type: 'create',
@@ -46,7 +49,7 @@ export function createRequest(args: CreateArguments): WriteRequest {
   };
 }
 
-/** The response has the path and the stat of the new node. */
+/** Builds a create operation whose response contains the path and the stat of the new znode. */
 export function createWithStatRequest(args: CreateArguments, kind: CreateKind): WriteRequest {
   return {
     type: 'create',
@@ -71,8 +74,8 @@ export function readCreate(request: JuteReader): CreateArguments {
 }
 
 /**
- * Creates a node with a time to live, which servers refuse by default; all other flags do not allow a time to live.
- * Both errors are reported before the path is checked.
+ * Parses a createTTL request, which always fails before its path is checked. With a TTL flag it gets UNIMPLEMENTED,
+ * because servers disable TTL znodes by default. With any other flag it gets BAD_ARGUMENTS.
  */
 export function readCreateTtl(request: JuteReader): WriteRequest {
   const path = request.textOrNull() ?? '';

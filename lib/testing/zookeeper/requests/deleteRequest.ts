@@ -8,7 +8,7 @@ import { nextVersion, type Transaction, type WriteRequest } from '../tree/Transa
 
 const DELETED = 2;
 
-/** Nodes that the servers need themselves. */
+/** ZooKeeper's built-in znodes, which clients may not delete. */
 const SPECIAL: Readonly<Record<ZookeeperRelease, readonly string[]>> = {
   '3.4': ['/', '/zookeeper', '/zookeeper/quota'],
   '3.8': ['/', '/zookeeper', '/zookeeper/quota', '/zookeeper/config'],
@@ -18,7 +18,7 @@ export function readDelete(request: JuteReader): WriteRequest {
   return deleteRequest(request.text(), request.int32());
 }
 
-/** @param version - -1 for any */
+/** @param version - the version that the znode must have, or -1 to accept any version */
 export function deleteRequest(path: string, version: number): WriteRequest {
   return {
     type: 'delete',
@@ -31,8 +31,9 @@ export function deleteRequest(path: string, version: number): WriteRequest {
 }
 
 /**
- * Servers use this request themselves to delete empty containers. If a client sends it, they read the path from the
- * wrong part of the frame, which is always zero, so it is never valid.
+ * Returns the operation for a deleteContainer request, which always fails with BAD_ARGUMENTS. The request is meant for
+ * the servers' own cleanup of empty containers. If a client sends it, a real server reads the path from a part of the
+ * frame that is always zero, so the path is never valid.
  */
 export function readDeleteContainer(): WriteRequest {
   return {
@@ -52,7 +53,8 @@ function prepareDelete(path: string, version: number, transaction: Transaction):
   const parentPath = requireParent(path);
   if (SPECIAL[release].includes(path)) throw new ZookeeperError('BAD_ARGUMENTS', path);
   const parent = transaction.node(parentPath);
-  // Without permission to delete, a client of 3.8 does not learn whether the node exists.
+  // ZooKeeper 3.4 checks that the znode exists before it checks permissions. 3.8 checks permissions first, so that an
+  // unauthorized client does not learn whether the znode exists.
   if (release === '3.4') transaction.node(path);
   transaction.requireAccess(parent, PERMISSION.delete, path);
   const node = transaction.node(path);

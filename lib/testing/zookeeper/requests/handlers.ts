@@ -61,13 +61,13 @@ const NEWER: readonly (readonly [op: number, handler: Handler])[] = [
   [OP.whoAmI, handleWhoAmI],
 ];
 
-/** The requests that each release supports. Any other request closes the connection. */
+/** The request handlers of each ZooKeeper release, keyed by op code. An unsupported request closes the connection. */
 export const HANDLERS: Readonly<Record<ZookeeperRelease, ReadonlyMap<number, Handler>>> = {
   '3.4': new Map(OLDER),
   '3.8': new Map([...OLDER, ...NEWER]),
 };
 
-/** Requests that are transactions. */
+/** The op codes of the requests that ZooKeeper processes as transactions, as opposed to reads. */
 export const TRANSACTIONS: ReadonlySet<number> = new Set([
   OP.create,
   OP.delete,
@@ -83,12 +83,12 @@ export const TRANSACTIONS: ReadonlySet<number> = new Set([
   OP.closeSession,
 ]);
 
-/** Handles a request that changes one node. */
+/** Creates the handler for a request that writes a single znode. `read` parses the request. */
 function writing(read: (request: JuteReader) => WriteRequest): Handler {
   return (request, context, response) => {
     const write = context.readWrite(() => read(request));
     write.writeResult(context.write(write), response);
-    // Real servers fail to write the response to a single check, and send none.
+    // Real servers send no response to a check outside of a multi, because they fail to encode it.
     return write.type === 'check' ? 'none' : 'complete';
   };
 }

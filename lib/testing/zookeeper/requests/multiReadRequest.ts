@@ -8,11 +8,13 @@ import type { Handler, RequestContext } from './RequestContext';
 
 interface ReadPart {
   readonly type: number;
-  /** Null also if the part is not a read. */
+  /** The path to read, or null if the request has a null path or this operation is not a read. */
   readonly path: string | null;
 }
 
-/** Several reads in one request, each with a separate result or error. It sets no watches. Op code 22. */
+/**
+ * Handles multiRead (op code 22): several reads in one request, each with its own result or error. No watches are set.
+ */
 export const handleMultiRead: Handler = (request, context, response) => {
   const parts = readParts(request, (type) => readPart(type, request));
   const reads = parts.filter(({ type }) => isRead(type));
@@ -21,7 +23,7 @@ export const handleMultiRead: Handler = (request, context, response) => {
   }
   context.mayFail('multiRead', ...parts.flatMap(({ path }) => path ?? []));
   for (const { type, path } of parts) {
-    // The server fails at this part, but sends the results before it.
+    // A real server fails at an operation without a path, but still sends the results of the earlier operations.
     if (path === null) {
       writePartsEnd(response);
       return 'cutOff';

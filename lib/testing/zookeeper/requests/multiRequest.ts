@@ -11,10 +11,10 @@ import { readDelete } from './deleteRequest';
 import type { Handler } from './RequestContext';
 import { readSetData } from './setDataRequest';
 
-/** Type of an error result, and of the end of the list. */
+/** The type value in a multi response that marks an error result or the end of the list. */
 const ERROR_TYPE = -1;
 
-/** Makes all changes or none. Op code 14. */
+/** Handles multi (op code 14), which applies several writes atomically. */
 export const handleMulti: Handler = (request, context, response) => {
   const { release } = context.database;
   const parts = context.readWrite(() => readParts(request, (type) => readWritePart(type, request, release)));
@@ -32,7 +32,10 @@ export const handleMulti: Handler = (request, context, response) => {
   return 'complete';
 };
 
-/** Reads the parts of a multi. Each follows a header; the last header says "done". */
+/**
+ * Parses the operations of a multi request. Each is preceded by a header, and a header with the `done` flag ends the
+ * list.
+ */
 export function readParts<T>(request: JuteReader, read: (type: number) => T): T[] {
   const parts: T[] = [];
   for (;;) {
@@ -48,7 +51,7 @@ export function writePartHeader(type: number, response: JuteWriter): void {
   response.int32(type).boolean(false).int32(0);
 }
 
-/** The error code appears twice. */
+/** Writes the result of a failed multi operation. The protocol has the error code in both the header and the body. */
 export function writePartError(error: number, response: JuteWriter): void {
   response.int32(ERROR_TYPE).boolean(false).int32(error).int32(error);
 }
@@ -57,13 +60,16 @@ export function writePartsEnd(response: JuteWriter): void {
   response.int32(ERROR_TYPE).boolean(true).int32(ERROR_TYPE);
 }
 
-/** Changes before the failed one have no error, although they were not made; changes after it were not checked. */
+/**
+ * Returns the error code for the operation at `index` of a failed multi. Operations before the failed operation report
+ * 0, although they were not applied. Later operations were never checked, and report RUNTIME_INCONSISTENCY.
+ */
 function errorAt(index: number, failedAt: number, error: number): number {
   if (index < failedAt) return 0;
   return index === failedAt ? error : ERROR_NUMBERS.RUNTIME_INCONSISTENCY;
 }
 
-/** Reads a part that changes something. */
+/** Parses one write operation of a multi request. */
 export function readWritePart(type: number, request: JuteReader, release: ZookeeperRelease): WriteRequest {
   switch (type) {
     case OP.create:
@@ -82,12 +88,15 @@ export function readWritePart(type: number, request: JuteReader, release: Zookee
   throw new ZookeeperError('MARSHALLING_ERROR', `type ${type} in a multi`);
 }
 
-/** In 3.8, the flags say what to create. The type matters only if they leave it open. */
+/**
+ * Parses a create operation in a multi as ZooKeeper 3.8 does. The flags determine the kind of znode, and the op code
+ * matters only where the flags leave a choice.
+ */
 function readNewerCreate(type: number, request: JuteReader): WriteRequest {
   const args = readCreate(request);
   if (type === OP.createTtl) request.int64();
   else if (args.flags < 0 || args.flags >= FLAGS.ttl) {
-    // Real servers cannot read a multi with other flags, or whose flags promise a time to live that is missing.
+    // Real servers fail to parse a multi if a create has unknown flags, or has a TTL flag but no TTL field.
     throw new ZookeeperError('MARSHALLING_ERROR', `flags ${args.flags} in a multi`);
   }
   if (type === OP.createContainer || args.flags === FLAGS.container) {
@@ -98,7 +107,9 @@ function readNewerCreate(type: number, request: JuteReader): WriteRequest {
 
 const CHECKED = 13;
 
-/** Changes nothing, but is a transaction. */
+/**
+ * Parses a check operation, which verifies a znode's version. It changes nothing, but still counts as a transaction.
+ */
 export function readCheck(request: JuteReader): WriteRequest {
   const requestedPath = request.textOrNull();
   const version = request.int32();

@@ -6,7 +6,7 @@ import { ZookeeperError } from '../protocol/ZookeeperError';
 import { type TreeNode, writeStat } from '../tree/TreeNode';
 import type { Handler, RequestContext } from './RequestContext';
 
-/** Clients can also watch a missing node. */
+/** Handles exists. Unlike other reads, it sets the requested watch even if the znode does not exist. */
 export const handleExists: Handler = (request, context, response) => {
   const path = request.text();
   const isWatched = request.boolean();
@@ -31,13 +31,13 @@ export const handleGetData: Handler = (request, context, response) => {
   return 'complete';
 };
 
-/** Returns only names. */
+/** Handles getChildren, which returns only the names of a znode's children. */
 export const handleGetChildren: Handler = (request, context, response) => {
   respondWithChildren(request, context, response);
   return 'complete';
 };
 
-/** Returns names and the stat of their parent. */
+/** Handles getChildren2, which returns the names of a znode's children and the znode's own stat. */
 export const handleGetChildren2: Handler = (request, context, response) => {
   writeStat(respondWithChildren(request, context, response).stat(), response);
   return 'complete';

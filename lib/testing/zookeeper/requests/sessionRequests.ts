@@ -10,7 +10,7 @@ export const handlePing: Handler = (_request, context) => {
   return 'complete';
 };
 
-/** All servers share one tree, so there is nothing to wait for. */
+/** Handles sync. It responds immediately, because all embedded servers share one tree and so never lag behind. */
 export const handleSync: Handler = (request, context, response) => {
   const path = request.textOrNull();
   context.mayFail('sync', path ?? '');
@@ -32,7 +32,7 @@ export const handleWhoAmI: Handler = (_request, context, response) => {
   return 'complete';
 };
 
-/** Returns the ephemeral nodes of the client's session. */
+/** Handles getEphemerals, which lists the session's ephemeral znodes whose path has a given prefix. */
 export const handleGetEphemerals: Handler = (request, context, response) => {
   const prefix = (request.textOrNull() ?? '').trim();
   context.mayFail('ephemerals', prefix);
@@ -52,7 +52,7 @@ export const handleGetAllChildrenNumber: Handler = (request, context, response) 
   return 'complete';
 };
 
-/** By default, nobody may change the ensemble. The refusal is a transaction. */
+/** Handles reconfig by rejecting it, as real servers do by default. The rejected request still uses up a zxid. */
 export const handleReconfig: Handler = (request, context) => {
   for (let texts = 0; texts < 3; texts += 1) request.textOrNull();
   request.int64();
@@ -62,15 +62,14 @@ export const handleReconfig: Handler = (request, context) => {
 };
 
 /**
- * Adds the identity in a client's credentials to its ids.
- *
- * @returns whether the credentials were accepted
+ * Handles an auth request by adding the identity from the client's credentials to `ids`.
+ * @returns true if the credentials were accepted
  */
 export function authenticate(request: JuteReader, ids: AuthIds): boolean {
   request.int32();
   const scheme = request.textOrNull();
   const credentials = request.bytesOrNull();
-  // The address is already known from the connection.
+  // For the ip scheme there is nothing to add, because `ids` already contains the client's address.
   if (scheme === 'ip') return true;
   if (scheme !== 'digest' || credentials === null) return false;
   ids.add({ scheme, id: digestOf(credentials.toString()) });

@@ -11,7 +11,7 @@ export function readSetData(request: JuteReader): WriteRequest {
   return setDataRequest(request.textOrNull(), request.bytesOrNull(), request.int32());
 }
 
-/** @param version - -1 for any */
+/** @param version - the version that the znode must have, or -1 to accept any version */
 export function setDataRequest(path: string | null, data: Buffer | null, version: number): WriteRequest {
   return {
     type: 'set',

@@ -3,22 +3,24 @@ import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { WatchTable } from '../watches/WatchTable';
 import type { Handler, RequestContext } from './RequestContext';
 
-/** Modes of persistent watches in the protocol. */
+/** The modes of an addWatch request. A mode's index in this array is its value in the protocol. */
 const MODES = ['persistent', 'recursive'] as const;
 
-/** Restores the watches of a client that has reconnected. Op code 101. */
+/** Handles setWatches (op code 101), which restores the watches of a client that has reconnected. */
 export const handleSetWatches: Handler = (request, context) => {
   restore(request, context, false);
   return 'complete';
 };
 
-/** The same with persistent watches. Op code 105. */
+/** Handles setWatches2 (op code 105), which restores a reconnected client's watches, including persistent watches. */
 export const handleSetWatches2: Handler = (request, context) => {
   restore(request, context, true);
   return 'complete';
 };
 
-/** Adds a persistent watch, either on data and children of a node, or on everything below it. */
+/**
+ * Handles addWatch, which adds a persistent watch on a znode's data and children, or recursively on its whole subtree.
+ */
 export const handleAddWatch: Handler = (request, context, response) => {
   const path = request.text();
   const mode = MODES[request.int32()];
@@ -33,7 +35,7 @@ export const handleCheckWatches: Handler = (request, context) => {
   const { path, tables } = readWatch(request, context);
   if (path === null) throw new ZookeeperError('MARSHALLING_ERROR', 'no path');
   context.mayFail('checkWatches', path);
-  // Real servers look for the parents of such a path, and fail.
+  // Real servers fail on a path without a slash, because they try to look up its parents.
   if (path !== '' && !path.includes('/')) throw new ZookeeperError('MARSHALLING_ERROR', path);
   if (!tables.some((table) => table.contains(path, context.connection))) {
     throw new ZookeeperError('NO_WATCHER', path);

@@ -27,28 +27,31 @@ import { Traffic } from './Traffic';
 
 const PING_XID = -2;
 
-/** What `cons` shows about a connection besides its traffic. */
+/** The details of a connection's most recent request, as shown by the four-letter command `cons`. */
 export interface LastOperation {
   readonly label: string;
   readonly xid: number;
   readonly zxid: bigint;
-  /** Milliseconds since 1970. */
+  /** The time of the response, in milliseconds since 1970. */
   readonly atMs: number;
   readonly latencyMs: number;
 }
 
-/** One connection of a client. It opens or resumes a session, and then processes requests in their order. */
+/**
+ * Handles one client connection to a ZooKeeper server. It opens or resumes a session, and then processes the client's
+ * requests in order.
+ */
 export class ClientConversation implements Conversation, Watcher, SessionConnection {
   readonly connection: ClientConnection;
   readonly traffic = new Traffic();
   readonly establishedMs = Date.now();
-  /** Null before the first request of a session. */
+  /** The most recent request that got a response on this connection, or null if there has been none. */
   lastOperation: LastOperation | null = null;
   readonly #core: ServerCore;
   readonly #authIds: AuthIds;
-  /** Null until the client has a session. */
+  /** The context for request handlers, or null until the client has opened or resumed a session. */
   #context: RequestContext | null = null;
-  /** True if nothing more is read from the connection. */
+  /** True once the connection is closing or closed. Any further requests are ignored. */
   #isOver = false;
 
   constructor(core: ServerCore, connection: ClientConnection) {
@@ -78,7 +81,7 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
       else if (this.#context === null) this.#connect(frame);
       else this.#respond(new JuteReader(frame), this.#context);
     } catch (error) {
-      // A request that cannot be read ends the connection.
+      // Close the connection if a request cannot be parsed.
       if (!(error instanceof ZookeeperError)) throw error;
       this.close();
     }
@@ -110,7 +113,7 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
   #connect(frame: Buffer): void {
     const startMs = performance.now();
     const request = readConnectRequest(new JuteReader(frame));
-    // The client has seen newer transactions than this server, so it must connect to another one.
+    // The client has seen a newer zxid than this server has, so disconnect it to make it try another server.
     if (request.lastZxidSeen > this.#core.database.lastZxid) {
       this.close();
       return;
@@ -141,13 +144,14 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
       this.#authenticate(request, xid);
     } else if (op === OP.sasl) {
       request.bytesOrNull();
-      // The embedded servers do not support SASL.
+      // The embedded servers do not support SASL, so respond with a null token.
       this.#send(finishResponse(beginResponse().bytes(null), { xid, zxid: 0n, error: 0 }));
     } else if (handler === undefined) {
       this.#sendHeader({ xid, zxid: NO_ZXID, error: ERROR_NUMBERS.UNIMPLEMENTED });
       this.close();
     } else if (context.hasMoved && this.#core.isLeader && !TRANSACTIONS.has(op)) {
-      // Followers let a client read even if its session has moved; only the leader checks it.
+      // The session has moved to another server. Only the leader checks this for reads and closes the connection,
+      // whereas followers keep serving them.
       this.close();
     } else if (this.#handle(handler, { xid, op }, request, context)) {
       this.#note(op, xid, startMs);
@@ -155,7 +159,7 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
     }
   }
 
-  /** @returns whether a response was sent */
+  /** Runs a request handler and sends its response or error. Returns true if a response was sent. */
   #handle(
     handler: Handler,
     { xid, op }: { readonly xid: number; readonly op: number },
@@ -215,7 +219,7 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
     this.lastOperation = { label, xid, zxid, atMs: Date.now(), latencyMs: Math.floor(latencyMs) };
   }
 
-  /** Called whether the server or the client ends the connection. */
+  /** Removes this connection's watches and detaches it from its session. It runs whichever side ends the connection. */
   #leave(): void {
     this.#isOver = true;
     this.#core.watches.removeAll(this);

@@ -12,10 +12,10 @@ import type { Quorum } from './Quorum';
 import type { ServerCore } from './ServerCore';
 import { Traffic } from './Traffic';
 
-/** Default of jute.maxbuffer: a longer frame ends the connection. */
+/** The default of ZooKeeper's jute.maxbuffer. The server closes a connection that sends a larger frame. */
 const MAX_FRAME_BYTES = 0xfffff;
 
-/** Milliseconds. */
+/** A server's tick length and its limits for session timeouts. */
 export interface TimeLimits {
   readonly tickTimeMs: number;
   readonly minSessionTimeoutMs: number;
@@ -23,7 +23,7 @@ export interface TimeLimits {
 }
 
 export interface EnsembleServerOptions {
-  /** From 1. */
+  /** The server's number in the ensemble, starting at 1. */
   readonly number: number;
   readonly database: Database;
   readonly failures: FailurePlan;
@@ -32,7 +32,7 @@ export interface EnsembleServerOptions {
   readonly quorum: Quorum;
 }
 
-/** One server of the ensemble, with a port and connections. */
+/** One ZooKeeper server of the ensemble, with its own port, client connections and watches. */
 export class EnsembleServer implements ServerCore {
   readonly number: number;
   readonly database: Database;
@@ -86,7 +86,7 @@ export class EnsembleServer implements ServerCore {
     return this.#options.quorum.leader === this.number;
   }
 
-  /** As commands such as `srvr` show it. */
+  /** The server's role, as reported by four-letter commands such as `srvr`. */
   get mode(): 'standalone' | 'leader' | 'follower' {
     if (this.#options.quorum.size === 1) return 'standalone';
     return this.isLeader ? 'leader' : 'follower';
@@ -113,7 +113,7 @@ export class EnsembleServer implements ServerCore {
     return this.#listener.close();
   }
 
-  /** Real servers do the same when they lose their leader. */
+  /** Closes all client connections, as a real server does when the ensemble loses its leader. */
   closeConnections(): void {
     for (const conversation of [...this.conversations]) conversation.close();
   }
@@ -129,7 +129,8 @@ export class EnsembleServer implements ServerCore {
       return this.database.openSession(this.nextSessionId(), timeoutMs, this.number);
     }
     const session = this.database.sessions.get(request.sessionId);
-    // The old connection is closed first, even if the password turns out to be wrong.
+    // Close the session's existing connection to this server before checking the password, so even a wrong password
+    // disconnects it.
     for (const connection of [...(session?.connections ?? [])]) {
       if (connection.serverNumber === this.number) connection.close();
     }

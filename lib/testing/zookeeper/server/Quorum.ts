@@ -1,12 +1,12 @@
-/** The result of an election: whether the old leader is lost, and whether there is a new one. */
+/** The result of a leader election: whether the previous leader was lost, and whether a new leader was elected. */
 export interface Election {
   readonly isLost: boolean;
   readonly isWon: boolean;
 }
 
-/** Knows the number of servers and their leader. */
+/** Tracks whether a majority of the ZooKeeper servers is running, and which server is the leader. */
 export class Quorum {
-  /** Number of servers in the ensemble. */
+  /** The number of servers in the ensemble, including stopped servers. */
   readonly size: number;
   #leader: number | null = null;
   #followers = 0;
@@ -15,22 +15,25 @@ export class Quorum {
     this.size = size;
   }
 
-  /** Number of the leading server; null while there is no majority. */
+  /** The server number of the leader, or null while no majority of the servers is running. */
   get leader(): number | null {
     return this.#leader;
   }
 
-  /** Number of servers that follow the leader. */
+  /** How many servers are following the leader. */
   get followers(): number {
     return this.#followers;
   }
 
-  /** @param running - numbers of the servers that run now */
+  /**
+   * Keeps the current leader if possible, and otherwise elects a new leader if there is a quorum.
+   * @param running - the server numbers of the running servers
+   */
   elect(running: readonly number[]): Election {
     const before = this.#leader;
     const hasMajority = running.length * 2 > this.size;
     const isKept = before !== null && hasMajority && running.includes(before);
-    // All servers have the same data, so the one with the highest number wins.
+    // All servers have the same data, so ZooKeeper's tie-breaker applies: the highest server number wins.
     if (!isKept) this.#leader = hasMajority ? Math.max(...running) : null;
     this.#followers = this.#leader === null ? 0 : running.length - 1;
     return { isLost: before !== null && !isKept, isWon: this.#leader !== null && !isKept };

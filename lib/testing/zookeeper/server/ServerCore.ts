@@ -6,19 +6,22 @@ import type { ClientConversation } from './ClientConversation';
 import type { ConnectRequest } from './frames';
 import type { Traffic } from './Traffic';
 
-/** What a connection needs from its server. */
+/** The parts of a ZooKeeper server that its client connections use. */
 export interface ServerCore {
-  /** From 1. */
+  /** The server's number in the ensemble, starting at 1. */
   readonly number: number;
   readonly database: Database;
   readonly failures: FailurePlan;
   readonly watches: Watches;
   readonly traffic: Traffic;
-  /** All open connections. */
+  /** The handlers of the server's open client connections. */
   readonly conversations: Set<ClientConversation>;
-  /** False while there is no majority. */
+  /** True if the ensemble has a quorum, so that the server can process requests. */
   readonly isServing: boolean;
   readonly isLeader: boolean;
-  /** Opens or resumes the session that a client asks for. Null if it has expired or the password is wrong. */
+  /**
+   * Opens a new session or resumes the requested session. Returns null if that session has expired or the password is
+   * wrong.
+   */
   sessionFor(request: ConnectRequest): Session | null;
 }

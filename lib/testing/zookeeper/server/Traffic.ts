@@ -1,6 +1,6 @@
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 
-/** Numbers of requests and responses, and latencies, as `srvr` and `cons` show them. */
+/** Request counters and latency statistics, as shown by the four-letter commands `srvr` and `cons`. */
 export class Traffic {
   received = 0;
   sent = 0;
@@ -9,7 +9,7 @@ export class Traffic {
   #minMs = Infinity;
   #maxMs = 0;
 
-  /** Counts a request that has a response. */
+  /** Records the latency of a request that has received a response. */
   responded(latencyMs: number): void {
     const wholeMs = Math.floor(latencyMs);
     this.#count += 1;
@@ -26,7 +26,7 @@ export class Traffic {
     return this.#count === 0 ? 0 : this.#totalMs / this.#count;
   }
 
-  /** As the release writes it: a whole number, or up to four decimals. */
+  /** Formats the average latency as a real server does: as an integer in 3.4, and with up to four decimals in 3.8. */
   averageText(release: ZookeeperRelease): string {
     if (release === '3.4') return String(Math.floor(this.averageMs));
     const rounded = Math.round(this.averageMs * 10_000) / 10_000;

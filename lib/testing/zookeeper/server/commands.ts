@@ -10,7 +10,7 @@ import type { EnsembleServer } from './EnsembleServer';
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n';
 
-/** The four-letter commands that need a leader. */
+/** The four-letter commands that work only while the ensemble has a leader. */
 const COMMANDS: ReadonlyMap<string, (server: EnsembleServer) => string> = new Map([
   ['srvr', (server: EnsembleServer) => `${versionLine(server)}${statistics(server)}`],
   ['stat', (server: EnsembleServer) => `${versionLine(server)}${clients(server)}${statistics(server)}`],
@@ -25,7 +25,7 @@ const COMMANDS: ReadonlyMap<string, (server: EnsembleServer) => string> = new Ma
   ['crst', resetConnections],
 ]);
 
-/** The response to a four-letter command; null for an unknown one. */
+/** Returns the response to a four-letter command, or null if the command is unknown. */
 export function respondToCommand(word: string, server: EnsembleServer): string | null {
   const response = textOf(word, server);
   if (response === null) return null;
@@ -81,8 +81,8 @@ function connections(server: EnsembleServer, details: (conversation: ClientConve
   return [...server.conversations]
     .map((conversation) => {
       const { session, connection, traffic } = conversation;
-      // A connection without a session is usually the one that sent this command: it does not wait for requests any
-      // more.
+      // A connection without a session is usually the one that sent this command. Report it as a real server would: it
+      // has received one packet and is no longer being read.
       const [interest, received] = session === null ? [0, 1] : [1, traffic.received];
       const counts = `queued=0,recved=${received},sent=${traffic.sent}`;
       return ` /127.0.0.1:${connection.remotePort}[${interest}](${counts}${details(conversation)})\n`;
@@ -108,7 +108,7 @@ function consDetails({ session, lastOperation, establishedMs, traffic }: ClientC
   return `,${facts.join(',')}`;
 }
 
-/** Responds to `conf`. */
+/** Returns the output of the `conf` command, which lists the server's configuration. */
 function configurationText(server: EnsembleServer): string {
   const { database, address, limits, mode, number } = server;
   const isNewer = database.release === '3.8';
@@ -129,7 +129,7 @@ function configurationText(server: EnsembleServer): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Responds to `envi`, but leaves out all that concerns Java. */
+/** Returns the output of the `envi` command, without the lines that describe the JVM. */
 function environmentText({ database }: EnsembleServer): string {
   const lines = [
     'Environment:',
@@ -143,7 +143,7 @@ function environmentText({ database }: EnsembleServer): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Responds to `dump`: sessions by the time at which they expire, and their ephemeral nodes. */
+/** Returns the output of the `dump` command, which lists the sessions by expiry time, and their ephemeral znodes. */
 function dumpText({ database, conversations }: EnsembleServer): string {
   const isNewer = database.release === '3.8';
   const sets = sessionSets(database.sessions.all);
@@ -177,7 +177,7 @@ function sessionSets(
 ): readonly (readonly [deadlineMs: number, ids: readonly string[]])[] {
   const sets = new Map<number, string[]>();
   for (const { deadlineMs, idText } of sessions) {
-    // Sessions of this process do not expire.
+    // Skip the brokers' in-process sessions, which never expire.
     if (deadlineMs === Infinity) continue;
     sets.set(deadlineMs, [...(sets.get(deadlineMs) ?? []), idText]);
   }
@@ -194,14 +194,14 @@ function ephemeralLines(tree: DataTree): readonly string[] {
   ];
 }
 
-/** As Java writes it, such as "Mon Nov 30 11:56:14 UTC 2026". */
+/** Formats a `performance.now()` time as Java's Date.toString does, such as "Mon Nov 30 11:56:14 UTC 2026". */
 function dateText(deadlineMs: number): string {
   const date = new Date(Date.now() + deadlineMs - performance.now());
   const [day = '', number = '', month = '', year = '', time = ''] = date.toUTCString().split(/,? /);
   return `${day} ${month} ${number} ${time} UTC ${year}`;
 }
 
-/** Responds to `mntr`. Leaves out hundreds of lines that 3.8 adds. */
+/** Returns the output of the `mntr` command, without the hundreds of additional metrics of ZooKeeper 3.8. */
 function monitorText(server: EnsembleServer): string {
   const { database, traffic, watches, conversations, mode } = server;
   const { tree, release } = database;
@@ -228,12 +228,15 @@ function monitorText(server: EnsembleServer): string {
   return lines.map(([name, value]) => `zk_${name}\t${value}\n`).join('');
 }
 
-/** Responds to `wchs`. Like `wchp` and `wchc`, it counts only watches on data. */
+/**
+ * Returns the output of the `wchs` command, a summary of the watches. Like `wchp` and `wchc`, it covers only data
+ * watches.
+ */
 function watchSummary({ watches: { data } }: EnsembleServer): string {
   return `${data.watcherCount} connections watching ${data.pathCount} paths\nTotal watches:${data.watchCount}\n`;
 }
 
-/** Responds to `wchp`. */
+/** Returns the output of the `wchp` command, which lists the data watches by path. */
 function watchesByPath({ watches }: EnsembleServer): string {
   const lines = [...watches.data.watchersByPath].flatMap(([path, watchers]) => [
     path,
@@ -242,7 +245,7 @@ function watchesByPath({ watches }: EnsembleServer): string {
   return `${lines.map((line) => `${line}\n`).join('')}\n`;
 }
 
-/** Responds to `wchc`. */
+/** Returns the output of the `wchc` command, which lists the data watches by session. */
 function watchesBySession({ watches }: EnsembleServer): string {
   const lines = [...watches.data.pathsByWatcher].flatMap(([{ sessionIdText }, paths]) => [
     sessionIdText,

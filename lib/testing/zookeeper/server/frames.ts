@@ -7,20 +7,20 @@ import { EVENT, type EventType } from '../watches/WatchTable';
 const PROTOCOL_VERSION = 0;
 const NO_PASSWORD = Buffer.alloc(16);
 
-/** The first frame of a connection. */
+/** The handshake that a client sends as the first frame of a connection. */
 export interface ConnectRequest {
-  /** The last transaction that the client has seen. */
+  /** The highest zxid that the client has seen. */
   readonly lastZxidSeen: bigint;
   readonly timeoutMs: number;
-  /** 0n for a new session. */
+  /** The id of the session to resume, or 0n to open a new session. */
   readonly sessionId: bigint;
   readonly password: Buffer | null;
-  /** False for old clients, which do not know read-only servers. */
+  /** True if the request has the trailing `readOnly` flag. Old clients, which predate read-only servers, omit it. */
   readonly knowsReadOnly: boolean;
 }
 
 export function readConnectRequest(request: JuteReader): ConnectRequest {
-  request.int32(); // protocol version; there is only one
+  request.int32(); // skip the protocol version, which is always 0
   return {
     lastZxidSeen: request.int64(),
     timeoutMs: request.int32(),
@@ -30,7 +30,10 @@ export function readConnectRequest(request: JuteReader): ConnectRequest {
   };
 }
 
-/** @param session - null if the session has expired or the password was wrong */
+/**
+ * Encodes the response to a client's handshake.
+ * @param session - the client's session, or null if it has expired or the password was wrong
+ */
 export function connectResponse(session: Session | null, knowsReadOnly: boolean): Buffer {
   const response = new JuteWriter()
     .int32(PROTOCOL_VERSION)
@@ -42,24 +45,23 @@ export function connectResponse(session: Session | null, knowsReadOnly: boolean)
 }
 
 const LENGTH_BYTES = 4;
-/** Frame length, xid, zxid and error. */
+/** The size of everything before a response body: the frame length, xid, zxid and error code. */
 const PREFIX_BYTES = LENGTH_BYTES + 16;
 const EVENT_XID = -1;
-/** State of the connection in an event: connected. */
+/** The connection state that watch events report, which is SyncConnected. */
 const CONNECTED = 3;
 
-/** The zxid of a response without a transaction. */
+/** The zxid in the header of a response or event that has no associated transaction. */
 export const NO_ZXID = -1n;
 
-/** The header of a response. */
 export interface ResponseHeader {
   readonly xid: number;
   readonly zxid: bigint;
-  /** 0 for success. */
+  /** The numeric error code, or 0 for success. */
   readonly error: number;
 }
 
-/** A writer for the body, with space for the header. */
+/** Returns a writer for a response body, with space reserved for the header that `finishResponse` fills in. */
 export function beginResponse(): JuteWriter {
   const response = new JuteWriter();
   response.skip(PREFIX_BYTES);

@@ -1,30 +1,33 @@
 import { sessionIdText } from './SessionIds';
 
-/** A connection that a session uses. */
+/** A client connection that is attached to a session. */
 export interface SessionConnection {
-  /** Number of the server, from 1. */
+  /** Identifies the server to which the client is connected. Servers are numbered from 1. */
   readonly serverNumber: number;
-  /** Closes the connection after what was already sent. */
+  /** Closes the connection gracefully, after all queued data has been sent. */
   close(): void;
   reset(): void;
 }
 
-/** A session of a client or of this process. */
+/** A ZooKeeper session, which belongs either to a client or to an in-process user such as an embedded broker. */
 export class Session {
   readonly id: bigint;
   readonly idText: string;
-  /** As negotiated by the last connection. */
+  /** The session timeout that was negotiated when the client last connected. */
   timeoutMs: number;
-  /** When the session expires, by `performance.now()`. */
+  /** The time at which the session expires, as a `performance.now()` value. */
   deadlineMs = Infinity;
-  /** Number of the server that owns the session: the one to which the client connected last. */
+  /** Identifies the server that owns the session, which is the server to which the client last connected. */
   server: number;
-  /** Called if the session ends without a request of its client. */
+  /** Called when the session ends for any reason other than a close request from its client. */
   onExpired: (() => void) | null = null;
-  /** More than one if a client has moved to another server, and its old connection is still open. */
+  /**
+   * The session's open connections. There can be several if the client has moved to another server and its old
+   * connection is still open.
+   */
   readonly connections = new Set<SessionConnection>();
 
-  /** @param timeoutMs - Infinity for a session that never times out */
+  /** @param timeoutMs - the session timeout, or Infinity for a session that never times out */
   constructor(id: bigint, timeoutMs: number, server: number) {
     this.id = id;
     this.idText = sessionIdText(id);

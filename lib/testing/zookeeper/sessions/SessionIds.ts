@@ -1,6 +1,6 @@
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 
-/** Session ids as real servers create them: number of the server, time of its start, and a counter. */
+/** Generates session ids as real ZooKeeper servers do, from the server's number, its start time and a counter. */
 export class SessionIds {
   readonly #release: ZookeeperRelease;
   readonly #server: number;
@@ -12,9 +12,9 @@ export class SessionIds {
     this.restart();
   }
 
-  /** Continues from the current time. */
+  /** Advances the next id to the value that a server starting right now would use. Ids never go backwards. */
   restart(): void {
-    // 3.8 uses a clock that starts with the machine.
+    // ZooKeeper 3.4 uses the wall clock, whereas 3.8 uses a monotonic clock that starts at boot.
     const nowMs = this.#release === '3.4' ? BigInt(Date.now()) : process.hrtime.bigint() / 1_000_000n;
     const first = (BigInt.asUintN(64, nowMs << 24n) >> 8n) | (BigInt(this.#server) << 56n);
     if (first > this.#next) this.#next = first;
@@ -27,16 +27,19 @@ export class SessionIds {
   }
 }
 
-/** Hexadecimal, without leading zeros. */
+/** Formats a session id as ZooKeeper does: in hexadecimal, with a "0x" prefix and no leading zeros. */
 export function sessionIdText(id: bigint): string {
   return `0x${id.toString(16)}`;
 }
 
-/** The same on every real server, so that each can check the passwords that others have issued. */
+/**
+ * The constant from which session passwords are derived. All real servers use the same value, so that any server can
+ * verify a password that another server issued.
+ */
 const SECRET = 0xb341_5c00n;
 const PASSWORD_BYTES = 16;
 
-/** Constants of java.util.Random. */
+/** The parameters of java.util.Random, the generator with which real servers derive session passwords. */
 const MULTIPLIER = 0x5_deec_e66dn;
 const INCREMENT = 0xbn;
 const STATE_BITS = 48;

@@ -1,4 +1,4 @@
-// Not the global timers: a test that fakes those must not stop the servers.
+// Import the timers instead of using the globals, so that the servers keep running when a test installs fake timers.
 import { performance } from 'node:perf_hooks';
 import { clearImmediate, clearTimeout, setImmediate, setTimeout } from 'node:timers';
 
@@ -7,21 +7,21 @@ import type { Session } from './Session';
 
 export interface SessionTableOptions {
   readonly release: ZookeeperRelease;
-  /** Sessions expire at whole ticks. */
+  /** The length of a tick. Session expiry times are rounded up to a multiple of this value. */
   readonly tickTimeMs: number;
-  /** Ends an expired session. */
+  /** Called to close a session that has timed out. */
   readonly expire: (session: Session) => void;
 }
 
-/** The open sessions and their timeouts. No session expires while the table is paused. */
+/** Tracks the open sessions and expires those that time out. No session expires while the table is paused. */
 export class SessionTable {
   readonly #options: SessionTableOptions;
   readonly #sessions = new Map<bigint, Session>();
   #isPaused = true;
-  /** Runs at the earliest deadline that was known when it was set. */
+  /** The expiry timer. It is set to the earliest session deadline that was known when the timer was started. */
   #timer: NodeJS.Timeout | null = null;
   #timerDueMs = Infinity;
-  /** Runs between the timer and the check of the deadlines. */
+  /** The setImmediate handle that is pending after the timer has fired and before the deadlines are checked. */
   #check: NodeJS.Immediate | null = null;
 
   constructor(options: SessionTableOptions) {
@@ -49,7 +49,7 @@ export class SessionTable {
   touch(session: Session): void {
     const tick = this.#options.tickTimeMs;
     const deadlineMs = (Math.floor((performance.now() + session.timeoutMs) / tick) + 1) * tick;
-    // In 3.4, a shorter timeout does not bring forward the current deadline.
+    // ZooKeeper 3.4 never moves a session's deadline earlier, even if the client reconnects with a shorter timeout.
     const isEarlier = deadlineMs < session.deadlineMs && session.deadlineMs !== Infinity;
     if (isEarlier && this.#options.release === '3.4') return;
     session.deadlineMs = deadlineMs;
@@ -61,7 +61,7 @@ export class SessionTable {
     this.#disarm();
   }
 
-  /** Restarts the timeouts of all sessions, as a new leader does. */
+  /** Resumes session expiry and restarts the timeouts of all sessions, as a newly elected leader does. */
   resume(): void {
     this.#isPaused = false;
     for (const session of this.#sessions.values()) this.touch(session);
@@ -76,7 +76,8 @@ export class SessionTable {
     this.#timerDueMs = earliestMs;
     this.#timer = setTimeout(
       () => {
-        // Requests that arrived while this process was busy are read before any session expires.
+        // Let pending I/O run first, because a request that arrived while the process was busy may keep its session
+        // alive.
         this.#check = setImmediate(() => this.#expireDue());
       },
       Math.max(0, Math.ceil(earliestMs - performance.now())),

@@ -5,7 +5,7 @@ import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 import { nameOf, parentOf } from './paths';
 import { CONTAINER_OWNER, type NodeStat, TreeNode } from './TreeNode';
 
-/** A change that was checked, with everything needed to apply it. */
+/** A validated write, with everything that is needed to apply it to the tree. */
 export type Txn =
   | {
       readonly kind: 'create';
@@ -24,46 +24,49 @@ export type Txn =
     }
   | { readonly kind: 'check'; readonly path: string };
 
-/** The result of a change. */
+/** The result of applying a write to the tree. */
 export interface TxnResult {
   readonly path: string;
-  /** Null if the response has no stat. */
+  /** The znode's stat after the write, or null if the znode no longer exists. */
   readonly stat: NodeStat | null;
 }
 
-/** A change that watches are notified of. */
+/** A znode change that triggers watches. */
 export interface TreeEvent {
   readonly type: 'created' | 'deleted' | 'changed';
   readonly path: string;
-  /** Access list of the node. */
+  /** The ACL of the znode that changed. */
   readonly acl: readonly AccessEntry[];
   readonly parentAcl: readonly AccessEntry[];
 }
 
-/** Initial number of buckets of Java's HashSet. */
+/** The initial bucket count of the Java HashSet in which a real server keeps a session's ephemeral paths. */
 const EPHEMERALS_CAPACITY = 16;
 
-/** All nodes. Changes are applied without checks; Transaction checks them first. */
+/** The tree of all znodes. It applies writes without validating them, so they must first go through a Transaction. */
 export class DataTree {
   readonly #nodes = new Map<string, TreeNode>();
   readonly #root: TreeNode;
-  /** Paths by the session that owns them. Like real servers, this keeps empty sets. */
+  /**
+   * The paths of the ephemeral znodes, keyed by the owning session's id. As on real servers, a session's set is kept
+   * even when it becomes empty.
+   */
   readonly #ephemerals = new Map<bigint, HashOrder>();
 
   constructor(release: ZookeeperRelease) {
     this.#root = this.#addInitial('/', OPEN);
     this.#addInitial('/zookeeper', OPEN);
     this.#addInitial('/zookeeper/quota', OPEN);
-    // Real servers set this list with version -1.
+    // On real servers, /zookeeper/config has the ACL version -1.
     if (release === '3.8') this.#addInitial('/zookeeper/config', READ_ONLY).aversion = -1;
   }
 
-  /** Number of nodes as real servers count them, which includes the root twice. */
+  /** The number of znodes as real servers report it. They count the root twice. */
   get countedNodes(): number {
     return this.#nodes.size + 1;
   }
 
-  /** Total size of paths and data, as real servers estimate it. */
+  /** The total size of all paths and data, which is how real servers estimate their data size. */
   get approximateBytes(): number {
     let bytes = 0;
     for (const [path, { data }] of this.#nodes) bytes += path.length + (data?.length ?? 0);
@@ -80,19 +83,22 @@ export class DataTree {
     return this.#ephemerals;
   }
 
-  /** Like real servers, this accepts "" for the root. */
+  /** Returns the znode at a path, or undefined if it does not exist. As on real servers, "" also means the root. */
   find(path: string): TreeNode | undefined {
     return path === '' ? this.#root : this.#nodes.get(path);
   }
 
-  /** @throws NO_NODE */
+  /** Returns the znode at a path. Throws a ZookeeperError with NO_NODE if it does not exist. */
   node(path: string): TreeNode {
     const node = this.find(path);
     if (node === undefined) throw new ZookeeperError('NO_NODE', path);
     return node;
   }
 
-  /** Number of nodes below the path, at any depth. Below "", which also means the root, "/" counts, too. */
+  /**
+   * Returns the number of descendants of a znode. For the path "", which also means the root, "/" counts as a
+   * descendant.
+   */
   countBelow(path: string): number {
     const prefix = path === '/' ? path : `${path}/`;
     let count = 0;
@@ -100,9 +106,9 @@ export class DataTree {
     return count;
   }
 
-  /** The node and everything below it. Parents come before their children. */
+  /** Iterates over a znode and all its descendants, with parents before their children. */
   *walk(path: string): Generator<readonly [path: string, node: TreeNode]> {
-    // The last path is next. Not recursive, because clients can create trees of any depth.
+    // Use an explicit stack of paths instead of recursion, because clients can create arbitrarily deep trees.
     const ahead = [path];
     for (let at = ahead.pop(); at !== undefined; at = ahead.pop()) {
       const node = this.#nodes.get(at);
@@ -113,7 +119,7 @@ export class DataTree {
     }
   }
 
-  /** Applies a change. Returns the event for watches, or null. */
+  /** Applies a validated write. Returns the event that triggers watches, or null if the write triggers none. */
   apply(txn: Txn, zxid: bigint, timeMs: number): TreeEvent | null {
     switch (txn.kind) {
       case 'create':
@@ -149,7 +155,7 @@ export class DataTree {
     return { type: 'deleted', path, acl: node.acl, parentAcl: parent.acl };
   }
 
-  /** Removes the empty set of a session that has ended. */
+  /** Removes the set of ephemeral paths of a session that has ended. The znodes themselves are not deleted. */
   forgetOwner(owner: bigint): void {
     this.#ephemerals.delete(owner);
   }

@@ -2,17 +2,17 @@ import { HashOrder } from '../../util/HashOrder';
 import type { AccessEntry } from '../acl/AccessEntry';
 import type { JuteWriter } from '../protocol/JuteWriter';
 
-/** Owner of container nodes inside the servers; clients see 0. */
+/** The special owner value that marks a container znode inside the server. Clients see an ephemeralOwner of 0. */
 export const CONTAINER_OWNER = -(2n ** 63n);
 
-/** Initial number of buckets for the names of children in real servers. */
+/** The initial bucket count of the Java HashSet in which a real server keeps the names of a znode's children. */
 const CHILDREN_CAPACITY = 8;
 
-/** The stat of a node, as clients see it. */
+/** The stat structure of a znode, as sent to clients. */
 export interface NodeStat {
   readonly czxid: bigint;
   readonly mzxid: bigint;
-  /** Milliseconds since 1970. */
+  /** The creation time, in milliseconds since 1970. */
   readonly ctimeMs: number;
   readonly mtimeMs: number;
   readonly version: number;
@@ -27,7 +27,7 @@ export interface NodeStat {
 export interface NodeOrigin {
   readonly data: Buffer | null;
   readonly acl: readonly AccessEntry[];
-  /** 0n for a persistent node. */
+  /** The owning session's id for an ephemeral znode, CONTAINER_OWNER for a container, and otherwise 0n. */
   readonly owner: bigint;
   readonly zxid: bigint;
   readonly timeMs: number;
@@ -38,12 +38,15 @@ export class TreeNode {
   acl: readonly AccessEntry[];
   version = 0;
   aversion = 0;
-  /** Number of children that were ever created, which is also the number of the next sequential node. */
+  /**
+   * How many children have ever been created under this znode. It is also the next sequence number for a sequential
+   * child.
+   */
   createdChildren = 0;
   mzxid: bigint;
   mtimeMs: number;
   pzxid: bigint;
-  /** CONTAINER_OWNER for containers. */
+  /** The owning session's id for an ephemeral znode, CONTAINER_OWNER for a container, and otherwise 0n. */
   readonly owner: bigint;
   readonly czxid: bigint;
   readonly ctimeMs: number;
@@ -61,7 +64,7 @@ export class TreeNode {
     return this.#children.size;
   }
 
-  /** Names in the order of real servers. */
+  /** The names of the children, in the order in which a real server lists them (Java HashSet order). */
   get children(): readonly string[] {
     return this.#children.values();
   }
@@ -81,7 +84,7 @@ export class TreeNode {
       ctimeMs: this.ctimeMs,
       mtimeMs: this.mtimeMs,
       version: this.version,
-      // Clients see the number of changes, in which each deleted child counts twice.
+      // cversion counts both creations and deletions of children, so each deleted child counts twice.
       cversion: this.createdChildren * 2 - this.childCount,
       aversion: this.aversion,
       ephemeralOwner: this.owner === CONTAINER_OWNER ? 0n : this.owner,

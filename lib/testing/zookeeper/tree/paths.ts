@@ -1,7 +1,9 @@
 import { ZookeeperError } from '../protocol/ZookeeperError';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 
-/** "" for children of the root, as in real servers. */
+/**
+ * Returns the path of a znode's parent. As on real servers, the result is "" rather than "/" for a child of the root.
+ */
 export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')));
 }
@@ -10,13 +12,19 @@ export function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-/** Checks a path before its parent is known, and returns the parent's path. */
+/**
+ * Returns the parent of a path. Throws a ZookeeperError with BAD_ARGUMENTS if the path has no slash or contains a NUL
+ * character.
+ */
 export function requireParent(path: string): string {
   if (!path.includes('/') || path.includes('\0')) throw new ZookeeperError('BAD_ARGUMENTS', path);
   return parentOf(path);
 }
 
-/** Checks the path of a node that a request changes. 3.8 checks it first; 3.4 accepts any path, but fails for null. */
+/**
+ * Validates and returns the path of an existing znode that a request writes to. ZooKeeper 3.8 validates the path fully,
+ * whereas 3.4 accepts any path except null.
+ */
 export function requireChangeable(path: string | null, release: ZookeeperRelease): string {
   if (release === '3.8') {
     if (path === null) throw new ZookeeperError('BAD_ARGUMENTS', 'no path');
@@ -26,7 +34,7 @@ export function requireChangeable(path: string | null, release: ZookeeperRelease
   return path;
 }
 
-/** @throws BAD_ARGUMENTS */
+/** Throws a ZookeeperError with BAD_ARGUMENTS unless the path is a valid znode path. */
 export function requireValid(path: string, release: ZookeeperRelease): void {
   if (!isValid(path, release)) throw new ZookeeperError('BAD_ARGUMENTS', path);
 }
@@ -39,10 +47,13 @@ function isValid(path: string, release: ZookeeperRelease): boolean {
   return !FORBIDDEN[release].test(path);
 }
 
-/** 3.4 does not include the limits of its ranges, except for NUL. */
+/**
+ * The characters that each release forbids in a path. ZooKeeper 3.4 treats the bounds of the forbidden ranges as
+ * exclusive, so it allows the boundary characters, except for NUL.
+ */
 const FORBIDDEN: Readonly<Record<ZookeeperRelease, RegExp>> = {
-  // eslint-disable-next-line no-control-regex -- control characters are what it is about
+  // eslint-disable-next-line no-control-regex -- the pattern is meant to match control characters
   '3.4': /[\0-\x1e\x80-\x9e\ud801-\uf8fe\ufff1-\ufffe]/,
-  // eslint-disable-next-line no-control-regex -- control characters are what it is about
+  // eslint-disable-next-line no-control-regex -- the pattern is meant to match control characters
   '3.8': /[\0-\x1f\x7f-\x9f\ud800-\uf8ff\ufff0-\uffff]/,
 };

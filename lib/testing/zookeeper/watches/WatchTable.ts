@@ -1,32 +1,39 @@
 import type { AccessEntry } from '../acl/AccessEntry';
 
-/** Types of events in the protocol. */
+/** The protocol's numeric codes for the types of watch events. */
 export const EVENT = { created: 1, deleted: 2, changed: 3, children: 4 } as const;
 
 export type EventType = keyof typeof EVENT;
 
-/** A connection that can receive events. */
+/** A client connection that can receive watch events. */
 export interface Watcher {
   /** Id of the connection's session. */
   readonly sessionIdText: string;
   /**
-   * Sends the event before any later response.
-   *
-   * @param acl - access list of the node; null if every client may receive the event
+   * Sends a watch event to the client, ahead of any later response.
+   * @param acl - the znode's ACL, which decides whether the client may see the event, or null to skip that check
    */
   notify(type: EventType, path: string, acl: readonly AccessEntry[] | null): void;
 }
 
 export type WatchMode = 'once' | 'persistent' | 'recursive';
 
-/** Watches of one kind: on data, or on children. */
+/** Stores one kind of watches, either data watches or child watches. */
 export class WatchTable {
   readonly #watchers = new Map<string, Set<Watcher>>();
-  /** Like real servers, this keeps a watcher whose last watch has fired, so it still counts. */
+  /**
+   * The watched paths of each watcher. As on real servers, a watcher stays in the map after its last watch has fired,
+   * so it is still included in `watcherCount`.
+   */
   readonly #paths = new Map<Watcher, Set<string>>();
-  /** Only modes other than 'once'. */
+  /**
+   * The mode of each persistent or recursive watch, by watcher and path. A watch that is not listed has the mode
+   * 'once'.
+   */
   readonly #modes = new Map<Watcher, Map<string, WatchMode>>();
-  /** Number of recursive watches. Without any, parents need not be searched. */
+  /**
+   * The number of recursive watches. While it is 0, triggering an event does not need to search a znode's ancestors.
+   */
   #recursiveCount = 0;
 
   get watcherCount(): number {
@@ -51,14 +58,17 @@ export class WatchTable {
     return this.#paths;
   }
 
-  /** Replaces a watch of another mode on the same path, even a persistent one by one that fires once. */
+  /**
+   * Adds a watch. It replaces any watch that the watcher has on this path, even if a one-time watch thereby replaces a
+   * persistent watch.
+   */
   add(path: string, watcher: Watcher, mode: WatchMode): void {
     entryOf(this.#watchers, path, () => new Set()).add(watcher);
     entryOf(this.#paths, watcher, () => new Set()).add(path);
     this.#setMode(path, watcher, mode);
   }
 
-  /** @returns whether there was a watch */
+  /** Removes a watcher's watch on a path. Returns true if there was such a watch. */
   remove(path: string, watcher: Watcher): boolean {
     if (this.#paths.get(watcher)?.delete(path) !== true) return false;
     this.#dropFromPath(path, watcher);
@@ -75,15 +85,18 @@ export class WatchTable {
   }
 
   /**
-   * Like real servers, this accepts the watch of any client on the path. Without one, the client's mode on the path
-   * decides.
+   * Implements checkWatches. As on real servers, it returns true if any client watches the path, not just `watcher`.
+   * Otherwise it returns true only if the mode that is recorded for `watcher` on this path is recursive.
    */
   contains(path: string, watcher: Watcher): boolean {
     if (this.#watchers.has(path)) return true;
     return this.#modeOf(path, watcher) === 'recursive';
   }
 
-  /** Notifies all watchers except those in `informed`, and removes watches that fire once. */
+  /**
+   * Sends an event to the watchers of a path, except those in `informed`, and removes the one-time watches. Returns all
+   * watchers whose watch was triggered.
+   */
   trigger(
     type: EventType,
     path: string,
@@ -101,7 +114,7 @@ export class WatchTable {
 
   #take(type: EventType, path: string, watcher: Watcher, notified: Set<Watcher>): void {
     const mode = this.#modeOf(path, watcher);
-    // A recursive watch receives the events of the children instead.
+    // A recursive watch gets no 'children' event, because it gets a created or deleted event for the child itself.
     if (mode === 'recursive' && type === 'children') return;
     notified.add(watcher);
     if (mode !== 'once') return;

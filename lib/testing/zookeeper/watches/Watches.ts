@@ -4,7 +4,7 @@ import { type Watcher, WatchTable } from './WatchTable';
 
 /** The watches that a client had before it reconnected. */
 export interface KeptWatches {
-  /** The last transaction that the client has seen. */
+  /** The highest zxid that the client has seen. */
   readonly sinceZxid: bigint;
   readonly data: readonly string[];
   readonly exist: readonly string[];
@@ -13,16 +13,19 @@ export interface KeptWatches {
   readonly recursive: readonly string[];
 }
 
-/** The watches of all connections of one server. */
+/** The data watches and child watches of all clients of one server. */
 export class Watches {
   readonly data = new WatchTable();
   readonly children = new WatchTable();
 
-  /** Notifies watchers of a change, in the order of real servers: first those of the node, then those of its parent. */
+  /**
+   * Sends the watch events for a znode change in the same order as real servers: first to the watchers of the znode,
+   * then to the watchers of its parent.
+   */
   trigger({ type, path, acl, parentAcl }: TreeEvent): void {
     const informed = this.data.trigger(type, path, acl);
     if (type === 'changed') return;
-    // A client that watches data and children of a deleted node receives one event.
+    // A client with both a data watch and a child watch on a deleted znode receives only one event.
     if (type === 'deleted') this.children.trigger(type, path, acl, informed);
     this.children.trigger('children', parentOf(path) || '/', parentAcl);
   }
@@ -37,7 +40,10 @@ export class Watches {
     this.children.add(path, watcher, mode);
   }
 
-  /** Sends events that the client has missed, and restores the other watches. */
+  /**
+   * Restores a reconnected client's watches. If a watched znode changed while the client was away, the event is sent
+   * immediately instead.
+   */
   restore(kept: KeptWatches, tree: DataTree, watcher: Watcher): void {
     for (const path of kept.data) {
       const node = tree.find(path);

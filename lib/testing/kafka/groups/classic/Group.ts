@@ -9,7 +9,7 @@ import { electProtocol, Roster } from './Roster';
 
 export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead';
 
-/** The states from which each state can be reached. */
+/** For each group state, the states from which a transition to it is allowed. */
 const PREVIOUS: Readonly<Record<GroupState, readonly GroupState[]>> = {
   Empty: ['PreparingRebalance'],
   PreparingRebalance: ['Empty', 'Stable', 'CompletingRebalance'],
@@ -20,19 +20,26 @@ const PREVIOUS: Readonly<Record<GroupState, readonly GroupState[]>> = {
 
 export interface GroupOptions {
   readonly traits: GroupTraits;
-  /** Draws member ids. */
+  /** Used to generate member ids. */
   readonly random: RandomNumbers;
-  /** How long a new group waits for more members after the first one. */
+  /** Returns how long a new group waits for more members after the first member has joined, in milliseconds. */
   readonly initialDelayMs: () => number;
-  /** Leader epoch of the group's partition of the offsets topic. The group belongs to the leader of this epoch. */
+  /**
+   * The leader epoch of the group's partition of __consumer_offsets. The leader in this epoch coordinates the group.
+   */
   readonly leaderEpoch: number;
-  /** False if that epoch is over, or while the partition has no leader: then no member's session expires. */
+  /**
+   * Returns true if the group's partition of __consumer_offsets has a leader and is still in the group's `leaderEpoch`.
+   * While it returns false, member sessions do not expire.
+   */
   readonly isServed: (group: Group) => boolean;
-  /** The group as the previous coordinator stored it. */
+  /** The state to restore the group from, as stored by the previous coordinator. */
   readonly stored?: StoredGroup | undefined;
 }
 
-/** The state machine of one classic group. The rules of each request are in the file of that request, such as joinGroup.ts. */
+/**
+ * The state machine of a classic group. The validation of each request is in that request's file, such as joinGroup.ts.
+ */
 export class Group {
   readonly type = 'classic';
   readonly id: string;
@@ -47,7 +54,7 @@ export class Group {
   #protocolName: string | null = null;
   #stored: StoredGroup | undefined;
   readonly #joinWait = new JoinWait();
-  /** Limits the wait for SyncGroup. */
+  /** The timeout within which all members must send SyncGroup. */
   readonly #syncDeadline = new Deadline();
   /** Members of this generation that have not sent SyncGroup. */
   readonly #pendingSyncs = new Set<GroupMember>();
@@ -77,15 +84,17 @@ export class Group {
     return this.#protocolName;
   }
 
-  /** What another broker finds when it takes over: the last complete generation. */
+  /**
+   * The last completed generation, from which a new coordinator would restore the group. Undefined if there is none.
+   */
   get stored(): StoredGroup | undefined {
     return this.#stored;
   }
 
-  /** Adds a member to the next generation. */
+  /** Adds a new member and starts a rebalance. */
   add(member: GroupMember): void {
     if (this.roster.size === 0) this.#protocolType = member.protocolType;
-    // Only members after the first one extend the initial delay.
+    // Each member that joins a new group after the first member extends the initial rebalance delay.
     if (this.#state === 'PreparingRebalance' && this.#generationId === 0) this.#joinWait.memberJoined();
     this.roster.add(member);
     const { newMemberTimeoutMs } = this.traits;
@@ -97,7 +106,9 @@ export class Group {
     member.keepAlive(this.#expire);
   }
 
-  /** Makes all members join again. Does nothing if a rebalance is already being prepared. */
+  /**
+   * Starts a rebalance, in which all members must rejoin. Does nothing if the group is already in PreparingRebalance.
+   */
   rebalance(): void {
     if (this.#state === 'PreparingRebalance' || this.#state === 'Dead') return;
     const wasEmpty = this.#state === 'Empty';
@@ -125,7 +136,9 @@ export class Group {
     }
   }
 
-  /** Applies the leader's assignment. Members that it leaves out get an empty one. */
+  /**
+   * Applies the leader's assignment and makes the group stable. A member that is not listed gets an empty assignment.
+   */
   stabilize(assignments: readonly { readonly memberId: string; readonly assignment: Buffer }[]): void {
     const byId = new Map(assignments.map(({ memberId, assignment }) => [memberId, assignment]));
     for (const member of this.roster.all) member.assignment = byId.get(member.id) ?? NO_BYTES;
@@ -134,7 +147,7 @@ export class Group {
     for (const member of this.roster.all) this.#respondToSync(member, synced(this, member));
   }
 
-  /** Notes that the member has sent SyncGroup. */
+  /** Records that the member has sent SyncGroup. */
   synced(member: GroupMember): void {
     this.#pendingSyncs.delete(member);
     if (this.#pendingSyncs.size === 0) this.#syncDeadline.stop();
@@ -148,12 +161,12 @@ export class Group {
     else this.rebalance();
   }
 
-  /** Stores the group as it is now for the next coordinator. */
+  /** Saves a snapshot of the group, from which a new coordinator can restore it. */
   store(): void {
     this.#stored = store(this);
   }
 
-  /** Ends the requests that wait for other members: their senders have to join again. */
+  /** Responds to all pending JoinGroup and SyncGroup requests with REBALANCE_IN_PROGRESS, so that members rejoin. */
   interrupt(): void {
     for (const member of this.roster.all) {
       if (member.isJoining && !member.isNew) this.keepAlive(member);
@@ -162,7 +175,10 @@ export class Group {
     }
   }
 
-  /** The leader epoch has changed: members that wait for a response have to find the new coordinator. */
+  /**
+   * Shuts the group down after a coordinator change. Pending JoinGroup and SyncGroup requests get NOT_COORDINATOR, so
+   * that their senders look up the new coordinator.
+   */
   unload(): void {
     for (const member of this.roster.all) {
       member.respondToJoin(refusedJoin(this.traits, member.id, NOT_COORDINATOR));
@@ -171,7 +187,7 @@ export class Group {
     this.end();
   }
 
-  /** Stops all timers; requests that wait get no response. */
+  /** Stops all timers and marks the group as dead. Pending requests get no response. */
   end(): void {
     this.#joinWait.stop();
     this.#syncDeadline.stop();
@@ -189,7 +205,8 @@ export class Group {
       if (!member.isJoining && member.groupInstanceId === null) this.roster.remove(member);
     }
     if (!this.roster.electJoinedLeader() && this.roster.size > 0) {
-      // Only static members are left, and none has joined again: they have until their sessions expire.
+      // Only static members are left, and none of them has rejoined. Keep waiting until one rejoins or their sessions
+      // expire.
       this.#joinWait.start(this.roster.rebalanceTimeoutMs, this.#completeJoin);
       return;
     }

@@ -11,29 +11,32 @@ export interface GroupProtocol {
   readonly metadata: Buffer;
 }
 
-/** What a member says about itself when it joins. */
+/** The fields of a JoinGroup request that describe the member. */
 export interface MemberTraits {
-  /** group.instance.id of a static member (KIP-345); null for a dynamic one. */
+  /** The group.instance.id of a static member (KIP-345), or null for a dynamic member. */
   readonly groupInstanceId: string | null;
   readonly clientId: string | null;
   readonly clientHost: string;
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
   readonly protocolType: string;
-  /** In order of preference. */
+  /** The assignment strategies that the member supports, in order of preference. */
   readonly protocols: readonly GroupProtocol[];
 }
 
 export interface JoinRequest extends MemberTraits {
-  /** "" for a member that has none yet. */
+  /** The member id, or "" if the member has not been given an id yet. */
   readonly memberId: string;
-  /** A new member is refused with its new id, and joins again with it. */
+  /** True if a member without an id gets MEMBER_ID_REQUIRED with a new id, and must then rejoin with that id. */
   readonly mustKnowMemberId: boolean;
-  /** A static leader that restarts is told that it is the leader, and that there is nothing to assign. */
+  /**
+   * True if the request version supports `skipAssignment`. A static leader that restarts can then be told that it is
+   * still the leader, but must not compute a new assignment.
+   */
   readonly canSkipAssignment: boolean;
 }
 
-/** One member of a group, with its JoinGroup and SyncGroup requests that are waiting for a response. */
+/** A member of a classic group, including its pending JoinGroup and SyncGroup requests. */
 export class GroupMember {
   id: string;
   readonly groupInstanceId: string | null;
@@ -43,7 +46,7 @@ export class GroupMember {
   sessionTimeoutMs = 0;
   rebalanceTimeoutMs = 0;
   assignment: Buffer = NO_BYTES;
-  /** True until the member receives its id: before that, it cannot send heartbeats. */
+  /** True until the member's first JoinGroup has completed. Until then, the member cannot send heartbeats. */
   isNew = true;
   #protocols: readonly GroupProtocol[] = [];
   readonly #session = new Deadline();
@@ -93,7 +96,10 @@ export class GroupMember {
     });
   }
 
-  /** Resolves when the group has a new generation; with null if a later JoinGroup replaces this one. */
+  /**
+   * Resolves with the JoinGroup result when the group starts a new generation. Resolves with null if the member sends
+   * another JoinGroup first.
+   */
   awaitJoin(): Promise<JoinResult | null> {
     this.#respondToJoin?.(null);
     return new Promise((resolve) => (this.#respondToJoin = resolve));
@@ -104,7 +110,10 @@ export class GroupMember {
     this.#respondToJoin = null;
   }
 
-  /** Resolves when the leader has assigned the partitions; with null if a later SyncGroup replaces this one. */
+  /**
+   * Resolves with the SyncGroup result when the leader has sent the assignment. Resolves with null if the member sends
+   * another SyncGroup first.
+   */
   awaitSync(): Promise<SyncResult | null> {
     this.#respondToSync?.(null);
     return new Promise((resolve) => (this.#respondToSync = resolve));
@@ -123,7 +132,7 @@ export class GroupMember {
     });
   }
 
-  /** Stops the session timeout and ends waiting requests without a response. */
+  /** Stops the session timeout and drops the member's pending requests without a response. */
   end(): void {
     this.#session.stop();
     this.respondToJoin(null);

@@ -1,32 +1,46 @@
 import type { Generation } from '../../protocol/Generation';
 
-/** How the group coordinators of Kafka's releases differ. */
+/** The behaviors of the group coordinator that differ between Kafka releases. */
 export interface GroupTraits {
-  /** If false, a group disappears with its last member, and a new group of that name starts with generation 1. */
+  /**
+   * True if a group still exists after its last member has left. If false, the group is deleted, and a new group of
+   * that name starts again at generation 1.
+   */
   readonly keepsEmptyGroups: boolean;
-  /** Offsets last while the group has members, and expire together after the last one has left (KIP-211). */
+  /** True if offsets are retained while the group has members, and expire together once it is empty (KIP-211). */
   readonly keepsOffsetsInUse: boolean;
-  /** Null metadata of a committed offset is returned as null, not as "". */
+  /** True if null metadata of a committed offset is returned as null rather than as "". */
   readonly keepsNullMetadata: boolean;
-  /** A new group waits group.initial.rebalance.delay.ms for more members. */
+  /** True if a new group waits for group.initial.rebalance.delay.ms so that more members can join. */
   readonly delaysFirstGeneration: boolean;
-  /** The name that tools see while the group waits for the leader's assignment. */
+  /** The name under which the group's state is reported while the group waits for the leader's assignment. */
   readonly nameOfCompleting: 'AwaitingSync' | 'CompletingRebalance';
-  /** All requests of members refuse the empty group id, not only JoinGroup. */
+  /** True if SyncGroup, Heartbeat and LeaveGroup reject an empty group id. JoinGroup always rejects it. */
   readonly refusesEmptyId: boolean;
-  /** The generation in the response of a JoinGroup that is refused. */
+  /** The generation id in a JoinGroup error response. */
   readonly refusedGeneration: number;
-  /** After JoinGroup, heartbeats succeed, and members that send no SyncGroup are removed. */
+  /**
+   * True if the coordinator removes members that do not send SyncGroup in time after JoinGroup. Such a coordinator also
+   * responds to heartbeats without an error while it waits for SyncGroup.
+   */
   readonly awaitsSync: boolean;
-  /** How long a member without an id may wait for the response to JoinGroup; null for no limit. */
+  /** How long a new member may wait for its first JoinGroup response before it is removed, or null for no limit. */
   readonly newMemberTimeoutMs: number | null;
-  /** Until the group is stable, every heartbeat reports the rebalance, even that of an unknown member. */
+  /**
+   * True if a heartbeat from an unknown member gets REBALANCE_IN_PROGRESS rather than UNKNOWN_MEMBER_ID while the group
+   * is not stable.
+   */
   readonly hidesUnknownMembers: boolean;
-  /** The first member must also name a protocol type and a protocol; otherwise an empty list is a server error. */
+  /**
+   * True if the coordinator checks that the first member of a group names a protocol type and at least one protocol. If
+   * false, an empty protocol list causes UNKNOWN_SERVER_ERROR.
+   */
   readonly checksFirstMember: boolean;
-  /** A commit of an unknown member is refused as such, even while the group waits for SyncGroup. */
+  /**
+   * True if an offset commit from an unknown member gets UNKNOWN_MEMBER_ID even while the group waits for SyncGroup.
+   */
   readonly checksMemberFirst: boolean;
-  /** During a rebalance, the members are described with their previous assignments. */
+  /** True if DescribeGroups reports the members' previous assignments during a rebalance, rather than empty ones. */
   readonly describesOldAssignments: boolean;
 }
 
@@ -67,7 +81,10 @@ const KAFKA_3_9: GroupTraits = {
   checksMemberFirst: true,
 };
 
-/** 0.8 has committed offsets, but no members. */
+/**
+ * The coordinator behavior of each Kafka release. Kafka 0.8 reuses the entry of 0.9, although its coordinator only
+ * stores offsets and has no group membership.
+ */
 export const GROUP_TRAITS: Readonly<Record<Generation, GroupTraits>> = {
   '0.8': KAFKA_0_9,
   '0.9': KAFKA_0_9,

@@ -2,18 +2,18 @@ import { FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID } from '../../protocol/errorCodes
 import { Deadline } from '../../../util/Deadline';
 import type { GroupMember, GroupProtocol, MemberTraits } from './GroupMember';
 
-/** How a member identifies itself in its requests. */
+/** The fields with which a request identifies a group member. */
 export interface MemberIdentity {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
 }
 
-/** The members of a group, and the member ids that were assigned but not used yet. */
+/** The members of a classic group, and the member ids that have been handed out but not yet used to join. */
 export class Roster {
   readonly #members = new Map<string, GroupMember>();
-  /** Member ids by group.instance.id. */
+  /** Maps the group.instance.id of each static member to its member id. */
   readonly #staticIds = new Map<string, string>();
-  /** Ids that were assigned with MEMBER_ID_REQUIRED, and with which nobody has joined yet. */
+  /** Member ids that were handed out with MEMBER_ID_REQUIRED and not yet used to join, each with its expiry timer. */
   readonly #pending = new Map<string, Deadline>();
   #leader: string | null = null;
 
@@ -37,7 +37,7 @@ export class Roster {
     return this.#staticIds.get(groupInstanceId);
   }
 
-  /** The error code for a client that is not a member of the group; null for a member. */
+  /** Returns null if the identity belongs to a current member, and otherwise the error code for the response. */
   refusal({ memberId, groupInstanceId }: MemberIdentity): number | null {
     if (groupInstanceId !== null) {
       const current = this.idOfStatic(groupInstanceId);
@@ -47,7 +47,7 @@ export class Roster {
     return this.get(memberId) === undefined ? UNKNOWN_MEMBER_ID : null;
   }
 
-  /** The first member becomes the leader. */
+  /** Adds a member. The first member becomes the group leader. */
   add(member: GroupMember): void {
     this.dropPending(member.id);
     this.#members.set(member.id, member);
@@ -55,7 +55,7 @@ export class Roster {
     this.#leader ??= member.id;
   }
 
-  /** If the leader is removed, the oldest remaining member becomes the leader. */
+  /** Removes a member. If it was the group leader, the oldest remaining member becomes the leader. */
   remove(member: GroupMember): void {
     member.end();
     this.#members.delete(member.id);
@@ -63,7 +63,7 @@ export class Roster {
     if (this.#leader === member.id) this.#leader = this.all[0]?.id ?? null;
   }
 
-  /** Gives a new id to a static member that has restarted. */
+  /** Changes the member id of a static member that has restarted. */
   rename(member: GroupMember, id: string): void {
     this.#members.delete(member.id);
     if (this.#leader === member.id) this.#leader = id;
@@ -72,7 +72,10 @@ export class Roster {
     if (member.groupInstanceId !== null) this.#staticIds.set(member.groupInstanceId, id);
   }
 
-  /** Forgets the id after `timeoutMs`, and then calls `forgotten`. */
+  /**
+   * Records a member id that has been handed out. If no member joins with the id within `timeoutMs`, the id is
+   * discarded and `forgotten` is called.
+   */
   addPending(id: string, timeoutMs: number, forgotten: () => void): void {
     const deadline = new Deadline();
     this.#pending.set(id, deadline);
@@ -95,7 +98,10 @@ export class Roster {
     return this.#pending.size === 0 && this.all.every(({ isJoining }) => isJoining);
   }
 
-  /** Replaces a leader that has not joined again. Returns false if no member has joined. */
+  /**
+   * Ensures that the group leader is a member that has rejoined, and picks a new leader if necessary. Returns false if
+   * no member has rejoined.
+   */
   electJoinedLeader(): boolean {
     if (this.#leader === null) return false;
     if (this.#members.get(this.#leader)?.isJoining === true) return true;
@@ -109,7 +115,7 @@ export class Roster {
     return Math.max(0, ...this.all.map(({ rebalanceTimeoutMs }) => rebalanceTimeoutMs));
   }
 
-  /** True if all members support at least one of the protocols. */
+  /** Returns true if at least one of the given protocols is supported by every member. */
   supportsAny(protocols: readonly GroupProtocol[]): boolean {
     return protocols.some(({ name }) => isSupportedByAll(this.all, name));
   }
@@ -123,7 +129,10 @@ export class Roster {
 
 type Voters = readonly Pick<MemberTraits, 'protocols'>[];
 
-/** Each member votes for its preferred protocol among those that all members support. */
+/**
+ * Picks the group's assignment protocol by vote. Each member votes for its favorite among the protocols that all
+ * members support.
+ */
 export function electProtocol(members: Voters): string {
   const votes = new Map<string, number>();
   for (const { protocols } of members) {

@@ -12,7 +12,7 @@ export interface JoinResult {
   readonly leader: string;
   readonly skipAssignment: boolean;
   readonly memberId: string;
-  /** Empty for all but the leader. */
+  /** The members of the group with their subscriptions. Only the group leader receives them; for others it is empty. */
   readonly members: readonly {
     readonly memberId: string;
     readonly groupInstanceId: string | null;
@@ -41,7 +41,7 @@ export function refusedJoin(traits: GroupTraits, memberId: string, errorCode: nu
   };
 }
 
-/** The group's current generation, as the member sees it: only the leader receives the list of members. */
+/** Builds a successful JoinGroup response for the current generation. Only the leader receives the list of members. */
 export function joined(group: Group, memberId: string): JoinResult {
   const { generationId, protocolType, protocolName, roster } = group;
   const members = memberId === roster.leader ? roster.all : [];
@@ -65,7 +65,7 @@ export function refusedSync(errorCode: number): SyncResult {
   return { errorCode, protocolType: null, protocolName: null, assignment: NO_BYTES };
 }
 
-/** What the leader has assigned to the member. */
+/** Builds a successful SyncGroup response with the member's assignment. */
 export function synced({ protocolType, protocolName }: Group, { assignment }: GroupMember): SyncResult {
   return { errorCode: NONE, protocolType, protocolName, assignment };
 }

@@ -1,20 +1,23 @@
 import type { Group } from './Group';
 import type { GroupMember, MemberTraits } from './GroupMember';
 
-/** What the offsets topic keeps of a member. */
+/** The state of a group member that a real broker would persist in __consumer_offsets. */
 export interface StoredMember extends MemberTraits {
   readonly id: string;
   readonly assignment: Buffer;
 }
 
-/** What the offsets topic keeps of a group for the next broker that coordinates it. */
+/**
+ * The state of a group that a real broker would persist in __consumer_offsets. A new coordinator restores the group
+ * from it.
+ */
 export interface StoredGroup {
-  /** When it was stored, in milliseconds since 1970. */
+  /** The time at which this state was stored, in milliseconds since 1970. */
   readonly timestamp: number;
   readonly generationId: number;
   readonly protocolType: string | null;
   readonly protocolName: string | null;
-  /** The leader comes first. */
+  /** The members, with the group leader first. */
   readonly members: readonly StoredMember[];
 }
 
@@ -31,7 +34,7 @@ export function store(group: Group): StoredGroup {
   };
 }
 
-/** Of the member's protocols, only the one that the group has chosen is kept. */
+/** Returns the state to persist for a member. Only the protocol that the group has chosen is included. */
 function storeMember(member: GroupMember, protocolName: string): StoredMember {
   return {
     id: member.id,

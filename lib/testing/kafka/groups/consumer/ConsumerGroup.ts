@@ -10,20 +10,27 @@ import { Refusal } from './Refusal';
 
 export interface ConsumerGroupOptions {
   readonly cluster: Pick<KafkaState, 'topics' | 'property'>;
-  /** Leader epoch of the group's partition of the offsets topic. */
+  /** The leader epoch of the group's partition of __consumer_offsets. */
   readonly leaderEpoch: number;
-  /** False if that epoch is over, or while the partition has no leader: then no member is removed. */
+  /**
+   * Returns true if the group's partition of __consumer_offsets has a leader and is still in the group's `leaderEpoch`.
+   * While it returns false, members are not removed on timeouts.
+   */
   readonly isServed: (group: ConsumerGroup) => boolean;
-  /** Replaces the group with a classic one, in which all members have to join again. */
+  /** Replaces the group with a classic group, and makes all members rejoin. */
   readonly downgrade: (group: ConsumerGroup) => void;
-  /** The generation and the members of the classic group that it continues. */
+  /**
+   * The initial group epoch. If a classic group is being converted, `epoch` and `members` are its generation id and its
+   * members. Otherwise they are 0 and an empty list.
+   */
   readonly epoch: number;
   readonly members: readonly ConsumerMember[];
 }
 
 /**
- * A group of the protocol of KIP-848. Each change raises its epoch. The next request of any member then computes the
- * targets of all, and each member moves towards its own with its own requests.
+ * A group that uses the consumer protocol (KIP-848). Each change of members or subscriptions increments the group
+ * epoch. The next request from any member then triggers the computation of a new target assignment for all members.
+ * Each member converges on its target independently, through its own requests.
  */
 export class ConsumerGroup {
   readonly type = 'consumer';
@@ -34,7 +41,7 @@ export class ConsumerGroup {
   #leaderEpoch: number;
   #epoch: number;
   #targetEpoch: number;
-  /** The subscribed topics, as they were when the epoch began. */
+  /** A snapshot of the subscribed topics, taken when the current group epoch began. */
   #topics: readonly SubscribedTopic[] = [];
 
   constructor(id: string, options: ConsumerGroupOptions) {
@@ -60,7 +67,7 @@ export class ConsumerGroup {
     return this.#epoch;
   }
 
-  /** The epoch for which the members' targets were computed. */
+  /** The group epoch for which the target assignment was computed. */
   get targetEpoch(): number {
     return this.#targetEpoch;
   }
@@ -78,14 +85,16 @@ export class ConsumerGroup {
     return consumerSettings(this.#options.cluster);
   }
 
-  /** The one that most members ask for. */
+  /** The server-side assignor that the most members have requested. */
   get assignor(): AssignorName {
     const votes = (name: AssignorName): number =>
       this.members.filter(({ assignor }) => assignor === name).length;
     return this.settings.assignors.reduce((best, name) => (votes(name) > votes(best) ? name : best));
   }
 
-  /** The partitions that members have, or have yet to release. */
+  /**
+   * The partitions that are assigned to a member, or that a member has been told to revoke but has not released yet.
+   */
   get held(): Partitions {
     return new Set(this.members.flatMap(({ assigned, revoked }) => [...assigned, ...revoked]));
   }
@@ -103,7 +112,7 @@ export class ConsumerGroup {
     return instanceId === null ? undefined : this.members.find((member) => member.instanceId === instanceId);
   }
 
-  /** The member that a request comes from. */
+  /** Returns the member that sent a request, or an error if that member is unknown or has been fenced. */
   identify({ memberId, groupInstanceId }: MemberIdentity): ConsumerMember | Refusal {
     const member = groupInstanceId === null ? this.get(memberId) : this.staticMember(groupInstanceId);
     if (member === undefined) {
@@ -125,7 +134,10 @@ export class ConsumerGroup {
     );
   }
 
-  /** The successor of a static member gets its partitions and its target. */
+  /**
+   * Gives a static member's state, including its current and target assignment, to the new member id with which that
+   * instance has rejoined.
+   */
   handOver(member: ConsumerMember, successorId: string): void {
     member.stopDeadlines();
     this.#members.delete(member.id);
@@ -136,10 +148,10 @@ export class ConsumerGroup {
   }
 
   /**
-   * Adds the member if it is new, and lets it take its next step.
-   *
-   * @param topics - its subscription from now on
-   * @param owned - what it says it has; null if it does not say
+   * Processes a heartbeat or join. Adds the member if it is new, recomputes the target assignment if necessary, and
+   * moves the member one step closer to its target.
+   * @param topics - the member's new subscription
+   * @param owned - the partitions that the member reports as owned, or null if the request does not report them
    */
   update(member: ConsumerMember, topics: ReadonlySet<string>, owned: Partitions | null): void {
     const hasOtherTopics = !areSame(topics, member.topics);
@@ -162,7 +174,7 @@ export class ConsumerGroup {
     });
   }
 
-  /** Their partitions are free at once. */
+  /** Removes members from the group. Their partitions can be reassigned immediately. */
   remove(members: readonly ConsumerMember[]): void {
     if (members.length === 0) return;
     for (const member of members) {
@@ -173,7 +185,7 @@ export class ConsumerGroup {
     else this.#beginEpoch();
   }
 
-  /** A new coordinator knows all that the previous one knew, except how much time the members have left. */
+  /** Moves the group to a new coordinator. The group keeps all of its state, but the members' timeouts start over. */
   moveTo(leaderEpoch: number): void {
     this.#leaderEpoch = leaderEpoch;
     for (const member of this.members) {
@@ -208,7 +220,10 @@ export class ConsumerGroup {
     this.#targetEpoch = this.#epoch;
   }
 
-  /** Classic members have the deadline for their next join instead. */
+  /**
+   * Starts the timeout within which a member must release its revoked partitions, or stops it if there are none.
+   * Classic members do not get this timeout, because they have a timeout for rejoining instead.
+   */
   #awaitRelease(member: ConsumerMember): void {
     if (member.revoked.size > 0 && member.classic === null) {
       this.removeAfter(member, 'release', member.rebalanceTimeoutMs);

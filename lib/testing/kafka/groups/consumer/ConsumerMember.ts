@@ -4,19 +4,20 @@ import type { GroupProtocol } from '../classic/GroupMember';
 import { NO_PARTITIONS, type Partitions } from './Partitions';
 
 /**
- * - `stable`: it has its target of the epoch that it is in.
- * - `revoking`: it must release partitions before it gets a new epoch or more partitions.
- * - `waiting`: another member still has a part of its target.
+ * How far a member has converged on its target assignment:
+ * - `stable`: the member has all the partitions of its target for its current epoch.
+ * - `revoking`: the member must release partitions before it gets a new epoch or more partitions.
+ * - `waiting`: some partitions of the member's target are still owned by another member.
  */
 type MemberState = 'stable' | 'revoking' | 'waiting';
 
-/** What a member that uses JoinGroup has said about itself. */
+/** The settings that a classic member sent in its JoinGroup request. */
 export interface ClassicTraits {
   readonly sessionTimeoutMs: number;
   readonly protocols: readonly [GroupProtocol, ...GroupProtocol[]];
 }
 
-/** A member of a group of the protocol of KIP-848, on its way from what it has to what it should have. */
+/** A member of a KIP-848 group. It tracks the member's progress from its current to its target assignment. */
 export class ConsumerMember {
   id: string;
   instanceId: string | null = null;
@@ -26,19 +27,21 @@ export class ConsumerMember {
   rebalanceTimeoutMs = -1;
   topics: ReadonlySet<string> = new Set();
   assignor: AssignorName | null = null;
-  /** Null if it uses ConsumerGroupHeartbeat. */
+  /** The member's JoinGroup settings if it uses the classic protocol, or null if it uses ConsumerGroupHeartbeat. */
   classic: ClassicTraits | null = null;
   epoch = 0;
-  /** Still accepted, since the response with the current epoch may have been lost. */
+  /** The previous member epoch. It is still accepted, because the response with the new epoch may have been lost. */
   previousEpoch = -1;
   state: MemberState = 'stable';
-  /** What the assignor has chosen for it. */
+  /** The target assignment: the partitions that the assignor has chosen for this member. */
   target = NO_PARTITIONS;
-  /** What it may use now. */
+  /** The partitions that the member may consume now. */
   assigned = NO_PARTITIONS;
-  /** What it has to release. */
+  /** The partitions that the member has been told to give up, but has not released yet. */
   revoked = NO_PARTITIONS;
-  /** The member is removed when one of them passes. `join` and `sync` are for classic members. */
+  /**
+   * The member's timeouts. If any of them expires, the member is removed. Only classic members use `join` and `sync`.
+   */
   readonly deadlines = {
     session: new Deadline(),
     release: new Deadline(),
@@ -55,10 +58,10 @@ export class ConsumerMember {
   }
 
   /**
-   * Takes the next step towards the target. Returns false if there is none to take.
-   *
-   * @param owned - what the member says it has; null if it does not say
-   * @param held - gives the partitions that any member has, or has yet to release
+   * Moves the member one step closer to its target assignment. Returns false if the member has already reached its
+   * target, or must first release partitions.
+   * @param owned - the partitions that the member reports as owned, or null if the request does not report them
+   * @param held - returns the partitions that are assigned to any member or have not been released yet
    */
   advance(targetEpoch: number, owned: Partitions | null, held: () => Partitions): boolean {
     const ownsAny = (partitions: Partitions): boolean =>
@@ -69,7 +72,7 @@ export class ConsumerMember {
     const surplus = new Set([...this.assigned].filter((key) => !this.target.has(key)));
     this.previousEpoch = this.epoch;
     if (ownsAny(surplus)) {
-      // A release is answered with a new epoch, even if the next release follows at once.
+      // A member that has completed a revocation gets a new epoch, even if it must now revoke more partitions.
       if (this.state === 'revoking') this.epoch += 1;
       this.#enter('revoking', kept, surplus);
       return true;

@@ -1,7 +1,10 @@
 import type { PartitionsOfTopic } from '../../../../kafka/protocol/consumerGroupHeartbeat';
 import type { KafkaState } from '../../cluster/KafkaState';
 
-/** Partitions as "topic id:number". A topic that is created again has other partitions. */
+/**
+ * A set of partitions, each written as "<topic id>:<partition>". Because topic ids are used, the partitions of a
+ * recreated topic differ from those of the deleted topic.
+ */
 export type Partitions = ReadonlySet<string>;
 
 type Topics = KafkaState['topics'];
@@ -27,7 +30,7 @@ export function byTopicId(partitions: Partitions): PartitionsOfTopic[] {
   return Array.from(byId, ([topicId, numbers]) => ({ topicId, partitions: numbers.sort((a, b) => a - b) }));
 }
 
-/** Leaves out topics that no longer exist. */
+/** Groups partitions by topic and adds the topic names. Topics that no longer exist are omitted. */
 export function byTopicName(
   partitions: Partitions,
   topics: Topics,
@@ -39,7 +42,7 @@ export function byTopicName(
   });
 }
 
-/** Leaves out topics that do not exist. */
+/** Converts partitions that are listed by topic name into a `Partitions` set. Unknown topics are omitted. */
 export function partitionsNamed(
   named: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
   topics: Topics,

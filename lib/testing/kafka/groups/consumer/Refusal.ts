@@ -1,4 +1,4 @@
-/** Why a coordinator refuses a request. The wording differs from Kafka's. */
+/** An error code and message with which the coordinator rejects a request. The messages differ from real Kafka's. */
 export class Refusal {
   readonly errorCode: number;
   readonly errorMessage: string | null;

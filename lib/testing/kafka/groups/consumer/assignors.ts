@@ -6,7 +6,7 @@ export interface Subscriber {
   readonly id: string;
   readonly instanceId: string | null;
   readonly topics: ReadonlySet<string>;
-  /** What the last assignment gave it. */
+  /** The partitions that the previous target assignment gave to this member. */
   readonly target: Partitions;
 }
 
@@ -17,7 +17,7 @@ export interface SubscribedTopic {
   readonly partitionCount: number;
 }
 
-/** A member's part of an assignment. */
+/** The partitions that an assignor gives to one member. */
 interface Share<M> {
   readonly member: M;
   readonly partitions: string[];
@@ -30,7 +30,10 @@ type Assignor = <M extends Subscriber>(
 
 const INITIAL_BUCKETS = 16;
 
-/** Divides each topic into consecutive ranges. Static members come first, so that a restart keeps their place. */
+/**
+ * The range assignor, which gives each subscriber a contiguous range of each topic's partitions. Static members are
+ * sorted first, by instance id, so that they keep their range after a restart.
+ */
 const range: Assignor = (members, topics) => {
   const placeOf = ({ id, instanceId }: Subscriber): string =>
     instanceId === null ? `1${id}` : `0${instanceId}`;
@@ -45,7 +48,7 @@ const range: Assignor = (members, topics) => {
   return shares;
 };
 
-/** Gives all members about the same number of partitions, and moves few. */
+/** The uniform assignor, which gives all members about the same number of partitions and moves as few as it can. */
 const uniform: Assignor = (members, topics) => {
   const shares = emptyShares(inHashOrder(members));
   const [first] = members;
@@ -55,10 +58,13 @@ const uniform: Assignor = (members, topics) => {
   return shares;
 };
 
-/** By the names that members ask for. */
+/** The server-side assignors, keyed by the name with which members request them. */
 export const ASSIGNORS: Readonly<Record<AssignorName, Assignor>> = { uniform, range };
 
-/** For equal subscriptions. Each member keeps its lowest partitions, up to its quota. */
+/**
+ * Distributes partitions when all members have the same subscription. Each member keeps its lowest previous partitions
+ * up to its quota, and the remaining partitions go to members that are below their quota.
+ */
 function fillQuotas(shares: readonly Share<Subscriber>[], all: readonly string[]): void {
   const taken = new Set(shares.flatMap(({ member }) => [...member.target]));
   const free = all.filter((key) => !taken.has(key));
@@ -72,7 +78,10 @@ function fillQuotas(shares: readonly Share<Subscriber>[], all: readonly string[]
   }
 }
 
-/** For unequal subscriptions. It ends, because each move brings two members closer together. */
+/**
+ * Distributes partitions when the members' subscriptions differ, by repeatedly moving a partition to the subscriber
+ * with the fewest. The loop terminates because each move reduces the difference between two members.
+ */
 function balance(shares: readonly Share<Subscriber>[], topics: readonly SubscribedTopic[]): void {
   const places = topics.flatMap((topic) => {
     const readers = readersOf(topic, shares);
@@ -82,7 +91,7 @@ function balance(shares: readonly Share<Subscriber>[], topics: readonly Subscrib
       return { key, readers, owner };
     });
   });
-  // Free partitions come first: they may make moves unnecessary.
+  // Place the unassigned partitions first, because that may balance the group without moving any others.
   places.sort((a, b) => Number(a.owner !== undefined) - Number(b.owner !== undefined));
   for (let hasMoved = true; hasMoved;) {
     hasMoved = false;
@@ -98,7 +107,10 @@ function balance(shares: readonly Share<Subscriber>[], topics: readonly Subscrib
   }
 }
 
-/** Kafka's order, which decides who gets a partition more than the others. */
+/**
+ * Sorts members in the order in which Kafka iterates over them, which is that of a Java hash table. The order decides
+ * which members get an extra partition when the partitions do not divide evenly.
+ */
 function inHashOrder<M extends Subscriber>(members: readonly M[]): M[] {
   const ids = new HashOrder(INITIAL_BUCKETS);
   for (const { id } of members) ids.add(id);
@@ -118,7 +130,9 @@ function keysOf({ topicId, partitionCount }: SubscribedTopic): string[] {
   return Array.from({ length: partitionCount }, (_, partition) => keyOf(topicId, partition));
 }
 
-/** The first members get the remainder. */
+/**
+ * Returns how many partitions the member at `index` gets. If they do not divide evenly, the first members get one more.
+ */
 function quotaOf(index: number, members: number, partitions: number): number {
   return Math.floor(partitions / members) + Number(index < partitions % members);
 }

@@ -1,4 +1,7 @@
-/* The subscriptions and assignments that classic members exchange with a group of the protocol of KIP-848. */
+/**
+ * Encodes and decodes subscriptions and assignments in the classic consumer protocol's format. A KIP-848 group needs
+ * this for its classic members.
+ */
 import { ByteReader } from '../../../../kafka/protocol/encoding/ByteReader';
 import { ByteWriter } from '../../../../kafka/protocol/encoding/ByteWriter';
 import { field, struct } from '../../../../kafka/protocol/encoding/struct';
@@ -16,7 +19,7 @@ import type { ConsumerGroup } from './ConsumerGroup';
 import type { ConsumerMember } from './ConsumerMember';
 import { byTopicName, type Partitions } from './Partitions';
 
-/** Kafka reads a later version as this one. */
+/** The newest version of the subscription and assignment formats. Kafka parses any later version as this version. */
 const NEWEST = 3;
 
 const topicPartitions = array(struct({ topic: field(string), partitions: field(array(int32)) }));
@@ -31,12 +34,15 @@ const SUBSCRIPTION = struct({
 
 const ASSIGNMENT = struct({ assignedPartitions: field(topicPartitions), userData: field(nullableBytes) });
 
-/** Null if the bytes are malformed. */
+/** Decodes a member's subscription. Returns null if the bytes are malformed. */
 export function subscriptionIn(bytes: Buffer): ReturnType<typeof SUBSCRIPTION.read> | null {
   return read(SUBSCRIPTION, bytes);
 }
 
-/** Null if the bytes are malformed. A member that has no assignment yet has none at all. */
+/**
+ * Decodes a member's assignment. An empty buffer means that nothing has been assigned yet. Returns null if the bytes
+ * are malformed.
+ */
 export function assignmentIn(bytes: Buffer): ReturnType<typeof ASSIGNMENT.read> | null {
   return bytes.length === 0 ? { assignedPartitions: [], userData: null } : read(ASSIGNMENT, bytes);
 }
@@ -45,7 +51,7 @@ export function subscriptionBytes(topics: readonly string[]): Buffer {
   return written(SUBSCRIPTION, { topics, userData: null }, 0);
 }
 
-/** In the version of the member's subscription. */
+/** Encodes a member's assignment, in the same format version as the member's subscription. */
 export function assignmentBytes(
   group: ConsumerGroup,
   { classic }: ConsumerMember,

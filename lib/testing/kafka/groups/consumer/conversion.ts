@@ -1,4 +1,7 @@
-/* A group changes its type while it runs: with its first member of the protocol of KIP-848, and after its last one. */
+/**
+ * Converts a running group between the classic protocol and the consumer protocol (KIP-848). A group is upgraded when
+ * its first KIP-848 member joins, and downgraded when its last KIP-848 member leaves.
+ */
 import { consumerSettings } from '../../cluster/consumerSettings';
 import type { KafkaState } from '../../cluster/KafkaState';
 import { GROUP_ID_NOT_FOUND, UNKNOWN_SERVER_ERROR } from '../../protocol/errorCodes';
@@ -14,7 +17,11 @@ import { Refusal } from './Refusal';
 
 type Cluster = Pick<KafkaState, 'topics' | 'property'>;
 
-/** The members of a classic group, for its successor. Ends the requests that wait in it, even if the members are refused. */
+/**
+ * Converts the members of a classic group into members of a KIP-848 group, or returns the error that prevents the
+ * upgrade. Pending JoinGroup and SyncGroup requests get REBALANCE_IN_PROGRESS, even if a member then turns out not to
+ * be convertible.
+ */
 export function upgradedMembers(group: Group, cluster: Cluster): ConsumerMember[] | Refusal {
   const { canUpgrade, maxSize } = consumerSettings(cluster);
   if (!canUpgrade) return staysClassic(group, 'group.consumer.migration.policy forbids the upgrade');
@@ -37,7 +44,7 @@ function upgraded(classic: GroupMember, group: Group, { topics }: Cluster): Cons
   if ((assignment.userData?.length ?? 0) > 0)
     return staysClassic(group, `the assignment of ${classic.id} has user data`);
   const [first, ...others] = classic.protocols;
-  // Kafka fails like this while the members have not agreed on a protocol.
+  // Real Kafka also returns UNKNOWN_SERVER_ERROR if the members have not agreed on a protocol yet.
   if (protocolName === null || first === undefined || !classic.supports(protocolName)) {
     return new Refusal(UNKNOWN_SERVER_ERROR);
   }
@@ -61,7 +68,10 @@ function staysClassic({ id }: Group, reason: string): Refusal {
   return new Refusal(GROUP_ID_NOT_FOUND, `Group ${id} stays a classic group, because ${reason}.`);
 }
 
-/** The classic members as a stable classic group, in which each has its target. */
+/**
+ * Converts a KIP-848 group into the stored form of a stable classic group. Each classic member is assigned its target
+ * partitions, and all other members are omitted.
+ */
 export function downgraded(group: ConsumerGroup): StoredGroup {
   const { epoch, protocolType } = group;
   const members = group.members.flatMap((member) => {

@@ -1,19 +1,24 @@
 const HASH_BITS = 13;
 const MIN_COPY_BYTES = 4;
-/** lz4 requires that the last bytes are literals, and that no copy starts in the last twelve. */
+/**
+ * The lz4 format requires that no match starts in the last 12 bytes of a block, and that the last 5 bytes are literals.
+ */
 const TAIL_BYTES = 12;
 const LAST_LITERALS_BYTES = 5;
 const NO_PLACE = -1;
 
-/** Finds repetitions in a block of at most 64 KiB. It looks only at the last place with the same hash. */
+/**
+ * Finds repeated byte sequences ("copies", or matches) in a block of at most 64 KiB, for the lz4 and snappy
+ * compressors. For each position, it only considers the most recent earlier position with the same hash.
+ */
 export class Copies {
-  /** The last position of each hash of four bytes. */
+  /** Maps the hash of four bytes to the last position at which that hash was seen. */
   readonly #places = new Int32Array(1 << HASH_BITS).fill(NO_PLACE);
   readonly #block: Buffer;
   #at = 0;
-  /** Start of the copy that was found. */
+  /** The position in the block at which the current match starts. */
   start = 0;
-  /** Distance from the start of the copy back to its source. */
+  /** How many bytes before `start` the earlier occurrence of the current match begins. */
   distance = 0;
   length = 0;
 
@@ -21,7 +26,7 @@ export class Copies {
     this.#block = block;
   }
 
-  /** Finds the next copy. Returns false if there is none. */
+  /** Finds the next match, and sets `start`, `distance` and `length`. Returns false if there are no more matches. */
   next(): boolean {
     const block = this.#block;
     const places = this.#places;

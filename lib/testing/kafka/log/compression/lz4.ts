@@ -1,7 +1,7 @@
 import { xxHash32 } from '../../../../kafka/compression/xxHash32';
 import { Copies } from './Copies';
 
-/** Magic number; version 1 with independent blocks; blocks of up to 64 KiB. */
+/** The lz4 frame header: the magic number, flags for version 1 with independent blocks, and a 64 KiB block size. */
 const HEADER = Buffer.from([0x04, 0x22, 0x4d, 0x18, 0x60, 0x40]);
 const MAGIC_BYTES = 4;
 const FLAGS_AT = 4;
@@ -10,12 +10,12 @@ const CONTENT_SIZE_BYTES = 8;
 const BLOCK_BYTES = 64 * 1024;
 const STORED = 0x8000_0000;
 const MIN_COPY_BYTES = 4;
-/** Lengths from 15 on continue after the token. */
+/** The largest length that fits into a sequence's token. A length of 15 or more continues in extra bytes. */
 const LONG = 15;
 
 /**
- * Writes one frame, as JVM clients and brokers do. `oldHeader` is for sets of format 0, whose header checksum includes
- * the magic number (KAFKA-3160).
+ * Compresses bytes into one lz4 frame, as Kafka's Java clients and brokers do. Set `oldHeader` for message format 0, in
+ * which the header checksum wrongly includes the magic number (KAFKA-3160).
  */
 export function lz4(bytes: Buffer, oldHeader: boolean): Buffer {
   const checksum = headerChecksum(HEADER, oldHeader ? 0 : MAGIC_BYTES, HEADER.length);
@@ -30,7 +30,7 @@ export function lz4(bytes: Buffer, oldHeader: boolean): Buffer {
   return Buffer.concat(parts);
 }
 
-/** True if the header checksum is the one that brokers before 0.10 expect. */
+/** Returns true if an lz4 frame has the incorrect header checksum that brokers before Kafka 0.10 expect. */
 export function hasOldHeader(frame: Buffer): boolean {
   const hasSize = ((frame[FLAGS_AT] ?? 0) & CONTENT_SIZE_BIT) !== 0;
   const checksumAt = HEADER.length + (hasSize ? CONTENT_SIZE_BYTES : 0);

@@ -1,13 +1,13 @@
 import { Copies } from './Copies';
 
-/** Header of a snappy-java stream: its name, its version, and the oldest version that can read it. */
+/** The header of a snappy-java stream: a magic string, the format version, and the oldest compatible version. */
 const STREAM_HEADER = Buffer.concat([
   Buffer.from([0x82]),
   Buffer.from('SNAPPY'),
   Buffer.from([0, 0, 0, 0, 1, 0, 0, 0, 1]),
 ]);
 const BLOCK_BYTES = 32 * 1024;
-/** From 60 on, the length of literals follows after the tag. */
+/** Literal lengths below this value fit into the tag byte. Larger lengths are written after the tag. */
 const LONG_LITERAL = 60;
 const COPY_OF_TWO_BYTES_DISTANCE = 2;
 const MAX_COPY_BYTES = 64;

@@ -1,9 +1,9 @@
-/** Magic number; a single segment, whose size follows in four bytes. */
+/** The start of a zstd frame: the magic number, and flags for a single segment with a four-byte content size. */
 const HEADER = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0xa0]);
 const BLOCK_BYTES = 128 * 1024;
 const LAST_BLOCK = 1;
 
-/** Writes a valid frame of uncompressed blocks, because Node before 22.15 cannot compress with zstd. */
+/** Wraps bytes in a valid zstd frame without actually compressing them, because Node has no zstd before 22.15. */
 export function zstd(bytes: Buffer): Buffer {
   const size = Buffer.alloc(4);
   size.writeUInt32LE(bytes.length);
