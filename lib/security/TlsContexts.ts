@@ -4,21 +4,25 @@ import type { SecureContext } from 'node:tls';
 import { isHangUp } from '../common/errorText';
 import { mayRejectKey } from './tlsAdvice';
 
-/** Trusted certificates, TLS versions and ciphers: once for each key of the client, or once without a key. */
+/**
+ * The TLS contexts of a client: one for each private key in its key store, or a single context if it has no key. Each
+ * context also has the trusted certificates, TLS versions and ciphers.
+ */
 export type KeyContexts = readonly [SecureContext, ...SecureContext[]];
 
 /**
- * Chooses the context for each new connection. Java picks one of several keys during the handshake, by the issuers that the
- * server names. Node needs the key before, so this tries one after the other, and stays with the one that is accepted.
+ * Chooses the TLS context, and with it the client key, for each new connection. Java picks one of several keys during
+ * the handshake, based on the issuers that the server names. Node needs the key before the handshake, so this class
+ * tries the keys in turn, and keeps using the key that is accepted.
  */
 export class TlsContexts {
   readonly #renewed: () => KeyContexts | undefined;
-  /** The first one is in use. */
+  /** The available contexts. New connections use the first context in the list. */
   #contexts: KeyContexts;
   #isAccepted = false;
   #changes = 0;
 
-  /** @param renewed - returns new contexts if the stores have changed */
+  /** @param renewed - returns new contexts if the key store or trust store has changed, and undefined otherwise */
   constructor(contexts: KeyContexts, renewed: () => KeyContexts | undefined = () => undefined) {
     this.#contexts = contexts;
     this.#renewed = renewed;
@@ -30,7 +34,10 @@ export class TlsContexts {
     return this.#contexts[0];
   }
 
-  /** Moves on to the next key if the server rejects this socket, which has just been created with `current()`. */
+  /**
+   * Watches the handshake of a socket that was just created with `current()`. If the server rejects the client key,
+   * later connections use the next key.
+   */
   watch(socket: Socket): void {
     const contexts = this.#contexts;
     const [used, next, ...others] = contexts;
@@ -38,9 +45,10 @@ export class TlsContexts {
     const moveOn = (): void => {
       if (this.#contexts === contexts && socket.bytesRead === 0) this.#use([next, ...others, used]);
     };
-    // The secrets of a session exist only once the server has taken part in the handshake.
+    // Set by the 'keylog' event, which Node emits only after the server has taken part in the handshake.
     let hasResponded = false;
-    // Some servers reject a key by closing the connection. A glitch must not change an identity that works, though.
+    // Some servers reject a key by closing the connection. But keep a key that has been accepted before, because a
+    // network glitch must not change the client's identity.
     const onHangUp = (): void => {
       if (hasResponded && !this.#isAccepted) moveOn();
     };
@@ -51,7 +59,9 @@ export class TlsContexts {
     });
   }
 
-  /** Connects again as long as the key is rejected and there is another one to try. */
+  /**
+   * Calls `connect`, and retries it with the next client key for as long as keys are rejected and untried keys remain.
+   */
   async withEachKey<T>(connect: () => Promise<T>): Promise<T> {
     for (let attempts = 1; ; attempts++) {
       const before = this.#changes;

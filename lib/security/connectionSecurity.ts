@@ -4,36 +4,38 @@ import type { SaslLogin } from './sasl/SaslExchange';
 import { matchesPrivateWildcard, serverName } from './serverNames';
 import type { TlsContexts } from './TlsContexts';
 
-/** The security protocol of a listener, as in the Java clients' `security.protocol`. */
+/** The security protocol of a listener. The values are those of `security.protocol` in the Java clients. */
 export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
 
-/** The SASL mechanisms with a password, as in the Java clients' `sasl.mechanism`. */
+/** The SASL mechanisms that use a password. The values are those of `sasl.mechanism` in the Java clients. */
 export type SaslMechanism = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
 
-/** How to connect to brokers. */
+/** The TLS and SASL settings for connections to brokers. */
 export interface BrokerSecurity {
   readonly protocol: SecurityProtocol;
-  /** Set if the protocol is SSL or SASL_SSL. */
+  /** The TLS settings. They are present if the protocol is SSL or SASL_SSL. */
   readonly tls?: TlsSettings;
-  /** Set if the protocol is SASL_PLAINTEXT or SASL_SSL. */
+  /** The SASL settings. They are present if the protocol is SASL_PLAINTEXT or SASL_SSL. */
   readonly sasl?: SaslSettings;
 }
 
 export interface TlsSettings {
   readonly contexts: TlsContexts;
-  /** Whether the certificate must match the host name (`ssl.endpoint.identification.algorithm`). */
+  /** True if the server's certificate must match its host name (`ssl.endpoint.identification.algorithm`). */
   readonly checkHostName: boolean;
-  /** False if the public authorities that come with Node are trusted. */
+  /**
+   * True if a trust store is configured. If false, the public certificate authorities that come with Node are trusted.
+   */
   readonly hasTrustStore: boolean;
 }
 
 export type SaslSettings = PasswordSettings | DescribedLogin;
 
-/** A login, with the words for its errors. */
+/** A SASL login with two descriptions that are used in error messages. */
 export interface DescribedLogin extends SaslLogin {
-  /** Who logs in, such as `user "billing"`. */
+  /** Describes the identity that logs in, such as `user "billing"`. */
   readonly who: string;
-  /** What to check if the login fails. */
+  /** Names the settings that the user should check if the login fails. */
   readonly source: string;
 }
 
@@ -41,13 +43,15 @@ export interface PasswordSettings {
   readonly mechanism: SaslMechanism;
   readonly username: string;
   readonly password: string;
-  /** Where they come from. Default: `sasl.jaas.config`. */
+  /**
+   * The name of the setting that the user name and password come from, for error messages. Default: `sasl.jaas.config`.
+   */
   readonly setting?: string;
 }
 
 export const PLAINTEXT: BrokerSecurity = { protocol: 'PLAINTEXT' };
 
-/** The options of `tls.connect` for a server. Pass the socket to `contexts.watch`. */
+/** Returns the `tls.connect` options for a server. The caller must pass the resulting socket to `contexts.watch`. */
 export function tlsOptions(
   host: string,
   { contexts, checkHostName, hasTrustStore }: TlsSettings,
@@ -57,7 +61,7 @@ export function tlsOptions(
     rejectUnauthorized: true,
     host,
     servername: serverName(host),
-    // Without a server name, Node would check the address that the socket connects to.
+    // Check against `host` explicitly. If no server name (SNI) is sent, Node would check the IP address instead.
     checkServerIdentity: (_name, certificate) =>
       !checkHostName || (hasTrustStore && matchesPrivateWildcard(host, certificate))
         ? undefined

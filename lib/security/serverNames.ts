@@ -4,8 +4,9 @@ import type { PeerCertificate } from 'node:tls';
 const LABEL = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i;
 
 /**
- * The name to send in the handshake (SNI); empty for none. Java's servers abort the handshake if it is not a legal host
- * name, as with an underscore or a final dot. Unlike Java, we also send a name without a dot: proxies may route by it.
+ * Returns the server name to send in the TLS handshake (SNI), or an empty string to send none. Java servers abort the
+ * handshake if the name is not a legal host name, for example because of an underscore or a trailing dot. Unlike the
+ * Java client, this function also allows a name without any dot, because proxies may route by that name.
  */
 export function serverName(host: string): string {
   const name = host.replace(/\.$/, '');
@@ -13,8 +14,9 @@ export function serverName(host: string): string {
 }
 
 /**
- * Whether a wildcard matches that Node refuses, but Java accepts from a private authority: one before a single label, as in
- * `*.kafka`, or in a label other than the first. It never matches a dot, and never the last label.
+ * Returns true if the certificate matches the host under the looser wildcard rules that Java applies to private
+ * certificate authorities. Unlike Node, Java accepts a wildcard followed by only one label (`*.kafka`), and a wildcard
+ * in a label other than the first. A wildcard never matches a dot or the last label.
  */
 export function matchesPrivateWildcard(host: string, certificate: PeerCertificate): boolean {
   const labels = labelsOf(host);
@@ -30,7 +32,8 @@ export function matchesPrivateWildcard(host: string, certificate: PeerCertificat
 }
 
 function dnsNamesOf({ subjectaltname = '', subject }: Partial<PeerCertificate>): string[] {
-  // Node quotes a name with unusual characters, and the list cannot be split safely then.
+  // Node puts quotes around a name with unusual characters. Match no name then, because the list cannot be split
+  // safely.
   if (subjectaltname.includes('"')) return [];
   const names = subjectaltname.split(', ').flatMap((name) => (name.startsWith('DNS:') ? name.slice(4) : []));
   return names.length > 0 ? names : [subject?.CN ?? []].flat();

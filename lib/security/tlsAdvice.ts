@@ -10,16 +10,20 @@ const UNTRUSTED = new Set([
 
 const OUTSIDE_VALIDITY = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID']);
 
-/** Codes for a server that does not speak TLS. */
+/** Node's error codes that indicate that the server does not use TLS. */
 const NOT_TLS = new Set([
   ...['ERR_SSL_WRONG_VERSION_NUMBER', 'ERR_SSL_PACKET_LENGTH_TOO_LONG', 'ERR_SSL_HTTP_REQUEST'],
   ...['ERR_SSL_RECORD_LAYER_FAILURE', 'ERR_SSL_UNKNOWN_PROTOCOL', 'ERR_SSL_BAD_RECORD_TYPE'],
 ]);
 
-/** Without a client certificate, Kafka 0.9 and 0.10 repeat their last handshake message instead of sending an alert. */
+/**
+ * Matches the error codes that mean that the server has rejected the client's certificate or requires one. This
+ * includes UNEXPECTED_MESSAGE, because Kafka 0.9 and 0.10 repeat their last handshake message, instead of sending an
+ * alert, if the client has no certificate.
+ */
 const KEY_REJECTED = /ALERT_.*(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)|^ERR_SSL_UNEXPECTED_MESSAGE$/;
 
-/** What a kind of server and its settings are called. */
+/** The wording and the setting names to use in advice, for brokers and for ZooKeeper servers. */
 const WORDS = {
   broker: {
     server: 'the broker',
@@ -42,7 +46,7 @@ export function tlsAdvice(error: unknown, peer: keyof typeof WORDS = 'broker'): 
   const { server, ssl, trust, hosts, tlsSwitch } = WORDS[peer];
   const code = opensslCode(error);
   if (UNTRUSTED.has(code)) return `${server}'s certificate is not trusted; check ${trust}`;
-  // Node has no code for the newer results of OpenSSL's verification.
+  // Node reports the newer certificate verification errors of OpenSSL only as UNSPECIFIED.
   if (code === 'UNSPECIFIED') {
     return /too weak/.test(errorText(error))
       ? `a certificate in ${server}'s chain is signed with SHA-1 or MD5, or has a short key; Java may accept that, but it can be forged, so issue it again with SHA-256 and at least 2048 bits`
@@ -70,13 +74,18 @@ export function tlsAdvice(error: unknown, peer: keyof typeof WORDS = 'broker'): 
   return undefined;
 }
 
-/** Whether the server has aborted the handshake in a way that another client certificate might avoid. */
+/**
+ * Returns true if the error suggests that the server has rejected the client's certificate, so that another may work.
+ */
 export function mayRejectKey(error: unknown): boolean {
   const code = opensslCode(error);
   return KEY_REJECTED.test(code) || code.includes('ALERT_HANDSHAKE_FAILURE');
 }
 
-/** `ERR_SSL_` and OpenSSL's reason. If an alert arrives during a write, Node's error only has the code `EPROTO`. */
+/**
+ * Returns the code of a TLS error. If a TLS alert arrives during a write, Node reports only `EPROTO`, so a code of the
+ * form `ERR_SSL_...` is built from the error message instead.
+ */
 function opensslCode(error: unknown): string {
   const code = errorCode(error);
   if (code === 'EPROTO') return `ERR_SSL_${errorText(error).toUpperCase().replaceAll(' ', '_')}`;

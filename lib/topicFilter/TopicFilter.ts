@@ -6,29 +6,37 @@ import { wrongArguments } from '../common/wrongArguments';
 import { regExpProblem } from './equivalentRegex';
 import { filterText, internalTopics, topicPattern, type TopicPattern } from './topicPattern';
 
-/** Marks filters. Works across realms and copies of the package, where `instanceof` fails. */
+/**
+ * The property key that identifies a TopicFilter. Unlike `instanceof`, it works across realms and copies of this
+ * package.
+ */
 const BRAND = Symbol.for('zookeeper-consumer-connector.TopicFilter');
 
 /**
- * Selects the topics that a member consumes, including topics that are created later (kafka.consumer.TopicFilter). Use
- * a {@link Whitelist} or a {@link Blacklist}.
+ * Selects the topics that a member consumes, including topics that are created later. It corresponds to
+ * kafka.consumer.TopicFilter in the JVM client. Use a {@link Whitelist} or a {@link Blacklist}.
  *
- * The argument is a Java regex for whole topic names, because JVM members of the group evaluate it, too. As in the JVM,
- * commas separate alternatives, and spaces and surrounding quotes are removed. A dot matches any character: write
- * `logs\.web` for the topic "logs.web".
+ * The constructor takes a regex in Java syntax that must match the whole topic name, because JVM members of the group
+ * evaluate the same regex. As in the JVM client, commas separate alternatives, and spaces and surrounding quotes are
+ * removed. A dot matches any character, so write `logs\.web` for the topic "logs.web".
  *
- * Other members see only the regex, so overriding methods has no effect on them.
+ * Other members of the group see only the regex, so overriding a method of this class has no effect on them.
  */
 export abstract class TopicFilter {
-  /** The regex as it is registered: the argument after the JVM's clean-up. */
+  /**
+   * The regex that is registered for the group: the constructor's argument with commas replaced by `|`, and with spaces
+   * and surrounding quotes removed.
+   */
   readonly regex: string;
-  /** The kind of filter, as it is named in the registration. */
+  /** The kind of filter, under the name that the member's registration in ZooKeeper uses. */
   abstract readonly pattern: 'white_list' | 'black_list';
   /** @internal */
   readonly [BRAND] = true;
   readonly #matcher: TopicPattern;
 
   /**
+   * Creates a filter from a regex in Java syntax.
+   *
    * @throws ConnectorError CONFIG_INVALID for a regex that Java rejects, or that cannot be evaluated exactly as in Java
    */
   constructor(regex: string) {
@@ -46,9 +54,11 @@ export abstract class TopicFilter {
   }
 
   /**
-   * Whether the filter selects this topic. `excludeInternalTopics` is the setting `exclude.internal.topics`.
+   * Returns true if the filter selects the topic. If `excludeInternalTopics` is true, Kafka's internal topics are never
+   * selected, as with the setting `exclude.internal.topics`.
    *
-   * @throws ConnectorError REGISTRATION_INVALID if the regex takes too long, which is possible with exponential ones
+   * @throws ConnectorError REGISTRATION_INVALID if matching takes too long, for example because of exponential
+   * backtracking
    */
   isTopicAllowed(topic: string, excludeInternalTopics = true): boolean {
     if (excludeInternalTopics && internalTopics.includes(topic)) return false;
@@ -56,18 +66,19 @@ export abstract class TopicFilter {
   }
 }
 
-/** Selects the topics whose whole name matches. */
+/** A topic filter that selects the topics whose whole name matches the regex. */
 export class Whitelist extends TopicFilter {
   readonly pattern = 'white_list';
 }
 
-/** Selects the topics whose name does not match. */
+/** A topic filter that selects all topics except those whose whole name matches the regex. */
 export class Blacklist extends TopicFilter {
   readonly pattern = 'black_list';
 }
 
 /**
- * Whether the value is a Whitelist or Blacklist that selects the same topics as its regex does for the other members.
+ * Returns true if the value is a Whitelist or Blacklist that does not override `isTopicAllowed`. With an override, this
+ * member would select different topics than the other members compute from its regex.
  */
 export function isTopicFilter(value: unknown): value is TopicFilter {
   if (typeof value !== 'object' || value === null || !(BRAND in value)) return false;

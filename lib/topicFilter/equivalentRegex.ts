@@ -2,26 +2,35 @@ import { topicPattern } from './topicPattern';
 
 const TOPIC_CHARACTERS = Array.from('abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-');
 
-/** A class, an escape, the opening of a group, a quantifier or a character. */
+/**
+ * Matches one token of a regex: a character class, an escape, the opening of a group, a quantifier, or a single
+ * character.
+ */
 const TOKEN = String.raw`\[(?:\\.|[^\]\\])*\]|\\x[\da-fA-F]{2}|\\u[\da-fA-F]{4}|\\.|\((?:\?(?:<?[=!]|<[^>]+>|.))?|(?:[*+?]|\{\d+(?:,\d*)?\})\??|.`;
 const UNICODE_ESCAPE = String.raw`\\[pPu]\{[^}]*\}`;
 const QUANTIFIER = /^(?:([*+?])|\{(\d+)(,?)(\d*)\})\??$/;
-/** What means the same in Java, and survives the clean-up of a filter. */
+/**
+ * Matches the regex tokens that can be copied unchanged: they mean the same in Java and JavaScript, and `filterText`
+ * does not alter them.
+ */
 const PORTABLE = /^(?:[\w.^$-]|\\[dDwWbB.-]|\[\^?(?:[a-z]-[a-z]|[A-Z]-[A-Z]|\d-\d|[\w.]|\\[dw.])+-?\])$/;
-/** Back references, control and octal escapes, and groups that change flags. */
+/**
+ * Matches the regex tokens that cannot be translated: backreferences, control and octal escapes, and groups that set
+ * flags.
+ */
 const UNTRANSLATED = /^(?:\\[\dck]|\(\?[^:=!<])/;
 
 /** The alternatives of a group, each as a list of atoms with their quantifiers. */
 type Alternatives = string[][];
 
 /**
- * The argument for a Whitelist that selects the topics in whose names `regExp` finds a match; null if there is no
- * simple one.
+ * Translates a JavaScript RegExp into a Java regex for a Whitelist. The Whitelist selects the topics for which
+ * `regExp.test(name)` is true. Returns null if there is no simple translation.
  */
 export function equivalentRegex({ source, flags }: RegExp): string | null {
   const tokenizer = new RegExp(/[uv]/.test(flags) ? `${UNICODE_ESCAPE}|${TOKEN}` : TOKEN, 'gsu');
   const tokens = source.match(tokenizer) ?? [];
-  // With the flag v, classes can be nested.
+  // Also give up on nested character classes, which the `v` flag allows.
   if (tokens.some((token) => UNTRANSLATED.test(token) || (flags.includes('v') && /^\[.*\[/.test(token))))
     return null;
   const whole = translated(tokens, flags).map((atoms) => forWholeNames(atoms, flags.includes('y')));
@@ -34,7 +43,10 @@ export function equivalentRegex({ source, flags }: RegExp): string | null {
   }
 }
 
-/** What to write in place of a RegExp. */
+/**
+ * Returns the error message for a RegExp that was passed to select topics. It suggests an equivalent filter if
+ * possible.
+ */
 export function regExpProblem(regExp: RegExp, filter = 'Whitelist'): string {
   const regex = equivalentRegex(regExp)?.replaceAll('\\', '\\\\');
   const advice =
@@ -44,7 +56,7 @@ export function regExpProblem(regExp: RegExp, filter = 'Whitelist'): string {
   return `${String(regExp)} is a RegExp, but topics are selected with a Java regex for whole names: ${advice}`;
 }
 
-/** Takes the tokens up to the end of the current group. */
+/** Removes the tokens up to the end of the current group from `tokens`, and returns their translation. */
 function translated(tokens: string[], flags: string): Alternatives {
   let atoms: string[] = [];
   const alternatives = [atoms];
@@ -59,7 +71,10 @@ function translated(tokens: string[], flags: string): Alternatives {
   return alternatives;
 }
 
-/** In a filter, a comma separates alternatives even between braces. Laziness does not change whether a name matches. */
+/**
+ * Applies a quantifier to an atom. `{n,m}` is rewritten without a comma, because a topic filter turns every comma into
+ * `|`. A lazy modifier is dropped, because it does not affect whether a name matches.
+ */
 function repeated(atom: string, quantifier: string): string {
   const [, sign, min = '', comma, max] = QUANTIFIER.exec(quantifier) ?? [];
   if (sign !== undefined) return atom + sign;
@@ -68,14 +83,17 @@ function repeated(atom: string, quantifier: string): string {
   return max === '' ? `${required}${atom}*` : `${required}(${atom}?){${Number(max) - Number(min)}}`;
 }
 
-/** Lists the characters of topic names that the token matches. */
+/** Returns a character class that lists every character allowed in topic names that the token matches. */
 function asClass(token: string, flags: string): string {
   const one = new RegExp(token, flags.replace(/[gy]/g, ''));
   const matching = TOPIC_CHARACTERS.filter((character) => one.test(character));
   return matching.length === 0 ? String.raw`[^\w.-]` : `[${matching.join('')}]`;
 }
 
-/** A RegExp searches in a name, but a filter must match all of it. */
+/**
+ * Joins the atoms and adds `.*` at each end that has no anchor. This is needed because a RegExp may match any part of a
+ * name, whereas a filter must match the whole name.
+ */
 function forWholeNames(atoms: readonly string[], isSticky: boolean): string {
   const [first, last] = [atoms[0], atoms.at(-1)];
   const body = atoms.slice(first === '^' ? 1 : 0, last === '$' ? -1 : undefined).join('');

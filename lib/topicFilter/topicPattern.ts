@@ -4,7 +4,7 @@ import { javaTrim } from '../common/javaString';
 import { JavaPattern } from './javaRegex/JavaPattern';
 import { UnsupportedRegex } from './javaRegex/RegexReader';
 
-/** The topics that Kafka is known to use internally. Brokers may mark others, too. */
+/** The names of Kafka's known internal topics. Brokers may flag further topics as internal in their metadata. */
 export const internalTopics: readonly string[] = [
   '__consumer_offsets',
   '__transaction_state',
@@ -14,36 +14,39 @@ export const internalTopics: readonly string[] = [
 /** Decides which topics the regex of a filter matches. */
 export interface TopicPattern {
   /**
-   * Whether the whole name of the topic matches.
+   * Returns true if the regex matches the whole topic name.
    *
-   * @throws ConnectorError REGISTRATION_INVALID if this takes too long
+   * @throws ConnectorError REGISTRATION_INVALID if matching takes too long
    */
   test(topic: string): boolean;
 }
 
-/** How many regexes are cached. Enough for a group in which each member has a different filter. */
+/** The maximum number of cached regexes. It is enough for a large group in which each member has a different filter. */
 const MAX_PATTERNS = 2000;
 
-/** The cached regexes by their text, least recently used first. Each rebalance needs those of all members again. */
+/**
+ * The compiled regexes by their text, least recently used first. They are cached because every rebalance evaluates the
+ * filters of all members again.
+ */
 const patterns = new Map<string, JavaPattern>();
 
 /**
- * The matcher for a filter subscription, as registered. Its results are exactly those of java.util.regex in JVM
- * members: a member that evaluates another member's regex differently would claim partitions that belong to others.
+ * Returns the matcher for the regex in a member's registration. Its results are exactly those of java.util.regex in JVM
+ * members. This is essential: members that evaluate a regex differently would compute conflicting assignments.
  *
- * @param path - of the registration, for errors
+ * @param path - the path of the registration znode, for error messages
  * @throws ConnectorError REGISTRATION_INVALID for a regex that Java rejects, or that cannot be evaluated as in Java
  */
 export function topicPattern(subscribed: string, path?: string): TopicPattern {
-  // JVM members also clean up the text that they read from a registration.
+  // Normalize the text again, because JVM members also do so when they read it from a registration.
   const text = filterText(subscribed);
   const pattern = withRegexErrors(subscribed, path, () => patternOf(text));
   return { test: (topic) => withRegexErrors(subscribed, path, () => pattern.matches(topic)) };
 }
 
 /**
- * Cleans up the text of a filter as the JVM does before it uses it as a regex: commas become alternatives, and spaces
- * and the quotes of properties files are removed.
+ * Normalizes the text of a filter as the JVM client does before compiling it: replaces commas with `|`, and removes
+ * spaces and surrounding quotes, which may come from a properties file.
  */
 export function filterText(raw: string): string {
   return (
@@ -51,13 +54,16 @@ export function filterText(raw: string): string {
       .replaceAll(',', '|')
       .replaceAll(' ', '')
       .replace(/^["']+/, '')
-      // For Java, the end of the text is also before these line ends. A long row of quotes is tried only once, from its
-      // start.
+      // Remove trailing quotes. Java's `$` also matches before these three line terminators. The look-behind avoids
+      // quadratic time on a long run of quotes.
       .replace(/(?<!["'])["']+(?=[\u0085\u2028\u2029]?$)/, '')
   );
 }
 
-/** Whether the error is about a filter that this package does not support, though other members may. */
+/**
+ * Returns true if the error was caused by a topic filter that this package cannot evaluate, although a JVM member
+ * might.
+ */
 export function isUnsupportedFilter(error: unknown): boolean {
   return ConnectorError.is(error) && error.cause instanceof UnsupportedRegex;
 }

@@ -8,7 +8,10 @@ import { codeOfResponse } from './sessionTypes';
 
 const SASL_REQUEST = 102;
 
-/** DIGEST-MD5 needs two tokens and Kerberos three. The limit ends a login that a server keeps going. */
+/**
+ * The maximum number of SASL tokens in one login, so that a server cannot prolong a login forever. DIGEST-MD5 needs two
+ * tokens, and Kerberos needs three.
+ */
 const MAX_TOKENS = 10;
 
 const NO_SASL = 'if it does not use SASL, set zookeeper.sasl.client=false';
@@ -16,9 +19,12 @@ const NO_SASL = 'if it does not use SASL, set zookeeper.sasl.client=false';
 export interface ConnectionLoginOptions {
   readonly sasl: SaslLogin;
   readonly server: ZooKeeperServer;
-  /** The time for each response. */
+  /** The timeout for each response from the server. */
   readonly responseTimeoutMs: number;
-  /** The time for computing a token. This may involve a KDC, and another server would not make it faster. */
+  /**
+   * The timeout for computing one SASL token. It is separate from the response timeout, because the computation may
+   * wait for a Kerberos KDC, and switching to another ZooKeeper server would not speed it up.
+   */
   readonly tokenTimeoutMs: number;
   send(request: Buffer): void;
   succeeded(): void;
@@ -26,22 +32,27 @@ export interface ConnectionLoginOptions {
 }
 
 /**
- * - `computing`: the mechanism computes a token. Next states: `waiting`, `over`.
- * - `waiting`: a token was sent, and its response is due. Next states: `computing`, `over`.
- * - `over`: final. The login has succeeded or failed, or its connection has ended.
+ * The state of a SASL login:
+ *
+ * - `computing`: the mechanism is computing a token. Next states: `waiting`, `over`.
+ * - `waiting`: a token was sent, and the server has not responded yet. Next states: `computing`, `over`.
+ * - `over`: the login has succeeded or failed, or its connection has ended. This state is final.
  */
 type State = 'computing' | 'waiting' | 'over';
 
-/** The SASL login of one connection. A server forgets a login with its connection, even if the session continues. */
+/**
+ * Performs the SASL login on one ZooKeeper connection. Every new connection needs its own login, even if it continues
+ * an existing session.
+ */
 export class ConnectionLogin {
   readonly #options: ConnectionLoginOptions;
   readonly #connection = new AbortController();
   #exchange: SaslExchange | undefined;
-  /** Changed only by `#enter`. */
+  /** The current state. Only `#enter` changes it. */
   #state: State = 'computing';
-  /** The deadline of the current state. */
+  /** The timer that fails the login if the current state lasts too long. */
   #timer: ResponseTimer | undefined;
-  /** Also serves as the id of the last request. */
+  /** The number of tokens sent so far. It is also the request id (xid) of the last token. */
   #sentCount = 0;
 
   constructor(options: ConnectionLoginOptions) {
@@ -52,20 +63,23 @@ export class ConnectionLogin {
     void this.#respond(null);
   }
 
-  /** Takes the server's next response. Throws if it does not follow the protocol. */
+  /** Processes the server's response to a SASL token. Throws if the response violates the protocol. */
   receive(frame: Buffer): void {
     const { xid, error, token } = readSaslResponse(frame);
     if (this.#state !== 'waiting' || xid !== this.#sentCount)
       throw new Error('a response during the login belongs to no request');
     if (error !== 0) this.#fail(this.#rejection(error));
     else if (this.#exchange?.isComplete) this.#succeed();
-    // The server has no SASL, or would let us continue without the requested identity.
+    // A response without a token means that the server has no SASL, or would let the client continue unauthenticated.
+    // Both cases count as a failed login.
     else if (token === null) this.#fail(this.#rejection(error));
     else if (this.#sentCount === MAX_TOKENS) throw new Error(`the login takes more than ${MAX_TOKENS} steps`);
     else void this.#respond(token);
   }
 
-  /** Stops the login and releases what its mechanism holds. Must be called even after a success. */
+  /**
+   * Stops the login and releases the resources of the SASL mechanism. It must be called even after a successful login.
+   */
   end(): void {
     this.#enter('over');
     this.#connection.abort();

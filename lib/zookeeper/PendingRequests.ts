@@ -1,15 +1,15 @@
 import type { Deadline } from '../common/Deadline';
 import { codeOfResponse, ZookeeperFailure, type FailureCode } from './sessionTypes';
 
-/** A Node callback. The package calls it at most once, or never. */
+/** A Node-style callback. node-zookeeper-client calls it at most once, and may never call it. */
 export type Callback<T> = (error: unknown, value?: T) => void;
 
 /**
- * Requests that were sent and have no response yet. Each ends with its response, at its deadline, or with the
- * connection.
+ * Tracks the ZooKeeper requests that are in flight. A request ends when its response arrives, when its deadline passes,
+ * or when the connection is lost.
  */
 export class PendingRequests {
-  /** Functions that each fail one request. */
+  /** For each request in flight, the function that rejects it. */
   readonly #inFlight = new Set<(failure: ZookeeperFailure) => void>();
   /** Called for each error response, after its request has been rejected. */
   readonly #onFailure: (code: FailureCode) => void;
@@ -18,7 +18,7 @@ export class PendingRequests {
     this.#onFailure = onFailure;
   }
 
-  /** `start` sends the request, and the callback receives the response. */
+  /** Sends a request by calling `start`, and returns a promise for the result that `start` passes to its callback. */
   send<T>(deadline: Deadline, start: (callback: Callback<T>) => void): Promise<T> {
     return new Promise((resolve, reject) => {
       const finish = (): boolean => {

@@ -1,4 +1,7 @@
-/** No valid response is larger. Without a limit, HTTP or TLS on this port would be buffered forever. */
+/**
+ * The maximum size of a response; no valid response is larger. Without a limit, the bytes of an HTTP or TLS server
+ * would be read as a huge length, and be buffered forever.
+ */
 const MAX_FRAME_BYTES = 32 * 1024 * 1024;
 
 const LENGTH_BYTES = 4;
@@ -8,9 +11,9 @@ const TLS_ALERT = 0x1503;
 
 /** Splits the data from a ZooKeeper server into frames. */
 export class ResponseFrames {
-  /** Received data that was not taken yet. */
+  /** The received bytes that `next` has not returned yet. */
   #chunks: Buffer[] = [];
-  /** The size of this data. */
+  /** The total size of `#chunks`. */
   #sizeBytes = 0;
 
   push(chunk: Buffer): void {
@@ -18,7 +21,10 @@ export class ResponseFrames {
     this.#sizeBytes += chunk.length;
   }
 
-  /** The next frame, including its length field, or null if it is not complete. Throws for an impossible length. */
+  /**
+   * Returns the next frame, including its length field, or null if the frame has not fully arrived. Throws if the
+   * length is invalid.
+   */
   next(): Buffer | null {
     if (this.#sizeBytes < LENGTH_BYTES) return null;
     const [first = this.#join()] = this.#chunks;

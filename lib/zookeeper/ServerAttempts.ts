@@ -21,73 +21,89 @@ import { openServerSocket } from './serverSocket';
 import { attachSocket, replaceConnect, type ConnectionManager } from './sessionGuards';
 import type { ZookeeperSecurity } from './sessionTypes';
 
-/** How often all servers are probed while an attempt has no response. */
+/** The interval at which all servers are probed for availability while a connection attempt has had no response. */
 const PROBE_INTERVAL_MS = 700;
 
-/** The number of logins that are tried only to close a session. */
+/** The maximum number of SASL logins on connections that are opened only to close a session. */
 const MAX_LOGINS_TO_CLOSE = 2;
 
 export interface ServerAttemptsOptions extends Network {
   readonly connections: ConnectionManager;
   readonly servers: readonly Server[];
   readonly security: ZookeeperSecurity;
-  /** The time from the start of an attempt to the server's response. Then the next server is tried. */
+  /** How long a connection attempt waits for the server's response before the next server is tried. */
   readonly attemptTimeoutMs: number;
-  /** The pause between two rounds. Each round tries every address of every server. */
+  /** How long to pause after every address of every server has been tried, before trying them all again. */
   readonly pauseMs: number;
   readonly logger: Logger;
 }
 
-/** Where an attempt goes. With a socket from the user's factory, the server has no address. */
+/**
+ * The target of a connection attempt. If the application has a socket factory, `socket` is the socket from that
+ * factory, and `server` has no IP address.
+ */
 interface Route {
   readonly server: Server;
   readonly socket?: Socket;
 }
 
 /**
- * Decides which server is tried next, after which pause and for how long, and remembers why earlier attempts failed.
- * Replaces the logic of node-zookeeper-client, which cannot be cancelled, waits forever for a server that accepts
- * connections but is silent, and does not report failures.
+ * Manages the attempts to connect to ZooKeeper: which server to try next, when, and for how long. It also records why
+ * attempts failed. It replaces the logic in node-zookeeper-client, which cannot be cancelled, waits forever for a
+ * server that accepts connections but never responds, and does not report failures.
  *
- * There is one attempt at a time, and it may take a while: a busy server may need seconds to open a session, and each
- * additional attempt would open another one. But a server that was down when the attempt started may never respond to
- * it, even when it is available again. So meanwhile all servers are probed at all their addresses, which opens no
- * session. The first one that serves clients gets a new attempt, which replaces the hanging one.
+ * Only one attempt runs at a time, and it gets a generous timeout, because a busy server may need seconds to open a
+ * session and each parallel attempt would open another session. However, a server that was down when the attempt
+ * started may never respond to it, even after recovering. So while an attempt is pending, all addresses of all servers
+ * are probed with a request that opens no session. As soon as a server responds to a probe, the pending attempt is
+ * replaced with an attempt at that server.
  */
 export class ServerAttempts {
-  /** When the current attempt started, or the one that led to the current connection. */
+  /** The start time of the most recent connection attempt, whether it is still pending or has succeeded. */
   started: Moment = { ms: 0, wallMs: 0 };
   /** The server of the current attempt or connection. */
   server: Server | undefined;
   readonly failures: ServerFailures;
   readonly #options: ServerAttemptsOptions;
-  /** In random order, so that clients spread over the ensemble. */
+  /** The configured servers, shuffled so that clients are spread across the ensemble. */
   readonly #servers: readonly Server[];
   /** The index of the next server to try. */
   #next = 0;
-  /** The most addresses that the name of a server has had. */
+  /**
+   * The largest number of IP addresses that any server's host name has resolved to. It determines how many attempts are
+   * needed to try every address.
+   */
   #mostAddresses = 1;
-  /** A server that is known to serve clients. The next attempt goes there, without a pause. */
+  /** A server that is known to be available. If this is set, the next attempt goes to that server without a pause. */
   #serving: Server | undefined;
-  /** The number of attempts since a lasting connection. The first round has no pauses. */
+  /**
+   * The number of attempts since the last stable connection. There is no pause until all addresses have been tried
+   * once.
+   */
   #count = 0;
-  /** The pause before the next attempt. */
+  /** The timer that starts the next attempt after the pause. */
   #pauseTimer: NodeJS.Timeout | undefined;
-  /** The time limit of the current attempt. */
+  /** The timer that abandons the current attempt when it times out. */
   #attemptTimer: ResponseTimer | undefined;
-  /** Starts the next attempt at once. Set while there is no socket: in a pause, or while a route is being found. */
+  /**
+   * A function that starts the next attempt immediately. It is set only while no socket exists: during the pause
+   * between attempts, the DNS lookup, or the call of the socket factory.
+   */
   #beginNext: (() => void) | undefined;
-  /** Set while a route is being found. */
+  /** Aborts the DNS lookup or the socket factory call of the current attempt. Undefined if neither is in progress. */
   #routing: AbortController | undefined;
-  /** Probes the servers while a connection attempt is pending. */
+  /** The timer that probes all servers periodically while a connection attempt is pending. */
   #probeTimer: ResponseTimer | undefined;
   #probes = new AbortController();
-  /** Whether the current attempt has failed or led to a connection. */
+  /** True if the current attempt has already failed or succeeded. */
   #isSettled = true;
   #step: AttemptStep = 'plain response';
-  /** The login of the current attempt. */
+  /** The SASL login of the current attempt, if one has started. */
   #login: ConnectionLogin | undefined;
-  /** Ends only when the next one has succeeded, so that Kerberos keeps its tickets and can reconnect without the KDC. */
+  /**
+   * The last successful SASL login. It is kept until the next login succeeds, so that Kerberos keeps its tickets and
+   * can reconnect while the KDC is unavailable.
+   */
   #lastLogin: ConnectionLogin | undefined;
   #loginsLeft = Infinity;
   #connectedAtMs = 0;
@@ -100,13 +116,16 @@ export class ServerAttempts {
     replaceConnect(options.connections, () => this.#schedule());
   }
 
-  /** The server has accepted the session. Calls `proceed` after the login, or at once if there is none. */
+  /**
+   * Starts the SASL login after the server has accepted the session. Calls `proceed` when the login has succeeded, or
+   * immediately if no login is needed.
+   */
   logIn(sessionTimeoutMs: number, proceed: () => void): ConnectionLogin | undefined {
     const { connections, security, attemptTimeoutMs } = this.#options;
     const { socket } = connections;
     if (!security.sasl || this.#loginsLeft === 0) proceed();
     else if (socket && this.server) {
-      // Probing is over, and the login has its own deadlines.
+      // Stop the probes and the attempt's timeout: the server has responded, and the login has its own timeouts.
       this.#endAttempt();
       this.#loginsLeft -= 1;
       this.#step = 'login';
@@ -114,7 +133,7 @@ export class ServerAttempts {
         sasl: security.sasl,
         server: this.server,
         responseTimeoutMs: attemptTimeoutMs,
-        // Ends before the server closes the idle connection, which would look like a rejected login.
+        // Time out before the server closes the idle connection, because that would look like a rejected login.
         tokenTimeoutMs: sessionTimeoutMs * 0.75,
         send: (request) => socket.write(request),
         succeeded: () => {
@@ -131,15 +150,16 @@ export class ServerAttempts {
   }
 
   /**
-   * From now on, connections only serve to close the session. Each attempt renews the session on the server, so a login
-   * that keeps failing would keep its nodes forever. Without a login, a server either closes the session, or rejects
+   * Limits the number of further SASL logins, once connections are needed only to close the session. Every connection
+   * attempt renews the session on the server, so a login that keeps failing would keep the session's ephemeral znodes
+   * alive forever. After the limit, connections skip the login. The server then either closes the session, or rejects
    * the request and lets the session expire.
    */
   limitLogins(): void {
     this.#loginsLeft = MAX_LOGINS_TO_CLOSE;
   }
 
-  /** The current attempt has led to a connection. */
+  /** Records that the current attempt has established a connection. */
   succeeded(): void {
     this.#endAttempt();
     this.#isSettled = true;
@@ -151,32 +171,36 @@ export class ServerAttempts {
     this.#connectedAtMs = performance.now();
   }
 
-  /** Records why the current attempt failed. The first reason counts. */
+  /** Records why the current attempt failed. Only the first reason for each attempt is kept. */
   failed(failure: ServerFailure): void {
     if (this.#isSettled || this.server === undefined) return;
     this.#isSettled = true;
     this.failures.add(this.server, failure);
   }
 
-  /** There is no connection, or no longer one. The package then makes the next attempt. */
+  /**
+   * Called when a connection attempt has failed or an established connection has closed. node-zookeeper-client requests
+   * the next attempt afterwards.
+   */
   disconnected(wasConnected: boolean): void {
     this.#endAttempt();
     this.#endLogin();
     this.failed(HANG_UPS[this.#step]);
-    // A server that accepts a session only to close it at once must not be retried without a pause.
+    // Reset the count only after a stable connection, so that a server that accepts a session and drops it immediately
+    // is not retried in a tight loop.
     if (wasConnected && performance.now() - this.#connectedAtMs > this.#options.pauseMs) this.#count = 0;
   }
 
   /**
-   * This server is known to serve clients. If there is no connection, it is tried at once, instead of the current
-   * attempt.
+   * Makes `server`, which is known to be available, the target of the next attempt. If there is no connection, the
+   * current attempt or pause is cancelled, and `server` is tried immediately.
    */
   prefer(server: Server): void {
     this.#serving = server;
     if (this.#beginNext || !this.#isSettled) this.#giveUpAttempt();
   }
 
-  /** Ends everything except the current connection. */
+  /** Stops all attempts, probes, timers and logins. The socket is left open. */
   stop(): void {
     this.#stopped = true;
     this.#endAttempt();
@@ -193,14 +217,14 @@ export class ServerAttempts {
       this.#endAttempt();
       void this.#begin();
     };
-    // The pause does not grow, so that a member resumes soon after an outage of any length.
+    // The backoff is not exponential, so that a consumer reconnects quickly even after a long outage.
     const limits = { firstMs: pauseMs, maxMs: pauseMs };
     this.#pauseTimer = setTimeout(this.#beginNext, isPauseDue ? backoff(this.#count / length, limits) : 0);
   }
 
   async #begin(): Promise<void> {
     const { attemptTimeoutMs, addresses, logger } = this.#options;
-    // The last attempt has failed, or its connection was lost.
+    // Mark the previous address as failed, because either the attempt there failed or its connection was lost.
     if (this.server) addresses.failed(this.server);
     const isKnownToServe = this.#serving !== undefined;
     const server = this.#serving ?? this.#servers[this.#next++ % this.#servers.length];
@@ -217,7 +241,8 @@ export class ServerAttempts {
       logger.warn(text, { ...this.server, attemptTimeoutMs });
       this.#giveUpAttempt();
     });
-    // If the server serves clients and still does not respond, it is slow, and another attempt would not be faster.
+    // Do not probe if the server is known to be available. If it still does not respond, it is just slow, and a new
+    // attempt would not be faster.
     if (!isKnownToServe) this.#probeTimer = this.#scheduleProbes();
     const { signal } = (this.#routing = new AbortController());
     const route = await this.#routeTo(server, signal).catch((error: unknown) => ({ why: errorText(error) }));
@@ -226,7 +251,7 @@ export class ServerAttempts {
     this.#beginNext = undefined;
     if ('why' in route) {
       this.failed(route);
-      // As after a refused connection, the package asks for the next attempt.
+      // Report a closed socket, so that node-zookeeper-client requests the next attempt.
       this.#options.connections.onSocketClosed();
     } else this.#connect(route);
   }
@@ -259,7 +284,7 @@ export class ServerAttempts {
     });
     socket.on('error', (error) => {
       this.failed(socketFailure(error, this.#step));
-      // A TLS error after the handshake does not close the socket.
+      // Destroy the socket explicitly, because Node does not close it on a TLS error after the handshake.
       socket.destroy();
     });
     attachSocket(connections, socket);
@@ -277,8 +302,9 @@ export class ServerAttempts {
   }
 
   /**
-   * Each round of probes has until the next one. With TLS the interval doubles, because each probe costs the server a
-   * handshake. At a fixed rate, they would keep an overloaded server from ever responding to the attempt.
+   * Probes all servers periodically. Probes that are still pending when the next ones start are aborted. With TLS, the
+   * interval doubles each time, because every probe costs the server a handshake, and probes at a fixed rate could keep
+   * an overloaded server from ever responding to the real attempt.
    */
   #scheduleProbes(intervalMs = PROBE_INTERVAL_MS): ResponseTimer {
     return new ResponseTimer(intervalMs, () => {
@@ -291,13 +317,13 @@ export class ServerAttempts {
     const { security, socketFactory } = this.#options;
     this.#probes.abort();
     const { signal } = (this.#probes = new AbortController());
-    setMaxListeners(Infinity, signal); // one per address, which is not a leak
+    setMaxListeners(Infinity, signal); // Each probe adds a listener, which is not a leak.
     const probe = async (server: Server): Promise<void> => {
       const isServing = await probeServer(server, { tls: security.tls, socketFactory }, signal);
       if (isServing && !signal.aborted) this.prefer(server);
     };
     for (const server of this.#servers) {
-      // If the look-up fails, the next attempt at this server reports it.
+      // A failed DNS lookup is ignored here, because the next attempt at this server will report it.
       void this.#addressesOf(server, signal).then(
         (found) => Promise.all(found.map(probe)),
         () => undefined,

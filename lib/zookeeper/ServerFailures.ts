@@ -7,19 +7,27 @@ import { serverText, type ZooKeeperServer } from './connectString';
 /** Why a connection attempt has failed. */
 export interface ServerFailure {
   readonly why: string;
-  /** Set if one side does not accept the other's certificate or login, so that waiting will not help. */
+  /**
+   * Set if the client or the server has rejected the other's certificate or login, so that retrying will not help.
+   * `possible` means that a network problem could also explain the failure.
+   */
   readonly refusal?: 'certain' | 'possible';
 }
 
-/** What an attempt is waiting for. */
+/** The step that a connection attempt is waiting for. */
 export type AttemptStep = 'TLS handshake' | 'plain response' | 'encrypted response' | 'login';
 
 export const CHECK_LOGIN = 'check the login for ZooKeeper in the file of java.security.auth.login.config';
 
-/** A server at this limit closes each further connection before it reads anything. */
+/**
+ * Advice about `maxClientCnxns`. A server that has reached this limit closes new connections without reading from them.
+ */
 const CONNECTION_LIMIT = 'if this host has many connections to it, raise its maxClientCnxns (60 by default)';
 
-/** ZooKeeper often closes a connection without saying why. The step at which it does so is the only clue. */
+/**
+ * The failure to report if a server closes the connection, for each step of an attempt. ZooKeeper often gives no
+ * reason, so the step is the only clue to the cause.
+ */
 export const HANG_UPS: Readonly<Record<AttemptStep, ServerFailure>> = {
   'TLS handshake': {
     why: `it closed the connection during the TLS handshake; ${CONNECTION_LIMIT}; with zookeeper.ssl.client.enable=true, the port must be its secureClientPort`,
@@ -36,7 +44,10 @@ export const HANG_UPS: Readonly<Record<AttemptStep, ServerFailure>> = {
   },
 };
 
-/** After this many possible refusals in a row, the network is no longer a likely cause. */
+/**
+ * After this many identical failures in a row, a `possible` refusal is treated as a real authentication failure,
+ * because the network is no longer a likely cause.
+ */
 const REFUSAL_THRESHOLD = 3;
 
 export function socketFailure(error: unknown, step: AttemptStep): ServerFailure {
@@ -47,16 +58,16 @@ export function socketFailure(error: unknown, step: AttemptStep): ServerFailure 
 }
 
 interface LastFailure extends ServerFailure {
-  /** `host:port` */
+  /** The server's `host:port`. */
   readonly server: string;
   readonly repeats: number;
 }
 
-/** The result of the last attempt at each address of each server, since the last connection. */
+/** Records the most recent failure at each address of each ZooKeeper server, since the last successful connection. */
 export class ServerFailures {
-  /** By `placeOf`, in the order of the attempts. */
+  /** The most recent failure at each address, in the order of the attempts. The key is the result of `placeOf`. */
   readonly #last = new Map<string, LastFailure>();
-  /** By `host:port`: the `placeOf` each of its addresses. */
+  /** Maps each server's `host:port` to the keys in `#last` of all its IP addresses. */
   readonly #places: Map<string, readonly string[]>;
   readonly #logger: Logger;
 
@@ -65,9 +76,13 @@ export class ServerFailures {
     this.#logger = logger;
   }
 
-  /** For the end of a sentence, such as ` (h1:2181 at 10.0.0.1: no response within 1500 ms)`. Empty if no attempt has failed. */
+  /**
+   * The failures as text to append to an error message, such as ` (h1:2181 at 10.0.0.1: no response within 1500 ms)`.
+   * Empty if no attempt has failed.
+   */
   get reasons(): string {
-    // A reason with its advice is long, and an ensemble without a quorum gives the same at every address.
+    // List each reason only once, because reasons are long, and in an ensemble without a quorum all addresses fail for
+    // the same reason.
     const placesOf = new Map<string, readonly string[]>();
     for (const [place, { why }] of this.#last) placesOf.set(why, [...(placesOf.get(why) ?? []), place]);
     const all = Array.from(placesOf, ([why, places]) => `${places.join(', ')}: ${why}`);
@@ -78,7 +93,10 @@ export class ServerFailures {
     return [...this.#last.values()].some(isRefusal);
   }
 
-  /** A server refuses if one of its addresses does, and the others have failed, too. */
+  /**
+   * True if authentication has failed at every server. A server counts if at least one of its addresses has refused the
+   * client, and all its other addresses have failed in some way.
+   */
   get isRefusedByAll(): boolean {
     return [...this.#places.values()].every((places) => {
       const failures = places.map((place) => this.#last.get(place));
@@ -86,7 +104,10 @@ export class ServerFailures {
     });
   }
 
-  /** Takes the result of a look-up. Forgets the failures of earlier look-ups, and of addresses that the server no longer has. */
+  /**
+   * Records the addresses that a DNS lookup returned for a server. Forgets earlier lookup failures of that server, and
+   * failures at addresses that it no longer has.
+   */
   setAddresses(name: Server, addresses: readonly Server[]): void {
     const places = addresses.map(placeOf);
     this.#places.set(serverText(name), places);
@@ -98,7 +119,7 @@ export class ServerFailures {
     const [server, place] = [serverText(address), placeOf(address)];
     const previous = this.#last.get(place);
     const last = { ...failure, server, repeats: previous?.why === failure.why ? previous.repeats + 1 : 1 };
-    // Move it to the end, to keep the order of the attempts.
+    // Delete the entry first so that it moves to the end of the map, which is ordered by the time of the attempts.
     this.#last.delete(place);
     this.#last.set(place, last);
     if (!isRefusal(previous) && isRefusal(last))
@@ -108,7 +129,10 @@ export class ServerFailures {
       });
   }
 
-  /** The caller gives up during an attempt at this address. An earlier failure there says more, and is kept. */
+  /**
+   * Records that the attempt at this address was still pending when the caller gave up. If the address already has a
+   * failure, that failure is kept because it is more informative.
+   */
   addUnfinished(address: Server): void {
     if (!this.#last.has(placeOf(address))) this.add(address, { why: 'no response yet' });
   }

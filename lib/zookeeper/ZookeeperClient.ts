@@ -43,40 +43,44 @@ import {
   type ZookeeperSecurity,
 } from './sessionTypes';
 
-/** The values of the connection manager's `state` event that matter here. */
+/** The values of the `state` event of node-zookeeper-client's connection manager that this class handles. */
 const STATE = { disconnected: 0, connected: 2, closed: -2, expired: -3, authenticationFailed: -4 } as const;
 
 const EMPTY = Buffer.alloc(0);
 
 /**
- * The pause between two rounds of attempts at all servers, so that each is tried more than once a second.
+ * The longest pause after all servers have been tried. It is short enough to try each server more than once a second.
  */
 const MAX_PAUSE_MS = 400;
 
 /**
- * How long to wait for the response when a session is closed. Then the connection is cut, and the next one shows
- * whether the session is closed.
+ * How long to wait for the response to a close-session request. After that, the connection is dropped, and the next
+ * connection shows whether the session was closed.
  */
 const CLOSE_RESPONSE_TIMEOUT_MS = 1_000;
 
 const ACLS: Readonly<Record<ZnodeAccess, ACL[]>> = {
   open: [new ACL(Permission.ALL, new Id('world', 'anyone'))],
-  // What Kafka uses with `zookeeper.set.acl`: all rights for the identities of this session, reading for everyone.
+  // The ACL that Kafka uses with `zookeeper.set.acl`: all rights for this session's identities, read access for
+  // everyone.
   creator: [new ACL(Permission.ALL, new Id('auth', '')), new ACL(Permission.READ, new Id('world', 'anyone'))],
 };
 
-/** The types of the results of a deletion and a creation. */
+/** The result types that a successful `recreate` transaction returns: delete (2), then create (1). */
 const RECREATE_RESULTS = '2,1';
 
-/** As with a lost connection, it is unknown whether the transaction was made. */
+/**
+ * The error for a transaction response with unexpected results. It has the code for a lost connection (-4), because in
+ * both cases it is unknown whether the transaction was applied.
+ */
 const WRONG_RESULTS = { code: -4, message: 'the response does not fit the transaction' };
 
 export interface ZookeeperClientOptions extends Network {
-  /** `h1:2181,h2:2181` */
+  /** The comma-separated servers without the chroot, such as `h1:2181,h2:2181`. */
   readonly servers: string;
   readonly chroot: string;
   readonly sessionTimeoutMs: number;
-  /** The time from the start of a connection attempt to the server's response. Then the next server is tried. */
+  /** How long a connection attempt waits for the server's response before the next server is tried. */
   readonly attemptTimeoutMs: number;
   readonly credentials: Credentials | undefined;
   readonly security: ZookeeperSecurity;
@@ -85,25 +89,34 @@ export interface ZookeeperClientOptions extends Network {
 }
 
 /**
- * Makes a client of node-zookeeper-client safe: promises with deadlines, failures as codes, no exceptions in socket
- * handlers, connection attempts that end, and a way to abandon the client. It handles connections and requests, but
- * does not decide what they mean for the session. This is the only file that imports the package.
+ * Wraps a client of node-zookeeper-client, and adds what that package lacks: promises with deadlines, error codes, no
+ * exceptions from socket handlers, timeouts for connection attempts, and a way to abandon the client. This class
+ * handles connections and requests; `ZookeeperSession` decides whether the session is alive. No other file imports the
+ * package.
  */
 export class ZookeeperClient {
   readonly #client: Client;
   readonly #connections: ConnectionManager;
   readonly #options: ZookeeperClientOptions;
   readonly #pending = new PendingRequests((code) => this.#requestFailed(code));
-  /** Called with true at the next connection, or with false if they will not get one. */
+  /**
+   * The callbacks of pending `untilConnected` calls. Each is called with true on connecting, or false if the wait ends.
+   */
   readonly #waiting = new Set<(connected: boolean) => void>();
-  /** The same function for all paths, so that a path never has two watchers. */
+  /** The watcher callback. One function is used for all watches, so that a path never gets a duplicate watcher. */
   readonly #watcher = (event: Event): void => this.#fired(event.path);
-  /** Watches that were too many to be sent again. Reported as fired at the next connection. */
+  /**
+   * The paths of watches that were discarded because there were too many to restore on a new connection. They are
+   * reported as fired after reconnecting, so that their owners read the znodes again.
+   */
   #droppedWatches: string[] = [];
   #connected = false;
   readonly #attempts: ServerAttempts;
   readonly #forgetConnection: () => void;
-  /** Set while the session is being closed on the server. Must be called when the connection has ended. */
+  /**
+   * While a close-session request is in flight, the callback that ends the wait for it. It must be called when the
+   * connection ends.
+   */
   #closed: (() => void) | undefined;
   #hasCloseResponse = false;
   #givenUp = false;
@@ -118,7 +131,7 @@ export class ZookeeperClient {
     this.#connections = (
       this.#client as unknown as { connectionManager: ConnectionManager }
     ).connectionManager;
-    // Before any request, so that the package sends them first on each new connection.
+    // Add the credentials before any request, so that node-zookeeper-client sends them first on each new connection.
     const { credentials, attemptTimeoutMs, sessionTimeoutMs, logger } = options;
     if (credentials) this.#client.addAuthInfo(credentials.scheme, credentials.auth);
     this.#attempts = new ServerAttempts({
@@ -136,7 +149,7 @@ export class ZookeeperClient {
       accepted: (timeoutMs, proceed) => this.#attempts.logIn(timeoutMs, proceed),
       frameRead: (error) => {
         this.#noteCloseResponse();
-        // Checked here, because it may be the response to a request that the package has made by itself.
+        // Check every response here, because this error may also answer an internal request of node-zookeeper-client.
         if (codeOfResponse(error) === 'LOGIN_REQUIRED') options.events.loginRequired();
       },
       watchesRefused: (paths) => {
@@ -162,7 +175,7 @@ export class ZookeeperClient {
     return this.#connected;
   }
 
-  /** The negotiated timeout, once connected. */
+  /** The session timeout that the server has granted. Before the first connection, it is the requested timeout. */
   get timeoutMs(): number {
     return this.#client.getSessionTimeout();
   }
@@ -171,12 +184,12 @@ export class ZookeeperClient {
     return sessionIdText(this.#client.getSessionId());
   }
 
-  /** The reasons why servers did not open a session, since the last connection. */
+  /** The reasons why connection attempts have failed since the last successful connection. */
   get failures(): ServerFailures {
     return this.#attempts.failures;
   }
 
-  /** The server of the current connection. */
+  /** The server of the current connection or connection attempt. */
   get server(): Server | undefined {
     return this.#attempts.server;
   }
@@ -185,14 +198,14 @@ export class ZookeeperClient {
     this.#client.connect();
   }
 
-  /** This server is known to serve clients. If there is no connection, it is tried at once. */
+  /** If the client is not connected, it immediately tries `server`, which the caller knows to be available. */
   prefer(server: Server): void {
     if (!this.#connected && !this.#givenUp) this.#attempts.prefer(server);
   }
 
   /**
-   * Resolves with true at once or with the next connection; with false at the deadline, or when `failRequests` or
-   * `giveUp` ends the wait.
+   * Waits for a connection. Resolves with true if the client is connected, or as soon as it connects. Resolves with
+   * false if the deadline passes, or if `failRequests` or `giveUp` is called.
    */
   untilConnected(deadline?: Deadline): Promise<boolean> {
     if (this.#connected || this.#givenUp) return Promise.resolve(this.#connected);
@@ -254,7 +267,7 @@ export class ZookeeperClient {
     return this.#request(deadline, (callback) => this.#client.remove(path, version, callback));
   }
 
-  /** A transaction that deletes a node, whatever its version is, and creates an ephemeral one in its place. */
+  /** Deletes a znode regardless of its version and creates an ephemeral znode at the same path, in one transaction. */
   recreate(path: string, data: Buffer, access: ZnodeAccess, deadline: Deadline): Promise<unknown> {
     return this.#request(deadline, (callback) =>
       this.#client
@@ -262,24 +275,31 @@ export class ZookeeperClient {
         .remove(path, -1)
         .create(path, data, ACLS[access], CreateMode.EPHEMERAL)
         .commit((error, results: readonly { readonly type: number }[]) => {
-          // The package takes any results without an error for a success, even none.
+          // Check the results, because node-zookeeper-client reports success for any response without an error, even if
+          // the response has no results.
           const isWrong = !error && results.map(({ type }) => type).join() !== RECREATE_RESULTS;
           callback(isWrong ? WRONG_RESULTS : error);
         }),
     );
   }
 
-  /** A transaction that only checks a node. The leader of the ensemble must process it. */
+  /**
+   * Sends a transaction that only checks that a znode exists. Unlike a read, it must be processed by the ensemble's
+   * leader.
+   */
   check(path: string, deadline: Deadline): Promise<unknown> {
     return this.#request(deadline, (callback) => this.#client.transaction().check(path, -1).commit(callback));
   }
 
-  /** Cuts the current connection. The session stays alive, and the next server is tried. */
+  /** Closes the socket without closing the session. The client then connects to the next server. */
   dropConnection(): void {
     this.#connections.socket?.destroy();
   }
 
-  /** Fails all pending requests and ends all waits for a connection. The client continues. */
+  /**
+   * Rejects all pending requests, and ends all waits for a connection. The client itself keeps running and
+   * reconnecting.
+   */
   failRequests(): void {
     const failure = new ZookeeperFailure('CONNECTION_LOSS', 'the connection to ZooKeeper is lost');
     this.#pending.failAll(failure);
@@ -287,9 +307,9 @@ export class ZookeeperClient {
   }
 
   /**
-   * Closes the session on the server, as soon as there is a connection, and then abandons the client. Ends only this
-   * way, or by `giveUp`. Without a connection, closing would not reach the server, and before the first connection it
-   * can crash the package. Never rejects.
+   * Closes the session on the server, and then abandons the client. The promise never rejects, and resolves only when
+   * the session is closed or `giveUp` is called. The method first waits for a connection, because the request could not
+   * reach the server otherwise, and because closing before the first connection can crash node-zookeeper-client.
    */
   async closeSession(): Promise<void> {
     this.#attempts.limitLogins();
@@ -297,13 +317,16 @@ export class ZookeeperClient {
       if (!this.#connected) resetZxidAndWatches(this.#connections);
       if (!(await this.untilConnected())) break;
       if (await this.#closeOnce()) break;
-      // The package does not reconnect by itself after an interrupted close.
+      // Reconnect explicitly, because node-zookeeper-client does not reconnect after an interrupted close.
       this.#client.connect();
     }
     this.giveUp();
   }
 
-  /** Abandons the session: no more attempts, sockets, timers or events. */
+  /**
+   * Abandons the session without telling the server. Stops all attempts and timers, closes the socket, and emits no
+   * more events.
+   */
   giveUp(): void {
     if (this.#givenUp) return;
     this.#givenUp = true;
@@ -311,7 +334,8 @@ export class ZookeeperClient {
     this.#connections.removeAllListeners('state');
     this.#attempts.stop();
     const { socket } = this.#connections;
-    // The package reconnects in its 'close' listener. The 'error' listener must stay.
+    // Remove the 'close' listener, in which node-zookeeper-client would reconnect. Keep the 'error' listener, because
+    // an unhandled socket error would crash the process.
     for (const event of ['data', 'drain', 'close']) socket?.removeAllListeners(event);
     socket?.destroy();
     this.failRequests();
@@ -321,7 +345,8 @@ export class ZookeeperClient {
   #request<T>(deadline: Deadline, start: (callback: Callback<T>) => void): Promise<T> {
     if (!this.#connected)
       return Promise.reject(new ZookeeperFailure('NOT_CONNECTED', 'not connected to ZooKeeper'));
-    // The package writes each request by itself. A rebalance sends hundreds, which then take one system call.
+    // Cork the socket until the next tick, so that the hundreds of requests of a rebalance need only one system call.
+    // node-zookeeper-client writes each request separately.
     const { socket } = this.#connections;
     if (socket?.writableCorked === 0) {
       socket.cork();
@@ -332,12 +357,12 @@ export class ZookeeperClient {
 
   #requestFailed(code: FailureCode): void {
     if (code === 'SESSION_EXPIRED') this.#options.events.expired();
-    // The session belongs to another connection now, or the server reports this connection as lost. A new one can take
-    // the session back.
+    // The server no longer accepts this connection for the session. Reconnect, because a new connection can resume the
+    // session.
     if (code === 'SESSION_MOVED' || code === 'CONNECTION_LOSS') this.dropConnection();
   }
 
-  /** Returns false if the connection broke before the response. */
+  /** Sends one close-session request. Returns false if the connection was lost before the response arrived. */
   async #closeOnce(): Promise<boolean> {
     const timer = new ResponseTimer(CLOSE_RESPONSE_TIMEOUT_MS, () => this.dropConnection());
     await new Promise<void>((resolve) => {
@@ -350,7 +375,10 @@ export class ZookeeperClient {
     return this.#hasCloseResponse || this.#givenUp;
   }
 
-  /** The close request is the last one, so its response leaves no pending request. */
+  /**
+   * Detects the response to the close-session request. Because that request is always the last, it has been answered
+   * when no request is queued or in flight.
+   */
   #noteCloseResponse(): void {
     const { packetQueue, pendingQueue } = this.#connections;
     if (this.#closed && packetQueue.queue.length === 0 && pendingQueue.length === 0)
@@ -396,7 +424,10 @@ export class ZookeeperClient {
     }
   }
 
-  /** Runs after the promise of the read that set the watch has resolved, and outside of the socket handler. */
+  /**
+   * Reports that a watch has fired. The report is deferred, so that it runs outside the socket handler, and after the
+   * promise of the read that set the watch has resolved.
+   */
   #fired(path: string): void {
     setImmediate(() => {
       if (!this.#givenUp) this.#options.events.watchFired(path);
@@ -409,7 +440,7 @@ function statOf(stat: Stat): ZnodeStat {
     createdBy: stat.czxid.readBigInt64BE(),
     createdMs: Number(stat.ctime.readBigInt64BE()),
     updatedBy: stat.mzxid.readBigInt64BE(),
-    // `cversion` counts each child twice: when it is created and when it is deleted.
+    // `cversion` increases by 1 whenever a child is created or deleted, so each deleted child is counted twice.
     childrenEver: (stat.cversion + stat.numChildren) / 2,
     childrenDeleted: (stat.cversion - stat.numChildren) / 2,
     version: stat.version,

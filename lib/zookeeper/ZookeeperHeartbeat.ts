@@ -5,63 +5,75 @@ import type { Logger } from '../common/logger';
 import { failureCode, type FailureCode } from './sessionTypes';
 import type { ZookeeperClient } from './ZookeeperClient';
 
-/** Failures that only the leader of the ensemble can decide, so they renew the lease as a success does. */
+/**
+ * The error codes that only the ensemble's leader can produce for a heartbeat. They prove that the leader has processed
+ * the heartbeat, so they count as a successful heartbeat.
+ */
 const LEADER_RESPONSES: ReadonlySet<FailureCode | undefined> = new Set(['NO_NODE', 'NO_AUTH', 'BAD_VERSION']);
 
-/** A node that is never created. A write to it fails at the leader and changes nothing. */
+/** The path for heartbeats that are sent as writes. The znode never exists, so the leader rejects the write. */
 const ABSENT_PATH = '/proof-of-life';
 
-/** No node reaches this version. So the write fails even if somebody creates the node. */
+/** A version that no znode ever reaches. It makes a heartbeat write fail even if somebody has created the znode. */
 const IMPOSSIBLE_VERSION = 2_147_483_647;
 
-/** The number of heartbeats per session timeout. Each must have its response before the next is due. */
+/** The number of heartbeats per session timeout. A heartbeat times out when the next heartbeat is due. */
 const BEATS_PER_TIMEOUT = 4;
 
 export interface HeartbeatOptions {
   readonly client: ZookeeperClient;
   readonly logger: Logger;
-  /** Renews the lease: the leader started its timeout at this moment or later. */
+  /**
+   * Renews the lease, the period in which the session cannot expire. The ensemble's leader is known to have restarted
+   * the session timeout at the time `from` or later.
+   */
   readonly renew: (from: Moment) => void;
 }
 
 /**
- * While there is a connection, asks the leader whether the session is alive. If a heartbeat gets no response, the
- * connection is cut, because a socket may look open forever.
+ * Sends heartbeats that confirm with the ensemble's leader that the session is alive. If a heartbeat gets no response,
+ * the connection is dropped, because a dead socket may look open forever.
  *
- * A response renews the lease only from the time of an earlier heartbeat, a quarter of the timeout before.
- * If the client is connected to a follower, its requests do not reach the session clock of the leader. The follower
- * reports activity twice a tick, so a follower that is cut off just after a heartbeat has not reported that one. But it
- * has reported the earlier one, because it sends reports and requests in order, and a quarter of the timeout is at
- * least half a tick (servers grant no timeout under two ticks).
+ * A response renews the lease (the period in which the session cannot expire). The renewal counts not from that
+ * heartbeat, but from an earlier heartbeat, sent at least a quarter of the session timeout before. The reason is that a
+ * request through a follower does not itself restart the session timeout on the leader. The follower reports session
+ * activity separately, twice per tick, and may be cut off before it has reported the latest heartbeat. It must have
+ * reported the earlier heartbeat, though: it sends reports and requests in order, and a quarter of the timeout is at
+ * least half a tick, because servers grant no timeout below two ticks.
  *
- * If the event loop is blocked, timers are as late as responses. A heartbeat whose timer would be late is sent at once,
- * so that handlers may block for a sixth of the timeout each without losing the session.
+ * A blocked event loop delays both timers and responses. So if a timer is likely to be late, the next heartbeat is sent
+ * immediately. This lets each of the application's handlers block for a sixth of the timeout without losing the
+ * session.
  *
- * The heartbeat is a transaction that only checks a node. ZooKeeper before 3.4 drops transactions without a response.
- * So until the first response, each failed heartbeat switches between the transaction and a write that must fail. (The
- * write has a price: the leader logs each one.)
+ * A heartbeat is a transaction that only checks a znode. ZooKeeper before 3.4 ignores transactions, so until the first
+ * response arrives, each failed heartbeat switches between a transaction and a write that must fail. The transaction is
+ * preferred because the leader logs every failed write.
  */
 export class ZookeeperHeartbeat {
-  /** The node that each heartbeat checks. It need not exist. */
+  /** The path of the znode that each heartbeat checks. The znode need not exist. */
   heartbeatPath = '/';
   readonly #options: HeartbeatOptions;
   /** The timer for the next heartbeat. */
   #timer: NodeJS.Timeout | undefined;
-  /** Counts starts and stops, so that the response to a heartbeat of an earlier run does not continue that run. */
+  /**
+   * A generation counter that `start` and `stop` increment. A response to a heartbeat from an older generation is
+   * stale, and does not schedule another heartbeat.
+   */
   #run = 0;
   /**
-   * When the acknowledged heartbeats of this run were sent, oldest first, as long as they can still renew the lease.
+   * The send times of the recent heartbeats that got a response, oldest first. A later response renews the session's
+   * lease from one of these times.
    */
   #sent: Moment[] = [];
   #kind: 'transaction' | 'write' = 'transaction';
-  /** Set after the first response. Then the kind of heartbeat never changes. */
+  /** True once any heartbeat has had a response. From then on, `#kind` no longer changes. */
   #isKindKnown = false;
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
   }
 
-  /** Sends the first heartbeat at once. */
+  /** Starts sending heartbeats. The first heartbeat is sent immediately. */
   start(): void {
     this.stop();
     this.#sent = [];
@@ -77,7 +89,7 @@ export class ZookeeperHeartbeat {
     const { client, logger } = this.#options;
     const sent = thisMoment();
     const intervalMs = client.timeoutMs / BEATS_PER_TIMEOUT;
-    // An early heartbeat may not extend the lease, so it must not postpone the one that is due.
+    // A heartbeat that is sent early may not extend the lease, so it must not postpone the next scheduled heartbeat.
     const nextMs = sent.ms < dueMs ? dueMs : sent.ms + intervalMs;
     void this.#send(new Deadline(intervalMs)).then((hasResponse) => {
       if (hasResponse) this.#isKindKnown = true;
@@ -98,7 +110,10 @@ export class ZookeeperHeartbeat {
     });
   }
 
-  /** Waits until the next heartbeat is due, or until a timer is so late that the event loop must have been blocked. */
+  /**
+   * Schedules the next heartbeat for `nextMs`. It waits in short steps, and sends the heartbeat early if one of the
+   * timers fires so late that the event loop must have been blocked.
+   */
   #wait(run: number, nextMs: number): void {
     const stepMs = this.#options.client.timeoutMs / BEATS_PER_TIMEOUT / 2;
     const wakeMs = Math.min(nextMs, performance.now() + stepMs);
@@ -118,7 +133,7 @@ export class ZookeeperHeartbeat {
     this.#sent = [...this.#sent.slice(Math.max(0, reported)), sent];
   }
 
-  /** Returns true if the leader responded. */
+  /** Sends one heartbeat. Returns true if the ensemble's leader has responded before the deadline. */
   async #send(deadline: Deadline): Promise<boolean> {
     const { client } = this.#options;
     try {

@@ -27,34 +27,37 @@ import { ZookeeperHeartbeat } from './ZookeeperHeartbeat';
 export type { SessionOptions, WatchOption, Znode, ZnodeKind, ZnodeStat } from './sessionTypes';
 
 /**
- * The minimum time for trying all servers, even if a shorter session timeout is requested: servers grant a longer
- * one.
+ * The minimum time for trying every server once. It applies if the requested session timeout is shorter, because
+ * servers then grant a longer timeout anyway.
  */
 const MIN_ROUND_MS = 1_000;
 
 /** `close` stops trying to reach the server after this time. */
 const CLOSE_TIMEOUT_MS = 2_000;
 
-/** `open` may take this much longer than its timeout, to close the session that it has opened on the server. */
+/**
+ * How long a failed `open` may spend on closing the session that it has opened on the server, beyond its own timeout.
+ */
 const ABANDON_TIMEOUT_MS = 500;
 
 /**
- * One ZooKeeper session, from its opening to its end. A new session is a new object.
+ * One ZooKeeper session, from its opening to its end. A new session needs a new object.
  *
- * The session counts as alive only while its lease is valid. Responses of the ensemble's leader renew the lease. The
- * negotiated timeout is counted from a moment before which the leader cannot have started its own clock for the
- * session. Without a renewal in that time the session is lost here, whatever servers say later.
+ * The session counts as alive only while its lease is valid. The lease is the period in which the session cannot have
+ * expired: it lasts for the session timeout, counted from the earliest time at which the ensemble's leader can have
+ * last heard from the client. Responses from the leader renew the lease. If the lease expires, this class treats the
+ * session as lost, even if a server later reports it as alive.
  *
- * On the server, a lost session may still be alive, or become alive again when the server restarts, and its nodes would
- * block the next session. So its client continues until a server has ended the session, `close` is called, or the next
- * session is opened.
+ * A lost session may still be alive on the server, or be revived by a server restart, and its ephemeral znodes would
+ * block the next session. So the client keeps trying to close it until a server has ended the session, `close` is
+ * called, or the next session is opened.
  */
 export class ZookeeperSession {
-  /** Must be checked before anything that only the owner of the session may do. */
+  /** The period in which the session cannot have expired. Check it before any action that requires a live session. */
   readonly lease = new SessionLease({
     over: () => this.#loseIfLeaseOver(),
-    // If a server accepts the session on a new connection, the lease is renewed from that moment. A heartbeat would
-    // renew it only from an earlier one.
+    // Reconnect, because a server that accepts the session on a new connection renews the lease from that moment. A
+    // heartbeat would renew the lease only from the time of an earlier heartbeat.
     clockJumped: () => {
       this.#options.logger.info(
         'the clock has changed: asking ZooKeeper whether the session is still alive',
@@ -65,21 +68,30 @@ export class ZookeeperSession {
       if (this.#client.isConnected) this.#client.dropConnection();
     },
   });
-  /** Counts the connections of the session. Watches miss what happens between two connections. */
+  /**
+   * The number of connections that the session has had. If it has changed, watches may have missed changes that
+   * happened while the session was disconnected.
+   */
   connection = 0;
   readonly #options: SessionOptions;
   readonly #client: ZookeeperClient;
   readonly #heartbeat: ZookeeperHeartbeat;
   readonly #requests: SessionRequests;
-  /** Changed only by `#enter`. */
+  /** The current state. Only `#enter` changes it. */
   #state: SessionState = 'suspended';
-  /** Empty until the first connection. */
+  /** The session id, which is empty until the first connection. */
   #id = '';
-  /** States are reported only after `open`, which reports the first one by resolving. */
+  /**
+   * True once `open` has succeeded. `onState` is not called before that, because the caller learns the first state from
+   * the result of `open`.
+   */
   #isOpen = false;
-  /** Why the session is over. */
+  /** The error that explains why the session has ended. Undefined until the session is lost or closed. */
   #reason: ConnectorError | undefined;
-  /** Resolves when the session has ended on the server. Shared by all who wait for it. */
+  /**
+   * Resolves when the session has been closed on the server, or the client has given up. Undefined until closing
+   * starts.
+   */
   #ending: Promise<void> | undefined;
 
   private constructor(options: SessionOptions) {
@@ -94,7 +106,7 @@ export class ZookeeperSession {
       socketFactory: options.socketFactory,
       addresses: options.addresses ?? new HostAddresses(logger),
       logger,
-      // Every server is tried before the time is over.
+      // Divide the available time, so that every server can be tried before the session or connection timeout expires.
       attemptTimeoutMs:
         Math.min(Math.max(sessionTimeoutMs, MIN_ROUND_MS), connectionTimeoutMs) /
         (servers.split(',').length + 1),
@@ -107,7 +119,7 @@ export class ZookeeperSession {
             new ConnectorError('NO_AUTH', 'ZooKeeper rejects the credentials in zookeeper.auth.'),
           ),
         loginRequired: () => this.#serverEnded(loginRequired(options)),
-        // An open session keeps trying for as long as it may be alive.
+        // Give up only if no session was opened yet. An existing session keeps reconnecting as long as it may be alive.
         refused: () => {
           if (this.#id === '') this.#enter('closed', refusal(this.#client.failures));
         },
@@ -128,11 +140,11 @@ export class ZookeeperSession {
   }
 
   /**
-   * Opens a session. If it rejects, it leaves nothing behind, except that after a failed login the server keeps an
-   * empty session until its timeout.
+   * Opens a session. On failure, nothing is left behind, except that after a failed login, the server keeps an empty
+   * session until it expires.
    *
-   * @param last - the session that this one replaces. When this resolves, a server has ended the old session, if
-   *   possible. When this rejects, the old session continues as before.
+   * @param last - the session that the new session replaces. On success, the old session has been closed on the server,
+   * if possible. On failure, the old session is unaffected.
    */
   static async open(options: SessionOptions, last?: ZookeeperSession | null): Promise<ZookeeperSession> {
     const session = new ZookeeperSession(options);
@@ -147,31 +159,32 @@ export class ZookeeperSession {
     }
   }
 
-  /** In ZooKeeper's notation, hex with `0x`. Equal to `ephemeralOwner` of this session's nodes. */
+  /** The session id in hex with the prefix `0x`. It equals the `ephemeralOwner` of this session's ephemeral znodes. */
   get id(): string {
     return this.#id;
   }
 
-  /** Negotiated with the server. */
+  /** The session timeout that the server has granted. */
   get timeoutMs(): number {
     return this.#client.timeoutMs;
   }
 
   get state(): SessionState {
     if (isFinal(this.#state)) return this.#state;
-    // The clocks decide, even if the timer is late and the loss has not been reported yet.
+    // Check the lease directly, because the timer that reports its expiry may be late.
     if (this.#isLeaseOver()) return 'lost';
     return this.isValid ? this.#state : 'suspended';
   }
 
   /**
-   * When the lease expires, by `performance.now()` and unless the wall clock says less; 0 if it is over.
+   * The `performance.now()` time until which the session cannot expire, or 0 if its lease has ended. The lease can end
+   * earlier if the wall clock jumps forward.
    */
   get validUntilMs(): number {
     return this.lease.validUntilMs;
   }
 
-  /** Why the session is over; null while it may be alive. */
+  /** The error that explains why the session has ended, or null if it may still be alive. */
   get error(): ConnectorError | null {
     this.#loseIfLeaseOver();
     return this.#reason ?? null;
@@ -181,38 +194,42 @@ export class ZookeeperSession {
     return this.lease.isValid;
   }
 
-  /** Sets the node that heartbeats check. At first it is `/`. */
+  /** Sets the path of the znode that heartbeats check. The initial path is `/`. */
   setHeartbeatPath(path: string): void {
     this.#heartbeat.heartbeatPath = path;
   }
 
-  /** Returns null if the node does not exist. The watch is set in both cases. */
+  /** Returns the metadata of a znode, or null if it does not exist. A requested watch is set in either case. */
   exists(path: string, { watch = false }: WatchOption = {}): Promise<ZnodeStat | null> {
     return this.#requests.exists(path, watch);
   }
 
-  /** Returns null if the node does not exist. Then the watch waits for its creation. */
+  /**
+   * Returns a znode with its data, or null if it does not exist. In that case, a requested watch fires on its creation.
+   */
   read(path: string, { watch = false }: WatchOption = {}): Promise<Znode | null> {
     return this.#requests.read(path, watch);
   }
 
   /**
-   * The names of the children, in any order. Returns null if the node does not exist. Then the watch waits for its
-   * creation.
+   * Returns the names of a znode's children in any order, or null if the znode does not exist. In that case, a
+   * requested watch fires on its creation.
    */
   children(path: string, { watch = false }: WatchOption = {}): Promise<string[] | null> {
     return this.#requests.children(path, watch);
   }
 
-  /** Returns `created` only if this session has created the node with this data. */
+  /**
+   * Creates a znode. The result is `created` only if this session is known to have created the znode with this data.
+   */
   create(path: string, data: Buffer | null, kind: ZnodeKind): Promise<'created' | 'exists' | 'no-parent'> {
     return this.#requests.create(path, data, kind);
   }
 
   /**
-   * Creates missing parents as persistent nodes without data.
+   * Creates a znode, and creates its missing parents as persistent znodes without data.
    *
-   * @param check - rejects if the node is no longer wanted. Called before each request for the node itself.
+   * @param check - called before each attempt to create the znode itself. It can cancel the operation by rejecting.
    */
   createWithParents(
     path: string,
@@ -224,36 +241,41 @@ export class ZookeeperSession {
   }
 
   /**
-   * Writes the node, whatever its version is.
+   * Writes a znode's data regardless of its current version.
    *
-   * @param check - rejects if the write is no longer wanted. Called after each wait for a connection.
+   * @param check - called before each attempt, once there is a connection. It can cancel the write by rejecting.
    */
   write(path: string, data: Buffer, check?: () => Promise<void>): Promise<'written' | 'absent'> {
     return this.#requests.write(path, data, check);
   }
 
-  /** Writes the node if it has this version. After a lost response, `changed` may be the result of this very write. */
+  /**
+   * Writes a znode's data if the znode has the given version, and otherwise returns `changed`. If a response is lost,
+   * the write is retried, so `changed` can also mean that the first attempt succeeded.
+   */
   replace(path: string, data: Buffer, version: number): Promise<'written' | 'absent' | 'changed'> {
     return this.#requests.replace(path, data, version);
   }
 
-  /** Deletes the node. Returns `changed` if `version` is given and the node has another one. */
+  /**
+   * Deletes a znode. Returns `changed` without deleting if `version` is given and the znode has a different version.
+   */
   remove(path: string, version?: number): Promise<'removed' | 'absent' | 'changed'> {
     return this.#requests.remove(path, version);
   }
 
   /**
-   * Deletes an ephemeral node of this session and creates it again, in one transaction. Unlike a write, this fires the
-   * watches on its parent's children, and yet nobody finds the node missing. Returns `absent` if the node is missing or
-   * is not this session's.
+   * Deletes an ephemeral znode of this session and creates it again, in one transaction. Unlike a write, this fires the
+   * child watches on its parent, but other clients never see the znode missing. Returns `absent` if the znode does not
+   * exist or belongs to another session.
    */
   recreate(path: string, data: Buffer): Promise<'recreated' | 'absent'> {
     return this.#requests.recreate(path, data);
   }
 
   /**
-   * Rejects all requests from now on. The client continues until a server has ended the session, `close` is called, or
-   * the next session is opened.
+   * Rejects all requests from now on, and starts closing the session in the background. The client keeps trying until a
+   * server has ended the session, `close` is called, or the next session is opened.
    */
   end(): void {
     this.#enter('closed', new ConnectorError('CONNECTOR_CLOSED', 'The connector is closed.'));
@@ -261,8 +283,8 @@ export class ZookeeperSession {
   }
 
   /**
-   * Ends the session on the server, if one can be reached within 2 seconds. Always resolves, and leaves no socket or
-   * timer behind.
+   * Closes the session on the server, if a server can be reached within 2 seconds. Never rejects, and leaves no socket
+   * or timer behind.
    */
   close(): Promise<void> {
     return this.#endWithin(CLOSE_TIMEOUT_MS);
@@ -282,7 +304,8 @@ export class ZookeeperSession {
       this.#client.connect();
       if ((await this.#requests.exists('/', false, deadline)) === null) throw chrootMissing(this.#options);
     } catch (error) {
-      // Newer servers refuse `exists` without the right to read. The chroot is there, and nodes below it may be open.
+      // Newer servers reject `exists` if the client lacks read permission. That is not an error here: it shows that the
+      // chroot exists, and the znodes below it may be accessible.
       if (ConnectorError.is(error) && failureCode(error.cause) === 'NO_AUTH') return;
       const { server, failures } = this.#client;
       if (server) failures.addUnfinished(server);
@@ -297,7 +320,7 @@ export class ZookeeperSession {
     await this.#endWithin(ABANDON_TIMEOUT_MS);
   }
 
-  /** The only place that changes the state. */
+  /** Changes the state, starts or stops the heartbeat, and notifies the owner. No other method changes the state. */
   #enter(next: SessionState, reason?: ConnectorError): void {
     if (isFinal(this.#state) || next === this.#state) return;
     const previous = this.#state;
@@ -328,11 +351,12 @@ export class ZookeeperSession {
 
   #connected(sentAfter: Moment): void {
     if (isFinal(this.#state)) return;
-    // Continue a session only if it is still alive by our own clock.
+    // Do not resume a session whose lease has expired, even though the server has accepted it.
     if (this.#loseIfLeaseOver()) return;
     this.#id = this.#client.sessionId;
     this.connection += 1;
-    // To open a session or move it to another connection, a server asks the leader, which restarts the session's clock.
+    // A new connection renews the lease, because the server had to ask the ensemble's leader to open or resume the
+    // session, which restarts the session timeout.
     this.lease.extend(sentAfter, this.timeoutMs);
     this.#enter('connected');
   }
@@ -354,12 +378,12 @@ export class ZookeeperSession {
 
   #serverEnded(cause?: ConnectorError): void {
     const why = cause?.message.replace(/\.$/, '') ?? 'the server has ended it';
-    // `open` must reject with the cause itself, because a lost session would be worth another attempt.
+    // During `open`, report the authentication error itself, because SESSION_LOST would make the caller retry.
     this.#enter('lost', cause && !this.#isOpen ? cause : sessionLost(this.#id, why, cause));
     this.#client.giveUp();
   }
 
-  /** Like `close`, but with a server that is known to serve clients. */
+  /** Closes the session like `close`, but first tries `server`, which is known to be available. */
   #endAt(server: Server | undefined): Promise<void> {
     const ended = this.close();
     if (server) this.#client.prefer(server);
@@ -385,7 +409,7 @@ export class ZookeeperSession {
     }
   }
 
-  /** The clock has changed, so this connection is about to end. */
+  /** Lets the lease notice that the clock has jumped, which drops the connection, and then yields to the event loop. */
   async #untilDropped(): Promise<void> {
     this.lease.check();
     await new Promise((resolve) => setImmediate(resolve));

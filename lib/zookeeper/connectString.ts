@@ -6,14 +6,14 @@ import { refuseText } from '../common/parseProblem';
 import { illegalPathCharacter } from './paths';
 
 export interface ZooKeeperServer {
-  /** An IPv6 address has no brackets here. */
+  /** The host name or IP address. An IPv6 address has no brackets. */
   readonly host: string;
   readonly port: number;
 }
 
 export interface ConnectString {
   readonly servers: readonly ZooKeeperServer[];
-  /** Starts with a slash and does not end with one; '' if there is none. */
+  /** The chroot path, which starts with a slash and does not end with one. Empty if there is no chroot. */
   readonly chroot: string;
   /** All servers without the chroot, such as `h1:2181,h2:2181`. */
   readonly hosts: string;
@@ -22,9 +22,9 @@ export interface ConnectString {
 const DEFAULT_PORT = 2181;
 
 /**
- * Parses `host1:port1,[::1]:port2/chroot`. The ZooKeeper client has a parser, too, but it keeps spaces in host names,
- * fails on a slash at the end and reads `h1/a,h2/a` as the chroot `/a,h2/a`. So it gets only what this parser has
- * accepted.
+ * Parses a connect string such as `host1:port1,[::1]:port2/chroot`. node-zookeeper-client has its own parser, but that
+ * parser keeps spaces in host names, fails on a trailing slash, and reads `h1/a,h2/a` as the chroot `/a,h2/a`. So the
+ * package is given only strings that this function has validated.
  */
 export function parseConnectString(text: string): ConnectString {
   const trimmed = text.trim();
@@ -32,12 +32,15 @@ export function parseConnectString(text: string): ConnectString {
   return parse(trimmed);
 }
 
-/** `host:port`, as in a connect string. */
+/** Formats a server as `host:port`, with brackets around an IPv6 address. */
 export function serverText({ host, port }: ZooKeeperServer): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
 
-/** Checked before anything else, because the other messages show parts of the text. "@" is allowed in a chroot. */
+/**
+ * Throws if the connect string may contain credentials before an "@". This check runs first, because other error
+ * messages quote parts of the string and could reveal a password. An "@" inside the chroot is allowed.
+ */
 function assertNoUser(trimmed: string): void {
   const beforeSlash = trimmed.replace(/^\w*:\/\//, '').split('/', 1)[0] ?? '';
   if (beforeSlash.includes('@')) {
@@ -59,7 +62,7 @@ function parse(trimmed: string): ConnectString {
   const slash = trimmed.indexOf('/');
   const serverList = slash === -1 ? trimmed : trimmed.slice(0, slash);
   const path = slash === -1 ? '' : trimmed.slice(slash);
-  // Checked first: with a chroot after each server, all other messages would name the wrong parts.
+  // Check for a chroot after each server first, because the other checks would report that mistake misleadingly.
   if (path.includes(',')) refuseRepeatedChroot(serverList, path);
   const servers = serverList.split(',').map((server) => parseServer(server.trim()));
   return {
@@ -86,7 +89,10 @@ function splitServer(server: string): [host: string, port: string | undefined] {
   return [host, port];
 }
 
-/** Without brackets, the port could be the last part of the address. */
+/**
+ * Splits `[address]:port`. The brackets are required, because a port could not be told from the end of the address
+ * otherwise.
+ */
 function splitIPv6Server(server: string): [host: string, port: string | undefined] {
   const [, host = '', port] = /^\[([^\]]*)\](?::(.*))?$/.exec(server) ?? [];
   if (!isIPv6(host))

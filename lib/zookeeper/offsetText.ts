@@ -1,7 +1,7 @@
 import { ConnectorError } from '../common/errors';
 import { znodeError, type ZnodeData } from './znodeText';
 
-/** Means that no offset is stored. JVM members interpret a stored negative number in the same way. */
+/** The value that means that no offset is stored. JVM consumers also treat a stored negative number as no offset. */
 export const NO_OFFSET = -1;
 
 /** Encodes the content of an offset node: the next offset to read, in decimal digits. */
@@ -15,7 +15,10 @@ export function encodeOffset(nextOffset: number): Buffer {
   return Buffer.from(nextOffset.toString());
 }
 
-/** Returns NO_OFFSET for any negative number. */
+/**
+ * Parses the data of an offset znode. Returns NO_OFFSET for any negative number, and throws for anything but an
+ * integer.
+ */
 export function decodeOffset(data: ZnodeData, path: string): number {
   const text = data?.toString('latin1') ?? '';
   const offset = /^-?[0-9]+$/.test(text) ? Number(text) : Number.NaN;

@@ -1,12 +1,12 @@
 import type { TopicPartition } from '../common/types';
 
-/** The paths of the connector's data, relative to the chroot. */
+/** The paths of the znodes that the connector uses, relative to the chroot. */
 export const BROKER_IDS_PATH = '/brokers/ids';
 export const BROKER_TOPICS_PATH = '/brokers/topics';
 export const CLUSTER_ID_PATH = '/cluster/id';
-/** Created by the KRaft controller when the brokers begin to move away from ZooKeeper (KIP-866). */
+/** The znode that the KRaft controller creates when the cluster starts migrating from ZooKeeper to KRaft (KIP-866). */
 export const KRAFT_MOVE_PATH = '/migration';
-/** The parent of all groups. */
+/** The parent znode of all consumer groups. */
 export const CONSUMERS_PATH = '/consumers';
 
 export function brokerPath(id: number): string {
@@ -17,28 +17,36 @@ export function topicPath(topic: string): string {
   return `${BROKER_TOPICS_PATH}/${topic}`;
 }
 
-/** Created by the controller as soon as the partition has its first leader. */
+/** Returns the path of a partition's znode, which the controller creates when the partition gets its first leader. */
 export function partitionPath(topic: string, partition: number): string {
   return `${topicPath(topic)}/partitions/${partition}`;
 }
 
-/** Exists while the brokers delete the topic: from before the first replica is deleted until after the last one. */
+/**
+ * Returns the path of the znode that marks a topic as being deleted. The znode exists from before the first replica is
+ * deleted until after the last replica is deleted.
+ */
 export function deletedTopicPath(topic: string): string {
   return `/admin/delete_topics/${topic}`;
 }
 
-/** The nodes of one consumer group. The group's name must have been checked. */
+/** The znode paths of one consumer group. The caller must have validated the group name. */
 export class GroupPaths {
   readonly root: string;
-  /** The parent of the ephemeral registrations. */
+  /** The parent of the ephemeral znodes with which the members register. */
   readonly ids: string;
   /** The parent of the ephemeral owner nodes, with one child per topic. */
   readonly owners: string;
   /** The parent of the stored offsets, with one child per topic. */
   readonly offsets: string;
-  /** The state of a migration, and the parent of its other nodes. */
+  /**
+   * The znode that holds the state of the group's migration between ZooKeeper and the group coordinator. It is also the
+   * parent of the migration's other znodes.
+   */
   readonly migration: string;
-  /** The id of the group's cluster, if the brokers have left none in ZooKeeper. */
+  /**
+   * The znode in which a migration records the Kafka cluster id, if the brokers have not stored that id in ZooKeeper.
+   */
   readonly migrationCluster: string;
 
   constructor(group: string) {
@@ -71,7 +79,10 @@ export class GroupPaths {
   }
 }
 
-/** The partitions that these children of a topic's node stand for. Members ignore other names, such as those of Kafka 0.7. */
+/**
+ * Converts the child names of a topic's znode to partitions. Names that are not partition numbers, such as the
+ * `broker-partition` names of Kafka 0.7, are ignored.
+ */
 export function partitionsNamed(topic: string, names: readonly string[]): TopicPartition[] {
   return names
     .filter((name) => /^(0|[1-9]\d{0,8})$/.test(name))
@@ -79,16 +90,16 @@ export function partitionsNamed(topic: string, names: readonly string[]): TopicP
 }
 
 /**
- * Kafka's rule. Since 0.10, brokers reject names of more than 249 characters. 0.8 allowed 255, and such topics still
- * exist.
+ * Returns true if Kafka allows this topic name. Up to 255 characters are accepted: brokers since 0.10 allow only 249,
+ * but longer topics that were created with 0.8 still exist.
  */
 export function isLegalTopicName(name: string): boolean {
   return /^[a-zA-Z0-9._-]{1,255}$/.test(name) && name !== '.' && name !== '..';
 }
 
 /**
- * The first character that ZooKeeper does not allow in a path: control characters, private use, or outside the basic
- * plane.
+ * Returns the first character in `path` that ZooKeeper does not allow, or undefined if there is none. ZooKeeper forbids
+ * control characters, private-use characters, and characters outside the Basic Multilingual Plane.
  */
 export function illegalPathCharacter(path: string): string | undefined {
   return /[\p{Cc}\ud800-\uf8ff\ufff0-\u{10ffff}]/u.exec(path)?.[0];

@@ -6,16 +6,19 @@ import { checkConnectResponse } from './responseLayout';
 import { openServerSocket } from './serverSocket';
 
 /**
- * A request to continue a session that no server has ever opened: its length, version 0, nothing seen, no timeout,
- * session 1, a password of 16 zeros. Every server that serves clients rejects this by itself, without asking another
- * server or storing anything.
+ * The probe: a connect request that tries to resume a session that has never existed. Its fields are the length,
+ * protocol version 0, last zxid 0, timeout 0, session id 1, and a password of 16 zero bytes. Any available server
+ * rejects it locally, without contacting another server or storing anything.
  */
 const PROBE = Buffer.alloc(48);
 PROBE.writeInt32BE(44, 0);
 PROBE.writeBigInt64BE(1n, 20);
 PROBE.writeInt32BE(16, 28);
 
-/** Whether the server serves clients at this address. False if the signal is aborted before it has responded. */
+/**
+ * Resolves with true if a ZooKeeper server at this address is serving clients. Resolves with false if the connection
+ * fails, or if `signal` is aborted before the server responds.
+ */
 export async function probeServer(
   server: Server,
   {
@@ -46,7 +49,7 @@ export async function probeServer(
         checkConnectResponse(response);
         settle(true);
       } catch {
-        settle(false); // another program listens there
+        settle(false); // The server on this port is not ZooKeeper.
       }
     });
     socket.on('error', () => undefined).on('close', () => settle(false));

@@ -1,16 +1,16 @@
 /*
- * The layouts of ZooKeeper's responses, as far as node-zookeeper-client reads them. The package trusts every length: a
- * wrong one makes it allocate gigabytes, or loop forever.
+ * This file validates the structure of ZooKeeper's responses before node-zookeeper-client parses them. That package
+ * trusts every length field, so a wrong length would make it allocate gigabytes or loop forever.
  */
 
-/** Types of requests whose responses have a body. */
+/** The opcodes of the requests whose responses have a body. */
 const CREATE = 1;
 const EXISTS = 3;
 const GET_DATA = 4;
 const SET_DATA = 5;
 const GET_CHILDREN = 12;
 const MULTI = 14;
-/** A failed part of a transaction, in its response. */
+/** The result type of a failed operation in the response to a transaction. */
 const ERROR = -1;
 
 const NOTIFICATION_XID = -1;
@@ -21,41 +21,41 @@ const LENGTH_BYTES = 4;
 const STAT_BYTES = 68;
 
 /**
- * Checks the response to a connect request. Throws if its layout is wrong.
+ * Validates the response to a connect request. Throws if it is malformed.
  *
- * @param frame - including its length field
- * @returns the granted session timeout
+ * @param frame - the response, including its length field
+ * @returns the granted session timeout in milliseconds
  */
 export function checkConnectResponse(frame: Buffer): number {
   const cursor = new FrameCursor(frame);
-  cursor.int(); // version of the protocol
+  cursor.int(); // Skip the protocol version.
   const timeoutMs = cursor.int();
-  cursor.skip(8); // session id
-  cursor.bytes(); // password
+  cursor.skip(8); // Skip the session id.
+  cursor.bytes(); // Skip the session password.
   return timeoutMs;
 }
 
 /**
- * Checks any other response, or a notification. Throws if its layout is wrong.
+ * Validates a watch notification, or the response to any request other than connect. Throws if it is malformed.
  *
- * @param frame - including its length field
- * @param kind - the type of the request that this response belongs to; undefined if there is none
- * @returns its error code
+ * @param frame - the response, including its length field
+ * @param kind - the opcode of the request that is being answered, or undefined if no request is pending
+ * @returns the error code in the response
  */
 export function checkResponse(frame: Buffer, kind: number | undefined): number {
   const cursor = new FrameCursor(frame);
   const { xid, error } = readHeader(cursor);
   if (xid === NOTIFICATION_XID) {
-    cursor.skip(8); // event type, session state
-    cursor.bytes(); // path
+    cursor.skip(8); // Skip the event type and the session state.
+    cursor.bytes(); // Skip the path.
   } else if (xid !== PING_XID && xid !== AUTHENTICATION_XID && error === 0) checkBody(cursor, kind);
   return error;
 }
 
 /**
- * Reads the response to a SASL token. Throws if its layout is wrong.
+ * Parses the response to a SASL token. Throws if it is malformed.
  *
- * @param frame - including its length field
+ * @param frame - the response, including its length field
  */
 export function readSaslResponse(frame: Buffer): Header & { readonly token: Buffer | null } {
   const cursor = new FrameCursor(frame);
@@ -73,14 +73,14 @@ interface Header {
 
 function readHeader(cursor: FrameCursor): Header {
   const xid = cursor.int();
-  cursor.skip(8); // transaction id
+  cursor.skip(8); // Skip the transaction id (zxid).
   return { xid, error: cursor.int() };
 }
 
 function checkBody(cursor: FrameCursor, kind: number | undefined): void {
   switch (kind) {
     case CREATE:
-      cursor.bytes(); // path
+      cursor.bytes(); // Skip the path.
       break;
     case EXISTS:
     case SET_DATA:
@@ -92,7 +92,7 @@ function checkBody(cursor: FrameCursor, kind: number | undefined): void {
       break;
     case GET_CHILDREN: {
       const count = cursor.int();
-      // A null list counts as empty.
+      // A null list has a negative count, and is treated as empty.
       for (let child = 0; child < count; child += 1) cursor.bytes();
       cursor.skip(STAT_BYTES);
       break;
@@ -103,11 +103,11 @@ function checkBody(cursor: FrameCursor, kind: number | undefined): void {
   }
 }
 
-/** Reads one result of a transaction. Returns false for the marker after the last one. */
+/** Validates the result of one operation in a transaction. Returns false if it finds the end marker instead. */
 function checkResult(cursor: FrameCursor): boolean {
   const kind = cursor.int();
   const isEnd = cursor.byte() !== 0;
-  cursor.int(); // error code
+  cursor.int(); // Skip the error code.
   if (isEnd) return false;
   if (kind === CREATE) cursor.bytes();
   else if (kind === SET_DATA) cursor.skip(STAT_BYTES);
@@ -115,7 +115,7 @@ function checkResult(cursor: FrameCursor): boolean {
   return true;
 }
 
-/** Reads through a frame. Throws if it ends too early. */
+/** Reads the fields of a response frame in order. Throws if a field extends beyond the end of the frame. */
 class FrameCursor {
   readonly #frame: Buffer;
   #at = LENGTH_BYTES;
@@ -132,7 +132,7 @@ class FrameCursor {
     return this.#frame.readInt8(this.skip(1));
   }
 
-  /** Bytes or a string, with their length before them. */
+  /** Skips a length-prefixed byte array or string. */
   bytes({ mayBeNull = false } = {}): void {
     this.skip(this.length({ mayBeNull }) ?? 0);
   }
@@ -144,7 +144,7 @@ class FrameCursor {
     return length;
   }
 
-  /** Returns the position before the skipped bytes. */
+  /** Skips `sizeBytes` bytes, and returns the position at which they start. */
   skip(sizeBytes: number): number {
     const at = this.#at;
     this.#at += sizeBytes;

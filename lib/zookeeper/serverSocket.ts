@@ -6,14 +6,14 @@ import { tlsOptions, type TlsSettings } from '../security/connectionSecurity';
 
 interface ServerSocketOptions {
   readonly tls: TlsSettings | undefined;
-  /** A connected socket from the user's factory. */
+  /** An already connected socket from the application's socket factory, to use instead of opening a new socket. */
   readonly socket?: Socket;
 }
 
 /**
- * Every connection to ZooKeeper starts here, so that none can miss TLS.
+ * Opens a socket to a ZooKeeper server. All connections to ZooKeeper use this function, so that none can bypass TLS.
  *
- * @param onReady - called when data may be sent: with TLS, after the server's certificate has been verified
+ * @param onReady - called when data may be sent. With TLS, that is after the server's certificate has been verified.
  */
 export function openServerSocket(
   { host, port, address = host }: Server,
@@ -21,7 +21,7 @@ export function openServerSocket(
   onReady: () => void,
 ): Socket {
   const target = { host: address, port, ...route };
-  // The certificate must match the name, not the address.
+  // Connect to the IP address, but verify the certificate against the host name.
   const socket = tls
     ? connectWithTls({ ...tlsOptions(host, tls), ...target })
     : (route.socket ?? net.connect(target));

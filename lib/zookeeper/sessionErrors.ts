@@ -3,7 +3,7 @@ import type { SessionLease } from '../common/SessionLease';
 import type { ServerFailures } from './ServerFailures';
 import { failureCode, type SessionOptions } from './sessionTypes';
 
-/** The error for a failed request, in a session that continues. */
+/** Creates the ConnectorError for a request that has failed while its session is still alive. */
 export function requestError(failure: unknown, path: string): ConnectorError {
   const context = { path, cause: failure };
   switch (failureCode(failure)) {
@@ -25,7 +25,7 @@ export function requestError(failure: unknown, path: string): ConnectorError {
 }
 
 function noAuth(path: string): string {
-  // The parent's ACL decides whether a node may be created or deleted, and a new node has no ACL yet.
+  // The message also names the parent, because the parent's ACL decides whether a znode may be created or deleted.
   const parent = path.slice(0, path.lastIndexOf('/')) || '/';
   return (
     `ZooKeeper refuses access to ${path} (NO_AUTH): its ACL, or that of its parent, requires other credentials. ` +
@@ -63,7 +63,8 @@ export function sessionLost(sessionId: string, why: string, cause?: ConnectorErr
 }
 
 export function whyExpired(timeoutMs: number, lease: SessionLease, { reasons }: ServerFailures): string {
-  // The heartbeat copes with shorter blocks, however many there are.
+  // Count only event loop stalls of more than a sixth of the timeout. The heartbeat survives any number of shorter
+  // stalls.
   const busyMs = lease.blockedMs(timeoutMs / 6);
   const why = `it could not be renewed within its timeout of ${timeoutMs} ms`;
   if (busyMs < timeoutMs / 2) return why + reasons;
@@ -80,7 +81,10 @@ export function chrootMissing({ chroot }: SessionOptions): ConnectorError {
   return new ConnectorError('CHROOT_MISSING', message, { path: chroot });
 }
 
-/** If opening a session fails, it does not matter which step was too slow, but what happened at each server. */
+/**
+ * Creates the error for a session that could not be opened. A timeout or a lost session is replaced with an error that
+ * lists what happened at each server, which is more useful than the step that timed out.
+ */
 export function openError(
   error: unknown,
   { servers, connectionTimeoutMs }: SessionOptions,

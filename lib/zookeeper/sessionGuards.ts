@@ -5,13 +5,15 @@ import { ResponseFrames } from './ResponseFrames';
 import { checkResponse, checkConnectResponse } from './responseLayout';
 
 /*
- * Fixes for node-zookeeper-client 1.1.3 that depend on its internals. The version is pinned, because all of these are
- * private.
+ * This file has workarounds for node-zookeeper-client 1.1.3. They use private members of the package, which is why its
+ * version is pinned.
  */
 
 export interface ConnectionManager extends EventEmitter {
   readonly state: number;
-  /** The transaction id of the last response. A server that has not reached it rejects the connection. */
+  /**
+   * The last transaction id that the client has seen. A server that is behind this id rejects the client's connection.
+   */
   zxid: Buffer;
   socket: Socket | undefined;
   /** Requests that were not sent yet. */
@@ -33,22 +35,25 @@ export interface ConnectionManager extends EventEmitter {
   onSocketData(chunk: Buffer): void;
 }
 
-/** The package knows the watch events 1 to 4. */
+/** The highest watch event type that node-zookeeper-client knows. It handles the types 1 to 4. */
 const MAX_EVENT_TYPE = 4;
 
-/** The type of the request that restores the watches on a new connection. */
+/** The opcode of the request that restores the watches on a new connection. */
 const SET_WATCHES = 101;
 
-/** The value of `state` while the response to the connect request is due. */
+/** The value of the connection manager's `state` while it waits for the response to its connect request. */
 const CONNECTING = 1;
 
 /**
- * All watches are sent in one packet when a session moves to a new connection, and servers reject packets of more than
- * 1 MiB.
+ * The maximum total size of the watch paths that are restored on a new connection. All paths are sent in one packet,
+ * and servers reject packets of more than 1 MiB.
  */
 const MAX_WATCH_BYTES = 512 * 1024;
 
-/** The package opens only plain sockets, and none to IPv6 addresses. `connect` is called whenever it wants a new one. */
+/**
+ * Makes node-zookeeper-client call `connect` whenever it needs a new socket. Its own method is replaced because it
+ * supports neither TLS nor IPv6 addresses.
+ */
 export function replaceConnect(connections: ConnectionManager, connect: () => void): void {
   connections.connect = () => {
     connections.setState(CONNECTING);
@@ -56,7 +61,10 @@ export function replaceConnect(connections: ConnectionManager, connect: () => vo
   };
 }
 
-/** Makes the package use this socket. The caller must handle its errors, and call `onSocketConnected`. */
+/**
+ * Makes node-zookeeper-client use this socket. The caller must handle the socket's errors, and must call
+ * `onSocketConnected` once the socket is ready.
+ */
 export function attachSocket(connections: ConnectionManager, socket: Socket): void {
   connections.socket = socket;
   socket.on('data', (chunk) => connections.onSocketData(chunk));
@@ -72,30 +80,34 @@ export interface SocketDataGuard {
   /** The requested session timeout. */
   readonly requestedTimeoutMs: number;
   /**
-   * Called when the server has accepted the session. The package learns of it only through `proceed`, and sends nothing
-   * until then, so a login can come first.
+   * Called when the server has accepted the session. node-zookeeper-client sees the server's response only when
+   * `proceed` is called, and sends nothing before that, so that a SASL login can run first.
    *
-   * @returns what receives the responses until then
+   * @returns the receiver for all responses that arrive before `proceed` is called
    */
   accepted(timeoutMs: number, proceed: () => void): Receiver | undefined;
   /** Called after each response to a request, with its error code. */
   frameRead(error: number): void;
-  /** Called when the server has not restored these watches on a new connection. The package ignores that. */
+  /**
+   * Called if the server has refused to restore these watches on a new connection. node-zookeeper-client would ignore
+   * the error.
+   */
   watchesRefused(paths: readonly string[]): void;
-  /** Called when a response is invalid, so that the connection is useless. */
+  /** Called when a response is malformed. The connection cannot be used afterwards. */
   invalidResponse(error: unknown): void;
   /**
-   * Called when the server has granted a suspiciously long session timeout. It must confirm it on a new connection.
+   * Called when the server has granted a suspiciously long session timeout. The timeout is accepted only if it is
+   * granted again on a new connection.
    */
   suspiciousTimeout(timeoutMs: number): void;
 }
 
 /**
- * Gives the package complete, verified responses, one at a time. By itself, the package keeps a partial response for
- * the next connection, calls itself for each response in a chunk, trusts all lengths, and throws inside a socket
- * handler, which ends the process.
+ * Intercepts the socket's data, and passes only complete, validated responses to node-zookeeper-client, one at a time.
+ * Without this guard, the package carries a partial response over to the next connection, recurses for each response in
+ * a chunk, trusts all length fields, and throws inside a socket handler, which crashes the process.
  *
- * @returns a function that discards a partial response and the login; must be called between two connections
+ * @returns a function that discards any partial response and the login. Call it after each disconnect.
  */
 export function guardSocketData(connections: ConnectionManager, guard: SocketDataGuard): () => void {
   const readFrame = connections.onSocketData.bind(connections);
@@ -124,7 +136,7 @@ export function guardSocketData(connections: ConnectionManager, guard: SocketDat
     guard.frameRead(error);
   };
   const readFrames = (): void => {
-    // This response may have been the last one of its connection.
+    // Check the socket before each frame, because handling the previous frame may have closed the connection.
     while (connections.socket?.destroyed === false) {
       const frame = frames.next();
       if (frame === null) break;
@@ -143,7 +155,9 @@ export function guardSocketData(connections: ConnectionManager, guard: SocketDat
   };
 }
 
-/** The package throws on unknown event types. For these we only know that something happened at the path. */
+/**
+ * Reports watch events of unknown types to `happened`, with only their path. node-zookeeper-client would throw on them.
+ */
 export function guardWatchEvents(connections: ConnectionManager, happened: (path: string) => void): void {
   const watchers = connections.watcherManager;
   const emit = watchers.emit.bind(watchers);
@@ -157,7 +171,10 @@ interface ExceptionTable {
   create: { (code: number, path?: string): Error; isTolerant?: true };
 }
 
-/** The package throws on unknown error codes, such as those of ZooKeeper 3.5 and later. */
+/**
+ * Patches node-zookeeper-client so that it does not throw on error codes that it does not know, such as those added in
+ * ZooKeeper 3.5.
+ */
 export function tolerateUnknownCodes(exceptions: unknown): void {
   const table = exceptions as ExceptionTable;
   const { create } = table;
@@ -172,14 +189,17 @@ export function tolerateUnknownCodes(exceptions: unknown): void {
   table.create = Object.assign(tolerant, { isTolerant: true as const });
 }
 
-/** Must be called between two connections. Otherwise unsent packets would accumulate, or be sent too late. */
+/**
+ * Discards the requests that have not been sent. Call it after each disconnect, because they would otherwise
+ * accumulate, or be sent too late on the next connection.
+ */
 export function clearUnsent(connections: ConnectionManager): void {
   connections.packetQueue.queue.length = 0;
 }
 
 /**
- * Must be called between two connections. Forgets what the session has seen and watched. Otherwise a server with new,
- * empty data would reject the connection forever.
+ * Forgets the last transaction id (zxid) that the client has seen, and all watches. Without this reset, a server that
+ * has lost its data would reject the client forever. Call it only while disconnected.
  */
 export function resetZxidAndWatches(connections: ConnectionManager): void {
   connections.zxid = Buffer.alloc(8);
@@ -187,8 +207,8 @@ export function resetZxidAndWatches(connections: ConnectionManager): void {
 }
 
 /**
- * Must be called between two connections. If there are too many watches to send again, forgets all of them and returns
- * their paths.
+ * If there are too many watches to restore on a new connection, removes all watches and returns their paths. Otherwise
+ * returns an empty list. Call it only while disconnected.
  */
 export function takeExcessWatches(connections: ConnectionManager, chroot: string): string[] {
   const paths = watchedPaths(connections);
@@ -203,7 +223,7 @@ function takeWatches(connections: ConnectionManager): string[] {
   return [...paths];
 }
 
-/** A path appears once for each kind of watch on it. */
+/** Returns the paths of all watches. A path is listed once for each kind of watch on it. */
 function watchedPaths({ watcherManager: watchers }: ConnectionManager): string[] {
   const kinds = [watchers.dataWatchers, watchers.existenceWatchers, watchers.childWatchers];
   return kinds.flatMap((watched) => Object.keys(watched));
@@ -215,26 +235,29 @@ function forgetWatches({ watcherManager }: ConnectionManager): void {
   watcherManager.childWatchers = {};
 }
 
-/** ZooKeeper's default for the longest session timeout. Up to this, every granted timeout is accepted. */
+/** A granted session timeout up to this value is accepted without confirmation. It is ZooKeeper's default maximum. */
 const DEFAULT_MAX_TIMEOUT_MS = 60_000;
-/** No server has a minimum session timeout above this. */
+/**
+ * A granted session timeout above this value is rejected unless it was requested. No real server has such a high
+ * minimum.
+ */
 const MAX_TIMEOUT_MS = 3_600_000;
 
 /**
- * Decides which granted session timeouts are accepted. A server may grant more than requested, if its minimum is
- * longer. But if a long timeout came from a damaged response, nobody would notice for hours that the server is silent.
- * So it is accepted only if it is granted twice in a row.
+ * Decides whether to accept the session timeout that a server grants. A server may grant more than was requested if its
+ * minimum is higher. But a long timeout could also come from a corrupt response, and an unresponsive server would then
+ * go unnoticed for hours. So a long timeout is accepted only if it is granted twice in a row.
  */
 export class GrantedTimeouts {
   readonly #requestedMs: number;
-  /** The last long timeout that was granted. */
+  /** The timeout that was granted last, if it was suspiciously long. Otherwise undefined. */
   #longMs: number | undefined;
 
   constructor(requestedMs: number) {
     this.#requestedMs = requestedMs;
   }
 
-  /** Returns false if the server must confirm the timeout on a new connection. */
+  /** Returns true if the timeout is accepted, and false if the server must confirm it on a new connection. */
   accepts(grantedMs: number): boolean {
     const isLong = grantedMs > Math.max(DEFAULT_MAX_TIMEOUT_MS, this.#requestedMs);
     const isAccepted = !isLong || (grantedMs === this.#longMs && grantedMs <= MAX_TIMEOUT_MS);

@@ -12,42 +12,50 @@ import {
 } from './sessionTypes';
 import type { ZookeeperClient } from './ZookeeperClient';
 
-/** Servers close the connection if a packet exceeds 1 MiB, including its header. */
+/**
+ * The maximum size of a znode's path and data together. Servers close the connection if a packet exceeds 1 MiB, and
+ * some room is left for the header.
+ */
 const MAX_BYTES = 1024 * 1024 - 1024;
 
-/** How often creating a node is retried if its parents keep disappearing. */
+/** The maximum number of attempts to create a znode whose parents are being deleted concurrently. */
 const MAX_ROUNDS = 5;
 
-/** What the requests need from their session. */
+/** The parts of a `ZookeeperSession` that `SessionRequests` uses. */
 export interface RequestGate {
   readonly client: ZookeeperClient;
-  /** The access to a node that is created at this path. */
+  /** Returns the kind of ACL for a new znode at this path. */
   accessOf(path: string): ZnodeAccess;
-  /** Resolves when connected. Rejects at the deadline, or when the session is over. */
+  /** Resolves when the session is connected. Rejects if the deadline passes or the session has ended. */
   ready(path: string, deadline: Deadline): Promise<void>;
-  /** Why no more requests are possible; undefined while the session is alive. */
+  /** Returns the error to reject requests with if the session has ended, and undefined while it is alive. */
   finalError(path: string): ConnectorError | undefined;
 }
 
 interface Change<Result> {
   readonly path: string;
   readonly deadline: Deadline;
-  /** To check the size limit. */
+  /** The data to be written. It is used here only to check the size limit. */
   readonly data: Buffer | null;
-  /** Called with a connection, before each attempt. If it rejects, so does the change. */
+  /**
+   * Called before each attempt, once there is a connection. If it rejects, the operation rejects with the same error.
+   */
   readonly check?: (() => Promise<void>) | undefined;
   attempt(): Promise<unknown>;
   readonly done: Result;
-  /** Failures that are regular results. */
+  /** Maps the error codes that are expected outcomes of this operation to the results to return for them. */
   readonly results: { readonly [Code in FailureCode]?: Result };
-  /** Finds out whether the change was made before the connection broke. */
+  /**
+   * Called after a connection loss to find out whether the operation was applied. Returns its result, `repeat` if it is
+   * safe to retry, or `unknown`.
+   */
   settle(): Promise<Result | 'repeat' | 'unknown'>;
 }
 
 /**
- * Turns failures into results or ConnectorErrors, and handles connections that break before the response. Reads are
- * repeated. After a change we do not know whether it was made, so the node is checked, and the change is repeated only
- * if that does no harm. Every request ends within one session timeout.
+ * Sends the requests of a session, and converts failures to results or ConnectorErrors. If the connection is lost
+ * before the response, a read is retried. A write may or may not have been applied, so it is retried only if that is
+ * harmless, which may require reading the znode first. Every request ends within one session timeout.
  */
 export class SessionRequests {
   readonly #gate: RequestGate;
@@ -105,7 +113,7 @@ export class SessionRequests {
       const result = await this.create(path, data, kind, check, deadline);
       if (result !== 'no-parent') return result;
       const parent = path.slice(0, path.lastIndexOf('/'));
-      // The chroot itself is gone. A consumer must not create it.
+      // The missing parent is the chroot itself, which a consumer must not create.
       if (parent === '') break;
       await this.createWithParents(parent, null, 'persistent', undefined, deadline);
     }
@@ -155,7 +163,8 @@ export class SessionRequests {
         const node = await this.exists(path, false, deadline);
         if (node === null) return 'removed';
         if (version !== -1 && node.version !== version) return 'changed';
-        // Another session may have created its node after the deletion. Repeating the request would delete that one.
+        // Do not retry if the znode belongs to another session. That session may have created it after the first
+        // attempt deleted the original.
         return node.ephemeralOwner === '0x0' || node.ephemeralOwner === client.sessionId
           ? 'repeat'
           : 'unknown';
@@ -166,14 +175,14 @@ export class SessionRequests {
   recreate(path: string, data: Buffer): Promise<'recreated' | 'absent'> {
     const deadline = this.#deadline();
     const { client } = this.#gate;
-    /** The node that the last transaction was to replace. */
+    /** The znode as it was before the most recent attempt to replace it. */
     let old: ZnodeStat | undefined;
     return this.#change({
       path,
       data,
       deadline,
       attempt: async () => {
-        // A transaction cannot check the owner, so this does, right before it and on the same connection.
+        // A transaction cannot check the owner of a znode, so check it just before, on the same connection.
         const node = await client.exists(path, false, deadline);
         if (node?.ephemeralOwner !== client.sessionId)
           throw new ZookeeperFailure('NO_NODE', 'this session has no such node');
@@ -195,7 +204,7 @@ export class SessionRequests {
     return new Deadline(this.#gate.client.timeoutMs);
   }
 
-  /** A read can be repeated on the next connection. */
+  /** Runs a read, and retries it on the next connection if the connection is lost. */
   async #retryRead<T>(path: string, deadline: Deadline, attempt: () => Promise<T>): Promise<T> {
     for (;;) {
       await this.#gate.ready(path, deadline);
@@ -207,7 +216,10 @@ export class SessionRequests {
     }
   }
 
-  /** Reading a missing node sets no watch, so an existence watch is set instead. */
+  /**
+   * Runs a read, and returns null if the znode does not exist. ZooKeeper sets no watch when reading a missing znode, so
+   * if `watch` is true, the watch is set with `exists` instead.
+   */
   async #orAbsent<T>(
     path: string,
     watch: boolean,
@@ -222,7 +234,7 @@ export class SessionRequests {
         }),
       );
       if (result !== null || !watch || (await this.exists(path, true, deadline)) === null) return result;
-      // The node was created in between.
+      // The znode was created between the read and the `exists` call, so read it again.
     }
   }
 

@@ -5,45 +5,48 @@ import type { SocketFactory } from '../common/socketFactory';
 import type { TlsSettings } from '../security/connectionSecurity';
 import type { SaslLogin } from '../security/sasl/SaslExchange';
 
-/** A node without its data. */
+/** The metadata of a znode. */
 export interface ZnodeStat {
   /** The id of the transaction that created the node. Later transactions have larger ids. */
   readonly createdBy: bigint;
-  /** When that was by the server's clock, in ms since 1970. */
+  /** The creation time of the znode by the server's clock, in milliseconds since 1970. */
   readonly createdMs: number;
-  /** The id of the transaction that last changed its data. */
+  /** The id of the transaction that last changed the znode's data. */
   readonly updatedBy: bigint;
-  /** How many of its children were deleted. */
+  /** The number of children that have been deleted from this znode since it was created. */
   readonly childrenDeleted: number;
-  /** How many children it has had since its creation. */
+  /** The number of children that have ever been created under this znode, including deleted children. */
   readonly childrenEver: number;
   readonly version: number;
-  /** The id of the session that an ephemeral node belongs to, in hex such as `0x15...`; `0x0` for a persistent one. */
+  /**
+   * The id of the session that owns an ephemeral znode, in hex such as `0x15...`. It is `0x0` for a persistent znode.
+   */
   readonly ephemeralOwner: string;
 }
 
 export type Creation = Pick<ZnodeStat, 'createdBy' | 'createdMs'>;
 
 export interface Znode extends ZnodeStat {
-  /** Empty for a node whose data is null. */
+  /** The znode's data. Null data is returned as an empty Buffer. */
   readonly data: Buffer;
 }
 
 export type ZnodeKind = 'persistent' | 'ephemeral';
 
 /**
- * Who may use a node. `open`: everyone. `creator`: everyone may read it, and only our own identity may change it.
+ * The kind of ACL for a new znode. `open` gives everyone all rights. `creator` lets everyone read the znode, but only
+ * this client's identity change it.
  */
 export type ZnodeAccess = 'open' | 'creator';
 
 /** The credentials of a session. */
 export interface Credentials {
   readonly scheme: 'digest';
-  /** `user:password` */
+  /** The credentials in the form `user:password`. */
   readonly auth: Buffer;
 }
 
-/** How each connection of a session is encrypted and logs in. */
+/** The TLS and SASL settings for every connection of a session. */
 export interface ZookeeperSecurity {
   readonly tls?: TlsSettings | undefined;
   readonly sasl?: SaslLogin | undefined;
@@ -54,49 +57,54 @@ export interface WatchOption {
 }
 
 export interface SessionOptions {
-  /** `h1:2181,h2:2181` */
+  /** The comma-separated servers without the chroot, such as `h1:2181,h2:2181`. */
   readonly servers: string;
-  /** Starts with a slash and does not end with one; '' for none. */
+  /** The chroot path, which starts with a slash and does not end with one. Empty if there is no chroot. */
   readonly chroot: string;
-  /** The requested timeout. The server decides. */
+  /** The session timeout to request. The server may grant a different timeout. */
   readonly sessionTimeoutMs: number;
-  /** The limit for the whole `open` call. */
+  /** The timeout for the whole `open` call. */
   readonly connectionTimeoutMs: number;
   readonly credentials?: Credentials | undefined;
   readonly security?: ZookeeperSecurity;
   readonly socketFactory?: SocketFactory | undefined;
-  /** Shared by all connections of a client. */
+  /** The cache of DNS lookups, which all connections of a client share. */
   readonly addresses?: HostAddresses;
-  /** The access to a node that is created at this path; default: open. */
+  /** Returns the kind of ACL for a new znode at this path. By default, all znodes are `open`. */
   readonly accessOf?: ((path: string) => ZnodeAccess) | undefined;
   readonly logger: Logger;
-  /** Aborts `open`. Ignored after that has resolved. */
+  /** Aborts `open`. The signal has no effect once `open` has resolved. */
   readonly signal?: AbortSignal;
   /**
-   * Called when a watch on this path has fired, which it does once. Never called within a socket handler. If it throws,
-   * this is logged.
+   * Called when a watch on `path` fires. Each watch fires only once. The call never comes from inside a socket handler,
+   * and an exception from it is logged.
    */
   onWatch(path: string): void;
-  /** Called for each change of `state` after `open` has resolved. If it throws, this is logged. */
+  /**
+   * Called whenever the session's state changes after `open` has resolved. An exception from this callback is logged.
+   */
   onState(state: SessionState): void;
 }
 
-/** The events of a client's connection. */
+/** The callbacks through which a `ZookeeperClient` reports changes of its connection and session. */
 export interface ClientEvents {
-  /** The server has responded to the connect request, which was sent after this moment. */
+  /** Called when a connection is established. `sentAfter` is a time shortly before the connect request was sent. */
   connected(sentAfter: Moment): void;
   disconnected(): void;
   expired(): void;
-  /** A server has rejected the digest credentials. */
+  /** Called when a server has rejected the digest credentials. */
   authenticationFailed(): void;
-  /** A server accepts requests only after a login. */
+  /** Called when a server has rejected a request because it requires clients to log in. */
   loginRequired(): void;
-  /** At every server, the last attempt has failed because of a certificate or the login. Attempts continue. */
+  /**
+   * Called when the last attempt at every server has failed because of a certificate or the login. The client keeps
+   * trying.
+   */
   refused(): void;
   watchFired(path: string): void;
 }
 
-/** The error codes of ZooKeeper that we distinguish. All others are OTHER. */
+/** The names of the ZooKeeper error codes that need special handling. All other codes are reported as OTHER. */
 const RESPONSE_CODES = new Map([
   [-4, 'CONNECTION_LOSS'],
   [-6, 'UNIMPLEMENTED'],
@@ -115,8 +123,8 @@ const RESPONSE_CODES = new Map([
 type ResponseCode = typeof RESPONSE_CODES extends Map<number, infer Name> ? Name : never;
 
 /**
- * Why a request has no result. NOT_CONNECTED: it was not sent. REFUSED: the package rejected it. DEADLINE: there was no
- * response in time.
+ * The reason why a request has failed: a ZooKeeper error code, or one of three local reasons. NOT_CONNECTED means that
+ * the request was not sent, REFUSED that node-zookeeper-client rejected its arguments, and DEADLINE that it timed out.
  */
 export type FailureCode = ResponseCode | 'OTHER' | 'NOT_CONNECTED' | 'REFUSED' | 'DEADLINE';
 
@@ -124,7 +132,9 @@ export function codeOfResponse(code: unknown): FailureCode {
   return (RESPONSE_CODES as ReadonlyMap<unknown, ResponseCode>).get(code) ?? 'OTHER';
 }
 
-/** The failure of one request, before we know what it means for the caller. */
+/**
+ * The low-level error for one failed request. `SessionRequests` converts it to a result, a retry or a ConnectorError.
+ */
 export class ZookeeperFailure extends Error {
   override readonly name = 'ZookeeperFailure';
   readonly code: FailureCode;
@@ -139,7 +149,7 @@ export function failureCode(error: unknown): FailureCode | undefined {
   return error instanceof ZookeeperFailure ? error.code : undefined;
 }
 
-/** ZooKeeper writes session ids in hex without leading zeros. */
+/** Formats a session id as ZooKeeper does: in hex with the prefix `0x`, and without leading zeros. */
 export function sessionIdText(id: Buffer): string {
   return `0x${id.readBigUInt64BE().toString(16)}`;
 }

@@ -1,18 +1,18 @@
 import { ConnectorError, type ConnectorErrorCode } from '../common/errors';
 import { excerpt } from '../common/excerpt';
 
-/** The data of a node. A node may have none. */
+/** The data of a znode. It is null or undefined if the znode has no data. */
 export type ZnodeData = Buffer | null | undefined;
 
-/** What a node should contain, and how to report that it does not. */
+/** Describes a znode that is being parsed, for the error that is thrown if its content is invalid. */
 export interface ZnodeSubject {
   readonly code: ConnectorErrorCode;
-  /** For example `consumer registration`. */
+  /** What the znode should contain, in words for the error message, such as `consumer registration`. */
   readonly what: string;
   readonly path: string;
 }
 
-/** The error for a node with unexpected content. */
+/** Creates the error for a znode with invalid content. */
 export function znodeError(
   subject: ZnodeSubject,
   text: string,
@@ -32,8 +32,8 @@ export function znodeError(
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 /**
- * Parses a node that must contain one JSON object. Read only own properties of the result, because `__proto__` may be
- * one of them.
+ * Parses a znode that must contain a JSON object. Read the fields with `fieldOf`, which ignores inherited properties,
+ * because the JSON may have any keys, including `__proto__`.
  */
 export function parseZnodeObject(
   data: ZnodeData,

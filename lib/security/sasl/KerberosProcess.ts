@@ -8,24 +8,24 @@ interface Waiting {
 }
 
 /**
- * Runs the package `kerberos` in a child process, which ends when the last connection that has used it closes.
+ * Runs the npm package `kerberos` in a child process. The process ends when the last connection that used it closes.
  *
- * The package takes its keytab and ticket cache only from the environment, and its calls cannot be cancelled. In the
- * application's own process, all clients would share one keytab, worker threads could not set any, and a silent KDC
- * would block the thread pool and delay the exit.
+ * A child process is needed because the package takes its keytab and ticket cache only from environment variables, and
+ * its calls cannot be cancelled. In the application's process, all clients would share one keytab, worker threads could
+ * not set a keytab, and an unresponsive KDC would block the thread pool and delay the exit.
  */
 export class KerberosProcess {
   readonly #child: ChildProcess;
-  /** The id of each open connection's security context. */
+  /** Maps each open connection, identified by its close signal, to the id of its Kerberos security context. */
   readonly #ids = new Map<AbortSignal, number>();
-  /** By id; a context has at most one call in progress. */
+  /** The pending calls, by the id of their security context. Each context has at most one pending call. */
   readonly #waiting = new Map<number, Waiting>();
   #lastId = 0;
   #endedBy: Error | null = null;
 
   constructor(environment: Readonly<Record<string, string>>) {
     this.#child = spawn(process.execPath, ['--eval', KERBEROS_PROGRAM, __filename], {
-      // The application's debugger and preloaded modules are not meant for this process.
+      // Clear NODE_OPTIONS, so that the child does not inherit the application's debugger or preloaded modules.
       env: { ...process.env, ...environment, NODE_OPTIONS: '' },
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       windowsHide: true,
@@ -39,7 +39,11 @@ export class KerberosProcess {
     return this.#endedBy !== null;
   }
 
-  /** @param connection - identifies the connection, and is aborted when it closes */
+  /**
+   * Runs one Kerberos call in the child process.
+   *
+   * @param connection - the signal that is aborted when the connection closes. It also identifies the connection.
+   */
   call(connection: AbortSignal, call: KerberosCall): Promise<KerberosResult> {
     return new Promise((resolve, reject) => {
       connection.throwIfAborted();
@@ -64,7 +68,10 @@ export class KerberosProcess {
     return id;
   }
 
-  /** Without a channel, 'error' or 'exit' rejects the call. */
+  /**
+   * Sends a message to the child process. If the IPC channel is closed, the message is dropped, and the child's 'error'
+   * or 'exit' event rejects the pending call.
+   */
   #send(message: KerberosMessage): void {
     if (this.#child.connected) this.#child.send(message);
   }
@@ -86,7 +93,7 @@ export class KerberosProcess {
   }
 }
 
-/** Most errors of the Kerberos library start with two sentences that say nothing. */
+/** Removes the generic "Unspecified GSS failure" prefix with which most errors of the Kerberos library start. */
 function reasonIn(error: string): string {
   return error.replace(/^Unspecified GSS failure\.[^:]*: /, '');
 }
@@ -96,18 +103,21 @@ function notLoaded(error: string): string {
   return `the npm package "kerberos" cannot be loaded (${firstLine}); add it to your application with "npm install kerberos"`;
 }
 
-/** A call of the package `kerberos` for the security context with this id. Tokens are in base64. */
+/** A call to make to the `kerberos` package in the child process. Tokens are encoded in base64. */
 export type KerberosCall =
   | { readonly method: 'start'; readonly service: string; readonly principal: string | undefined }
   | { readonly method: 'step' | 'unwrap' | 'wrap'; readonly token: string };
 
 export interface KerberosResult {
   readonly token: string;
-  /** Both sides are authenticated. */
+  /** True once the client and the server have authenticated each other. */
   readonly isEstablished: boolean;
 }
 
-/** `drop` gets no reply. */
+/**
+ * A message to the child process: a call for the security context `id`, or `drop`, which deletes the context and gets
+ * no reply.
+ */
 type KerberosMessage = { readonly id: number } & (KerberosCall | { readonly method: 'drop' });
 
 type KerberosReply = { readonly id: number } & (
@@ -115,12 +125,12 @@ type KerberosReply = { readonly id: number } & (
 );
 
 /**
- * What a KerberosProcess runs. Its argument is the file from which `kerberos` is resolved. It is a text, so that it also
- * exists in a bundled application.
+ * The source code of the Kerberos child process. Its argument is the path from which the `kerberos` package is
+ * resolved. The code is a string rather than a file, so that it is also available in a bundled application.
  *
- * - Calls run one at a time, so that parallel logins fetch one ticket, not one each.
- * - It ignores signals to the process group, because a graceful shutdown may still have to log in.
- * - It kills itself when the parent is gone, because a normal exit would wait for a KDC that does not respond.
+ * - It runs one call at a time, so that parallel logins fetch a single ticket instead of one each.
+ * - It ignores SIGINT and SIGTERM to the process group, because a graceful shutdown may still need to log in.
+ * - It kills itself when the parent exits, because a normal exit would wait for an unresponsive KDC.
  */
 const KERBEROS_PROGRAM = `
 const load = require('node:module').createRequire(process.argv[1]);

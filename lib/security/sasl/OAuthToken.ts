@@ -1,21 +1,27 @@
-/** A token for `oauthBearer`, with more than its text. */
+/**
+ * An OAuth token with its expiry time and SASL extensions. The function passed to `oauthBearer` may return this object
+ * instead of a string.
+ */
 export interface OAuthToken {
-  /** Without the word `Bearer`. */
+  /** The access token, without the prefix `Bearer`. */
   readonly token: string;
-  /** In milliseconds since 1970, like `Date.now()`. Default: the claim `exp`, if the token is a JWT. */
+  /** When the token expires, in milliseconds since 1970. Default: the token's `exp` claim if the token is a JWT. */
   readonly expiresAt?: number | undefined;
-  /** Sent with the token (KIP-342), such as `logicalCluster` for Confluent Cloud. */
+  /** The SASL extensions to send with the token (KIP-342), such as `logicalCluster` for Confluent Cloud. */
   readonly extensions?: Readonly<Record<string, string>>;
 }
 
-/** Checks what an application's function has returned, and adds the expiry of a JWT. Errors show no part of it. */
+/**
+ * Validates the result of the application's token function, and fills in `expiresAt` if the token is a JWT. The error
+ * messages never quote the token.
+ */
 export function checkedToken(given: unknown): OAuthToken {
   const fields = (typeof given === 'string' ? { token: given } : (given ?? {})) as Partial<
     Record<keyof OAuthToken, unknown>
   >;
   if (typeof fields.token !== 'string')
     throw new TypeError('the token function must return a string or { token }');
-  // A token from a file often ends with a line break.
+  // Trim the token, because a token that was read from a file often ends with a line break.
   const token = fields.token.trim();
   if (!/^[!-~]+$/.test(token))
     throw new TypeError('the token must be printable ASCII without spaces, and without the word "Bearer"');
@@ -44,7 +50,7 @@ function expiryOfJwt(token: string): number | undefined {
     };
     return typeof exp === 'number' ? exp * 1000 : undefined;
   } catch {
-    // Not a JWT.
+    // The token is not a JWT, so its expiry is unknown.
     return undefined;
   }
 }

@@ -1,36 +1,42 @@
-/** A way to log in with SASL. */
+/** A SASL mechanism together with its credentials. */
 export interface SaslLogin {
   /** The name by which servers know the mechanism, such as `OAUTHBEARER`. */
   readonly mechanism: string;
-  /** Starts a login. Called for each new connection, and again whenever its login is about to expire. */
+  /**
+   * Starts a login. It is called for each new connection, and again whenever the login of a connection is about to
+   * expire.
+   */
   exchange(context: SaslContext): SaslExchange;
 }
 
-/** The connection that a login is for. */
+/** Describes the connection on which a SASL login takes place. */
 export interface SaslContext {
   /** The server's host name or address, as configured or advertised. */
   readonly host: string;
   readonly port: number;
-  /** Aborted when the connection closes, during the login or after it. */
+  /** A signal that is aborted when the connection closes, whether during the login or later. */
   readonly signal: AbortSignal;
 }
 
 /** The client's side of one SASL login. */
 export interface SaslExchange {
   /**
-   * Returns the next token to send, or null when the login is complete. If it throws, the login fails, and the error's
-   * message is reported, so it must not contain a secret.
+   * Returns the next token to send, or null when the login is complete. If this method throws, the login fails. The
+   * error's message is reported, so it must not contain a secret.
    *
-   * @param challenge - the server's response to the last token; null at the start
+   * @param challenge - the server's response to the previous token, or null on the first call
    */
   next(challenge: Buffer | null): Promise<Buffer | null>;
   /**
-   * True once `next` has returned a last token that gets no response, as in Kerberos. `next` is then not called again.
+   * Set this to true when `next` has returned a final token to which the server sends no challenge, as in Kerberos.
+   * `next` is not called again afterwards.
    */
   readonly isComplete?: boolean;
 }
 
-/** Thrown when the server's side of a login is invalid. Its message never contains a secret. */
+/**
+ * Thrown if the server sends an invalid SASL message or rejects the login. The error message never contains a secret.
+ */
 export class SaslError extends Error {
   override readonly name = 'SaslError';
 }

@@ -5,10 +5,13 @@ import { SaslError, type SaslExchange } from './SaslExchange';
 
 const deriveKey = promisify(pbkdf2);
 
-/** The client does not support channel binding (`n,,`). Kafka does not either. */
+/** The SCRAM message header for a client without channel binding. Kafka does not support channel binding either. */
 const GS2_HEADER = 'n,,';
 
-/** Kafka's minimum (ScramMechanism) protects the password from guessing; the maximum protects this client from heavy work. */
+/**
+ * The range of iteration counts accepted from a broker. The minimum, which is also Kafka's, makes the password harder
+ * to guess from a recorded login. The maximum keeps a broker from causing excessive work in this client.
+ */
 const MIN_ITERATIONS = 4096;
 const MAX_ITERATIONS = 1_000_000;
 
@@ -24,10 +27,13 @@ export class ScramExchange implements SaslExchange {
   readonly #username: string;
   readonly #password: string;
   readonly #nonce: string;
-  /** The signature expected from the broker; set once the client has sent its proof. */
+  /**
+   * The signature that the broker must send to prove that it knows the password. Null until the client has sent its
+   * proof.
+   */
   #serverSignature: Buffer | null = null;
 
-  /** @param nonce - random by default; only specs set it */
+  /** @param nonce - the client's nonce. It is random by default, and only specs pass a value. */
   constructor(
     hash: ScramHash,
     username: string,

@@ -2,13 +2,13 @@ import { createHash, randomBytes } from 'node:crypto';
 
 import { SaslError, type SaslExchange, type SaslLogin } from './SaslExchange';
 
-/** All ZooKeeper servers use this name, whatever their host is. */
+/** The `digest-uri` for DIGEST-MD5. All ZooKeeper servers expect this fixed value, regardless of their host name. */
 const DIGEST_URI = 'zookeeper/zk-sasl-md5';
 
-/** Each nonce is used once. */
+/** The nonce count is always 1, because the client uses each nonce only once. */
 const NONCE_COUNT = '00000001';
 
-/** The limit of RFC 2831. */
+/** The maximum size of a server's challenge, as specified by RFC 2831. */
 const MAX_CHALLENGE_BYTES = 2048;
 
 /** SASL DIGEST-MD5 (RFC 2831), which ZooKeeper uses for logins with a password. */
@@ -19,7 +19,10 @@ export function digestMd5Login(username: string, password: string): SaslLogin {
 class DigestMd5Exchange implements SaslExchange {
   readonly #username: string;
   readonly #password: string;
-  /** The `rspauth` that shows that the server knows the password, too. Set once our response is sent. */
+  /**
+   * The `rspauth` value that the server must send to prove that it knows the password. Undefined until the client has
+   * responded to the challenge.
+   */
   #expectedRspauth: string | undefined;
 
   constructor(username: string, password: string) {
@@ -65,7 +68,7 @@ class DigestMd5Exchange implements SaslExchange {
   }
 }
 
-/** Reads `name=value,name="value"`. */
+/** Parses a challenge of the form `name=value,name="value"` into a map with lowercase names. */
 function parseDirectives(challenge: Buffer): Map<string, string> {
   if (challenge.length > MAX_CHALLENGE_BYTES)
     throw new SaslError(`the server's challenge has more than ${MAX_CHALLENGE_BYTES} bytes`);
@@ -81,7 +84,10 @@ function parseDirectives(challenge: Buffer): Map<string, string> {
   return directives;
 }
 
-/** RFC 2831 hashes a text as Latin-1 if all its characters exist there, and as UTF-8 otherwise. */
+/**
+ * Encodes a text for hashing as RFC 2831 requires: in Latin-1 if that can represent every character, otherwise in
+ * UTF-8.
+ */
 function hashable(text: string): Buffer {
   return Buffer.from(text, /[\u0100-\uffff]/.test(text) ? 'utf8' : 'latin1');
 }

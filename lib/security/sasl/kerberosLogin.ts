@@ -2,21 +2,28 @@ import { errorText } from '../../common/errorText';
 import { KerberosProcess, type KerberosCall, type KerberosResult } from './KerberosProcess';
 import { SaslError, type SaslExchange, type SaslLogin } from './SaslExchange';
 
-/** Who logs in, and where the tickets come from. The Kerberos library has a default for each. */
+/**
+ * The Kerberos principal and the source of its tickets. For each omitted field, the Kerberos library uses its default.
+ */
 export interface KerberosCredentials {
   readonly principal?: string | undefined;
-  /** A path. The library gets tickets with this keytab, and replaces them before they expire. */
+  /** The path of a keytab file. The Kerberos library uses it to get tickets, and renews them before they expire. */
   readonly keytab?: string | undefined;
-  /** Used without a keytab. Another program must keep its tickets fresh. */
+  /** The ticket cache to use if there is no keytab. Another program, such as `kinit`, must renew the tickets in it. */
   readonly ticketCache?: string | undefined;
 }
 
-/** Kafka and ZooKeeper use Kerberos only to log in, and leave encryption to TLS. */
+/**
+ * The GSSAPI flag for "no security layer". Kafka and ZooKeeper use Kerberos only to authenticate, and TLS to encrypt.
+ */
 const NO_SECURITY_LAYER = 1;
-/** The layer, then three bytes for the size of its buffer. */
+/** The client's choice of security layer: one byte for the layer, then three bytes for a maximum buffer size of 0. */
 const LAYER_CHOICE = Buffer.from([NO_SECURITY_LAYER, 0, 0, 0]);
 
-/** Logs in to servers whose principal is `serviceName/host`. Its connections share their tickets. */
+/**
+ * Returns a Kerberos login for servers whose principal is `serviceName/host`. All connections that use the returned
+ * login share their tickets.
+ */
 export function kerberosLogin(serviceName: string, credentials: KerberosCredentials): SaslLogin {
   let shared: KerberosProcess | undefined;
   const running = (): KerberosProcess => {
@@ -27,7 +34,7 @@ export function kerberosLogin(serviceName: string, credentials: KerberosCredenti
     mechanism: 'GSSAPI',
     exchange: ({ host, signal }) => {
       const service = `${serviceName}${process.platform === 'win32' ? '/' : '@'}${host}`;
-      // A login stays with the process that holds its security context.
+      // All steps of one login must use the same child process, because that process holds the security context.
       let own: KerberosProcess | undefined;
       return new GssapiExchange({ method: 'start', service, principal: credentials.principal }, (call) => {
         signal.throwIfAborted();
@@ -39,7 +46,8 @@ export function kerberosLogin(serviceName: string, credentials: KerberosCredenti
 }
 
 function environmentFor({ keytab, ticketCache }: KerberosCredentials): Record<string, string> {
-  // With the user's own cache, the library would overwrite its tickets, or log in with them.
+  // Use a private in-memory cache. With the user's default cache, the library would overwrite the user's tickets, or
+  // log in with them instead of the keytab.
   if (keytab !== undefined) return { KRB5_CLIENT_KTNAME: `FILE:${keytab}`, KRB5CCNAME: 'MEMORY:tickets' };
   return ticketCache === undefined ? {} : { KRB5CCNAME: ticketCache };
 }

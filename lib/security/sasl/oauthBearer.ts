@@ -3,14 +3,16 @@ import { type OAuthToken, checkedToken } from './OAuthToken';
 import { SaslError, type SaslExchange, type SaslLogin } from './SaslExchange';
 
 /**
- * A login with OAUTHBEARER, for the option `sasl`. All connections share a token until 80% of its time has passed; the
- * next login then gets a new one. A token whose expiry is not known is not kept.
+ * Returns a SASL OAUTHBEARER login for the `sasl` option. The token is cached and shared by all connections until 80%
+ * of its lifetime has passed. The next login after that calls `getToken` again. A token with an unknown expiry time is
+ * not cached.
  *
  * ```ts
  * new ZookeeperConsumerConnector(config, { sasl: oauthBearer(() => readFile('/run/secrets/kafka-token', 'utf8')) });
  * ```
  *
- * @param getToken - if it throws or takes more than a second while the last token is still valid, that one is used
+ * @param getToken - returns a new token. If it throws or takes more than a second, the previous token is used, provided
+ * that it has not expired.
  */
 export function oauthBearer(getToken: () => Promise<string | OAuthToken> | string | OAuthToken): SaslLogin {
   if (typeof getToken !== 'function')
@@ -45,7 +47,8 @@ class BearerExchange implements SaslExchange {
         if (challenge?.length === 0) return null;
         this.#tokens.forget(this.#state.token);
         this.#state = { is: 'refused' };
-        // The broker sends its error code once the client has acknowledged the refusal.
+        // A non-empty challenge means that the token was rejected. The client must acknowledge it, after which the
+        // broker sends its error code.
         return Buffer.from(SEPARATOR);
       case 'refused':
         throw new SaslError('it did not accept the token');
@@ -58,24 +61,37 @@ function firstMessage({ token, extensions = {} }: OAuthToken): Buffer {
   return Buffer.from(['n,,', `auth=Bearer ${token}`, ...pairs, SEPARATOR].join(SEPARATOR));
 }
 
-/** Less than the fraction after which connections renew their logins, so that they get a new token then. */
+/**
+ * A token is renewed after this fraction of its lifetime. It is lower than the fraction at which a connection
+ * re-authenticates, so that re-authentication gets a new token.
+ */
 const RENEW_AT_FRACTION = 0.8;
 
-/** How long a login waits for a new token while the old one is valid. */
+/** How long a login waits for a new token before it falls back to the old token, if that is still valid. */
 const MAX_RENEWAL_WAIT_MS = 1000;
 
-/** Keeps an application's token for all connections. Only a login needs a valid token, so only a login renews it. */
+/**
+ * Caches the application's OAuth token for all connections. The token is renewed on demand during a login, not by a
+ * timer, because it is needed only for logins.
+ */
 class BearerTokens {
   readonly #getToken: () => unknown;
   #cached: { readonly token: OAuthToken; readonly renewAt: number; readonly expiresAt: number } | null = null;
-  /** The call that parallel logins share. */
+  /**
+   * The pending call of the application's token function, which concurrent logins share. Null if no call is pending.
+   */
   #renewal: Promise<OAuthToken> | null = null;
 
   constructor(getToken: () => unknown) {
     this.#getToken = getToken;
   }
 
-  /** @param signal - aborted if the login is abandoned. The call may hang, so later logins then make their own. */
+  /**
+   * Returns the cached token, or gets a new token if renewal is due.
+   *
+   * @param signal - aborted if the login is abandoned. Later logins then call the token function again instead of
+   * sharing the pending call, which may be hanging.
+   */
   async get(signal: AbortSignal): Promise<OAuthToken> {
     if (this.#cached !== null && Date.now() < this.#cached.renewAt) return this.#cached.token;
     const renewal = (this.#renewal ??= this.#renew());
@@ -91,12 +107,15 @@ class BearerTokens {
     }
   }
 
-  /** For a token that a broker has refused. */
+  /** Removes a token from the cache after a broker has rejected it. */
   forget(token: OAuthToken): void {
     if (this.#cached?.token === token) this.#cached = null;
   }
 
-  /** A token that arrives too late for this login is kept for the next. */
+  /**
+   * Waits for the new token, but falls back to the cached token if that is still valid and the renewal is slow. The new
+   * token is then cached for the next login when it arrives.
+   */
   #renewedOrCached(renewal: Promise<OAuthToken>): Promise<OAuthToken> {
     const timeLeft = (this.#cached?.expiresAt ?? 0) - Date.now();
     if (timeLeft <= 0) return renewal;

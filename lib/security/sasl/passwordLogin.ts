@@ -21,7 +21,7 @@ export function passwordLogin({
 
 /** SASL PLAIN (RFC 4616): user name and password in one token. */
 export class PlainExchange implements SaslExchange {
-  /** An empty authorization identity, then user name and password, separated by zero bytes. */
+  /** The token to send: an empty authorization identity, the user name and the password, separated by zero bytes. */
   readonly #token: Buffer;
 
   constructor(username: string, password: string) {

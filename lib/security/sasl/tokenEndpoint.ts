@@ -10,29 +10,40 @@ import { oauthBearer } from './oauthBearer';
 import type { OAuthToken } from './OAuthToken';
 import type { SaslLogin } from './SaslExchange';
 
-/** Less than any login waits for its mechanism, so that its error can say what went wrong. */
+/**
+ * The timeout for getting a token, including retries. It is shorter than the time that a login waits for a token, so
+ * that the user sees this file's specific error instead of a general timeout.
+ */
 const TIMEOUT_MS = 9000;
-/** About 3 s of pauses, which is less than the admin waits for a broker. */
+/**
+ * The maximum number of retries of a token request. Their backoffs add up to about 3 s, which is less than the admin
+ * client's timeout for a broker.
+ */
 const MAX_RETRIES = 5;
 const BACKOFF = { firstMs: 100, maxMs: 2000 };
 const MAX_RESPONSE_BYTES = 1 << 20;
 
-/** An OAuth server, and this client's account there. */
+/** The token endpoint of an OAuth server, and the client credentials to use there. */
 export interface TokenEndpoint {
   readonly url: URL;
-  /** Set for https. */
+  /** The TLS settings for an https URL. Undefined for an http URL. */
   readonly tls: TlsSettings | undefined;
   readonly clientId: string;
   readonly clientSecret: string;
   readonly scope: string | undefined;
-  /** RFC 6749 requires the id and the secret to be URL-encoded, but not all servers decode them. */
+  /**
+   * True if the client id and secret are URL-encoded before they are sent. RFC 6749 requires this, but some servers do
+   * not decode them.
+   */
   readonly encodesCredentials: boolean;
   readonly extensions: Readonly<Record<string, string>>;
 }
 
-/** OAUTHBEARER with tokens for client credentials (KIP-768). */
+/**
+ * Returns an OAUTHBEARER login that gets its tokens from an OAuth server with the client credentials grant (KIP-768).
+ */
 export function tokenEndpointLogin(endpoint: TokenEndpoint): SaslLogin {
-  // Connections share a request for a token, so it is needed until the last of them has closed.
+  // Track the open connections. They share one token request, which is aborted only when all of them have closed.
   const connections = new Set<AbortSignal>();
   let needed = new AbortController();
   const login = oauthBearer(() => fetchToken(endpoint, needed.signal));
@@ -61,7 +72,7 @@ interface Failure {
 }
 
 async function fetchToken(endpoint: TokenEndpoint, needed: AbortSignal): Promise<OAuthToken> {
-  // The query may contain a secret.
+  // The error message omits the URL's query string, which may contain a secret.
   const failed = (problem: string): Error =>
     new Error(`no token from ${endpoint.url.origin}${endpoint.url.pathname}: ${problem}`);
   const late = (): Error => failed(`no response within ${TIMEOUT_MS} ms`);
@@ -104,7 +115,7 @@ async function requestToken(endpoint: TokenEndpoint, signal: AbortSignal): Promi
   }
 }
 
-/** Follows no redirect, which would take the secret to another server. */
+/** Sends the token request. Redirects are not followed, because they would send the client secret to another server. */
 function post(endpoint: TokenEndpoint, signal: AbortSignal): Promise<IncomingMessage> {
   const { url, tls, clientId, clientSecret, scope, encodesCredentials } = endpoint;
   const credentials = [clientId, clientSecret].map((text) => (encodesCredentials ? formEncoded(text) : text));
@@ -131,7 +142,7 @@ function formEncoded(text: string): string {
   return new URLSearchParams({ '': text }).toString().slice(1);
 }
 
-/** Empty if the response is too long or not JSON. */
+/** Reads the JSON body of a response. Returns an empty object if the body is too large or is not JSON. */
 async function fieldsOf(response: AsyncIterable<Buffer>): Promise<Readonly<Record<string, unknown>>> {
   const chunks: Buffer[] = [];
   let length = 0;
@@ -147,7 +158,10 @@ async function fieldsOf(response: AsyncIterable<Buffer>): Promise<Readonly<Recor
   }
 }
 
-/** The fields for errors in RFC 6749, unless the server repeats the secret in them. */
+/**
+ * Returns the `error` and `error_description` of an OAuth error response (RFC 6749) as text for an error message. A
+ * field is omitted if it contains the client secret.
+ */
 function reasonIn(fields: Readonly<Record<string, unknown>>, { clientSecret }: TokenEndpoint): string {
   const secrets = [clientSecret, formEncoded(clientSecret), 'Basic '];
   return [fields['error'], fields['error_description']]

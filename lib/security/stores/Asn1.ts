@@ -8,14 +8,17 @@ const MAX_DEPTH = 32;
 const MAX_ELEMENTS = 100_000;
 const MAX_OID_BYTES = 64;
 
-/** An element of ASN.1 in BER. Java and OpenSSL write its subset DER, but Bouncy Castle and NSS leave lengths open. */
+/**
+ * A parsed ASN.1 element in BER encoding. Java and OpenSSL write only the DER subset, but Bouncy Castle and NSS also
+ * use BER's indefinite lengths.
+ */
 export class Asn1 {
-  /** The element at the start of the bytes. */
+  /** Parses the element at the start of `bytes`. */
   static read(bytes: Buffer): Asn1 {
     return new Asn1(bytes, 0, { elements: 0 });
   }
 
-  /** The element with its header. */
+  /** The raw bytes of the element, including its tag and length. */
   readonly encoded: Buffer;
   readonly #tag: number;
   readonly #content: Buffer;
@@ -49,18 +52,21 @@ export class Asn1 {
     return this.items[index] ?? damaged('an element is missing');
   }
 
-  /** The bytes of a string, which BER may split into pieces. */
+  /** Returns the contents of a string element. If BER has split the string into pieces, they are concatenated. */
   octets(): Buffer {
     return this.isConstructed ? Buffer.concat(this.#items.map((item) => item.octets())) : this.#content;
   }
 
-  /** Stores have no negative numbers. A huge one is not exact, and may be Infinity. */
+  /**
+   * Returns the value of an INTEGER, read as unsigned because key stores contain no negative numbers. A huge value is
+   * rounded, and may become Infinity.
+   */
   integer(): number {
     if (this.#tag !== INTEGER) damaged('a number is missing');
     return unsigned(this.#content);
   }
 
-  /** An object identifier such as `1.2.840.113549`. */
+  /** Returns the value of an OBJECT IDENTIFIER in dotted form, such as `1.2.840.113549`. */
   oid(): string {
     if (this.#tag !== OBJECT_IDENTIFIER || this.#content.length > MAX_OID_BYTES)
       damaged('an identifier is missing');
@@ -78,7 +84,10 @@ export class Asn1 {
   }
 }
 
-/** Where the content starts and ends. If its length is open, two zero bytes end it. */
+/**
+ * Parses an element's header, and returns its tag and the positions of its content. `end` is missing if the element has
+ * an indefinite length, in which case two zero bytes end the content.
+ */
 function headerOf(bytes: Buffer): { tag: number; start: number; end?: number } {
   const [tag, length] = bytes;
   if (tag === undefined || length === undefined) damaged('it ends too early');

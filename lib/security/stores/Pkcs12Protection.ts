@@ -7,11 +7,16 @@ import { damaged, StoreError, unsupported, utf16be, WrongPassword } from './java
 const PBKDF2 = '1.2.840.113549.1.5.12';
 const PBES2 = '1.2.840.113549.1.5.13';
 const PBMAC1 = '1.2.840.113549.1.5.14';
-/** For a whole file, because hashing blocks the process. A key store from Java 17 needs 30,000. */
+/**
+ * The maximum total number of password hashing iterations for one file. It is limited because hashing blocks the event
+ * loop. A key store from Java 17 needs 30,000 iterations.
+ */
 const MAX_ITERATIONS = 3_000_000;
 const MAC_KEY_BYTES = { min: 20, max: 256 };
 
-/** Verifies and decrypts the parts of one PKCS12 file, and limits the work that the file can ask for. */
+/**
+ * Verifies and decrypts the parts of one PKCS12 file, and limits the total password hashing that the file can require.
+ */
 export class Pkcs12Protection {
   #iterations = 0;
 
@@ -66,7 +71,10 @@ export class Pkcs12Protection {
     }
   }
 
-  /** A password ends with a zero character, but programs disagree on whether the empty one does. */
+  /**
+   * Yields the key derivation parameters to try. PKCS12 appends a zero character to the password, but programs disagree
+   * on whether that applies to an empty password, so both forms are tried in that case.
+   */
   *#derivations(
     hash: Hash,
     password: string,
@@ -87,7 +95,7 @@ export class Pkcs12Protection {
     const oid = derivation.item(0).oid();
     if (oid !== PBKDF2) unsupported(`the key derivation ${oid}`);
     const parameters = derivation.item(1);
-    // After the salt and the iterations, both the length of the key and the HMAC are optional.
+    // Find the HMAC by its type, not its position: both it and the key length that precedes it are optional.
     const hmac = parameters.items.slice(2).find(({ isConstructed }) => isConstructed);
     const hash = hmac ? hashWith(hmac.item(0).oid()) : SHA1;
     const iterations = this.#spend(parameters.item(1).integer());
@@ -104,7 +112,10 @@ export class Pkcs12Protection {
   }
 }
 
-/** One in 256 wrong passwords leaves a valid padding, but what comes before it is noise. */
+/**
+ * Parses decrypted bytes, and returns undefined unless they are exactly one ASN.1 structure. This detects the one in
+ * 256 wrong passwords that produce valid padding by chance.
+ */
 function wholeElement(bytes: Buffer): Asn1 | undefined {
   try {
     const element = Asn1.read(bytes);
@@ -149,7 +160,9 @@ function derive(
   return output.subarray(0, length);
 }
 
-/** Adds the repeated digest and 1 to a block, as big-endian numbers. */
+/**
+ * Sets `block` to `block + digest + 1`, treating both as big-endian numbers. The digest is repeated to fill the block.
+ */
 function advance(block: Buffer, digest: Buffer): void {
   let carry = 1;
   for (let at = block.length - 1; at >= 0; at--) {

@@ -18,7 +18,7 @@ export interface Cipher {
 const RSA = '1.2.840.113549';
 const NIST = '2.16.840.1.101.3.4';
 
-/** Each with its own identifier and that of its HMAC. */
+/** The supported hash algorithms. `oids` has the object identifier of the hash, and then that of its HMAC. */
 const HASHES = [
   { name: 'md5', blockBytes: 64, oids: [`${RSA}.2.5`, `${RSA}.2.6`] },
   { name: 'sha1', blockBytes: 64, oids: ['1.3.14.3.2.26', `${RSA}.2.7`] },
@@ -37,19 +37,22 @@ const HASHES = [
 export const SHA1: Hash = HASHES[1];
 
 const CIPHERS: ReadonlyMap<string, Cipher> = new Map([
-  // The older schemes, which PKCS12 itself defines.
+  // These are the older encryption schemes that the PKCS12 standard itself defines.
   [`${RSA}.1.12.1.3`, { name: 'des-ede3-cbc', keyBytes: 24, blockBytes: 8 }],
   [`${RSA}.1.12.1.4`, { name: 'des-ede-cbc', keyBytes: 16, blockBytes: 8 }],
   [`${RSA}.1.12.1.5`, { name: 'rc2', keyBytes: 16, blockBytes: 8 }],
   [`${RSA}.1.12.1.6`, { name: 'rc2', keyBytes: 5, blockBytes: 8 }],
-  // The ciphers of PBES2.
+  // These are the ciphers for the newer PBES2 encryption scheme.
   [`${RSA}.3.7`, { name: 'des-ede3-cbc', keyBytes: 24, blockBytes: 8 }],
   ...inThreeSizes('aes', `${NIST}.1`, [2, 22, 42]),
   ...inThreeSizes('camellia', '1.2.392.200011.61.1.1.1', [2, 3, 4]),
   ...inThreeSizes('aria', '1.2.410.200046.1.1', [2, 7, 12]),
 ]);
 
-/** With keys of 128, 192 and 256 bits. */
+/**
+ * Returns the `CIPHERS` entries for a cipher family with keys of 128, 192 and 256 bits. `numbers` has the last
+ * component of each object identifier.
+ */
 function inThreeSizes(family: string, parent: string, numbers: readonly number[]): [string, Cipher][] {
   return numbers.map((number, index) => {
     const keyBytes = 16 + 8 * index;
@@ -68,7 +71,10 @@ export function cipherWith(oid: string): Cipher {
   return unsupported(`the cipher ${cipher?.name ?? oid}`);
 }
 
-/** The bytes without their padding; undefined if the padding shows that the key is wrong. */
+/**
+ * Decrypts the bytes and removes their padding. Returns undefined if the padding is invalid, which means that the key
+ * is wrong.
+ */
 export function decipher(
   { name, blockBytes }: Cipher,
   key: Buffer,

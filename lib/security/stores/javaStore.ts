@@ -8,27 +8,38 @@ export interface JavaStore {
   /** The certificates that are trusted if the file is used as a trust store. */
   readonly trusted: readonly X509Certificate[];
   readonly keys: readonly StoredKey[];
-  /** A PKCS12 file without a MAC may open with a wrong password. */
+  /**
+   * True for a PKCS12 file without an integrity check (MAC). Opening such a file may succeed even with a wrong
+   * password.
+   */
   readonly lacksMac?: boolean;
 }
 
-/** A key stays encrypted until it is needed, because it may have a password of its own. */
+/** A private key in a key store. It stays encrypted until `open` is called, because it may have its own password. */
 export interface StoredKey {
-  /** Undefined if only the key itself can tell which certificate belongs to it. */
+  /**
+   * The key's certificate. Undefined if the file does not link them, so that it can be found only by decrypting the
+   * key.
+   */
   readonly certificate: X509Certificate | undefined;
   open(password: string): Identity;
 }
 
 export interface Identity {
   readonly key: KeyObject;
-  /** The certificate of the key, then those of its issuers. */
+  /** The certificate chain: first the key's own certificate, then the certificates of its issuers. */
   readonly chain: readonly [X509Certificate, ...X509Certificate[]];
 }
 
-/** Why a store cannot be used, in words that can follow a colon. */
+/**
+ * Thrown if a key store or trust store cannot be used. The message is a clause that the caller appends after a colon.
+ */
 export class StoreError extends Error {}
 
-/** The password is wrong or missing. Neither format can tell this from a change to the bytes that it protects. */
+/**
+ * Thrown if a store's password is wrong or missing. Corrupt data can cause this error too, because neither JKS nor
+ * PKCS12 can tell the two cases apart.
+ */
 export class WrongPassword extends Error {}
 
 export function damaged(how: string): never {
@@ -61,14 +72,14 @@ export function readPrivateKey(der: Buffer): KeyObject {
   }
 }
 
-/** The first of the certificates that belongs to the key. */
+/** Returns the first candidate certificate that matches the private key. Throws if none matches. */
 export function certificateOf(key: KeyObject, candidates: readonly X509Certificate[]): X509Certificate {
   const found = candidates.find((certificate) => certificate.checkPrivateKey(key));
   if (!found) throw new StoreError('no certificate belongs to the private key');
   return found;
 }
 
-/** Both formats hash a password in this encoding. */
+/** Encodes a text in UTF-16BE, the encoding in which JKS and PKCS12 hash passwords. */
 export function utf16be(text: string): Buffer {
   return Buffer.from(text, 'utf16le').swap16();
 }

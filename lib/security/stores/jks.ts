@@ -18,10 +18,13 @@ const KEY_ENTRY = 1;
 const CERTIFICATE_ENTRY = 2;
 const DATE_BYTES = 8;
 const SHA1_BYTES = 20;
-/** The format hashes these words between the password and the content. */
+/** A fixed text that the JKS checksum includes between the password and the file's content. */
 const CHECKSUM_WORDS = Buffer.from('Mighty Aphrodite');
 const KEY_CIPHER = '1.3.6.1.4.1.42.2.17.1.1';
-/** Several times the size of the largest RSA key. Decrypting costs a hash for every 20 bytes. */
+/**
+ * The maximum size of an encrypted key, which is several times the largest RSA key. It is limited because decryption
+ * computes one hash for every 20 bytes.
+ */
 const MAX_KEY_BYTES = 1 << 16;
 
 /** Reads a JKS file. As in Java, its checksum is verified only if there is a password. */
@@ -52,7 +55,10 @@ function keyEntry(reader: JksReader): StoredKey {
   };
 }
 
-/** The bytes are a salt, the key XORed with a chain of hashes that starts at the salt, and a hash of the key. */
+/**
+ * Decrypts a private key from a JKS file. The encrypted data has three parts: a salt, the key XORed with a stream of
+ * SHA-1 hashes derived from the password and salt, and a hash for verifying the result.
+ */
 function decryptKey(info: Asn1, password: Buffer): KeyObject {
   const cipher = info.item(0).item(0).oid();
   if (cipher !== KEY_CIPHER) unsupported(`the cipher ${cipher}`);
@@ -73,11 +79,11 @@ function sha1(...parts: readonly Buffer[]): Buffer {
 }
 
 class JksReader {
-  /** All that have been read so far. */
+  /** All certificates that have been read so far. */
   readonly certificates: X509Certificate[] = [];
   readonly #content: Buffer;
   readonly #version: number;
-  /** Starts after the magic number. */
+  /** The position of the next byte to read. Reading starts after the 4-byte magic number. */
   #at = 4;
 
   constructor(content: Buffer) {
@@ -92,7 +98,7 @@ class JksReader {
     return count;
   }
 
-  /** Also skips the entry's alias and date. */
+  /** Reads the type of the next entry, and skips the entry's alias and date. */
   entryKind(): number {
     const kind = this.#int();
     this.#skipText();
@@ -105,7 +111,7 @@ class JksReader {
   }
 
   certificate(): X509Certificate {
-    // The name of its type, "X.509".
+    // Skip the name of the certificate type ("X.509"), which only version 2 has.
     if (this.#version === 2) this.#skipText();
     const certificate = readCertificate(this.block());
     this.certificates.push(certificate);

@@ -23,11 +23,11 @@ const LOCAL_KEY_ID = '1.2.840.113549.1.9.21';
 const TRUSTED_BY_JAVA = '2.16.840.1.113894.746875.1.1';
 const MAX_CHAIN_LENGTH = 32;
 
-/** An entry of the file. */
+/** An entry of a PKCS12 file, such as a key or a certificate. The standard calls it a SafeBag. */
 interface Bag {
   readonly kind: string;
   readonly value: Asn1;
-  /** The same for a key and its certificate. */
+  /** The `localKeyId` attribute, if any. A key and its certificate have the same id. */
   readonly keyId: string | undefined;
   readonly isTrusted: boolean;
 }
@@ -49,7 +49,8 @@ export function readPkcs12(content: Buffer, password: string | undefined): JavaS
     .filter(({ kind }) => kind === KEY_BAG || kind === ENCRYPTED_KEY_BAG)
     .map((bag) => storedKey(bag, certificateBags, protection));
   const entries = [...certificateBags.filter(({ isTrusted }) => isTrusted), ...keys];
-  // OpenSSL does not mark certificates as trusted, but a file with nothing else in it can only be meant that way.
+  // If the file has no keys and no certificates marked as trusted, trust all its certificates. OpenSSL does not set the
+  // mark, and such a file can only be meant as a trust store.
   const trusted =
     entries.length === 0 ? certificates : entries.flatMap(({ certificate }) => certificate ?? []);
   return { certificates, trusted, keys, lacksMac: file.items[2] === undefined };
@@ -60,7 +61,7 @@ function bagsOfFile(file: Asn1, protection: Pkcs12Protection, password: string |
   const parts = Asn1.read(signed).items;
   checkEntryCount(parts.length);
   const mac = file.items[2];
-  // As in Java, whatever is not encrypted can be read without the password.
+  // Skip the integrity check if there is no password. Java also lets the unencrypted parts be read without a password.
   if (mac && password !== undefined) protection.verify(mac, signed, password);
   const bags: Bag[] = [];
   for (const part of parts) {
@@ -103,7 +104,8 @@ function storedKey(
       const plain =
         kind === KEY_BAG ? value : protection.decrypt(value.item(0), value.item(1).octets(), password);
       const key = readPrivateKey(plain.encoded);
-      // Those that were stored as a chain come first: a trusted entry may be an older certificate of the same issuer.
+      // Search the certificates that are not marked as trusted first. They were stored as the key's chain, whereas a
+      // trusted entry may be an older certificate of the same issuer.
       const all = bags
         .toSorted((a, b) => Number(a.isTrusted) - Number(b.isTrusted))
         .map((bag) => bag.certificate);
@@ -112,7 +114,10 @@ function storedKey(
   };
 }
 
-/** The file does not say which certificates form a chain. */
+/**
+ * Builds the certificate chain that starts with `first` by searching `all` for each issuer, because a PKCS12 file does
+ * not record chains.
+ */
 function chainOf(first: X509Certificate, all: readonly X509Certificate[]): Identity['chain'] {
   const chain: [X509Certificate, ...X509Certificate[]] = [first];
   for (const link of chain) {

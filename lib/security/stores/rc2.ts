@@ -15,7 +15,7 @@ const PERMUTATION = Buffer.from(
 
 const BLOCK_BYTES = 8;
 const EXPANDED_BYTES = 128;
-/** The words of a block in the order of decryption, each with the bits by which it is rotated. */
+/** The four 16-bit words of a block in the order of decryption, as pairs of word index and number of bits to rotate. */
 const ROTATIONS = [
   [3, 5],
   [2, 3],
@@ -24,8 +24,8 @@ const ROTATIONS = [
 ] as const;
 
 /**
- * Decrypts whole blocks of RC2 in CBC mode, with all bits of the key effective. Java before 8u301 and OpenSSL before 3
- * encrypt certificates with it, and Node offers it only with a command line flag.
+ * Decrypts whole blocks with RC2 in CBC mode, with an effective key length equal to the full key length. Java before
+ * 8u301 and OpenSSL before 3 encrypt certificates with RC2, which Node supports only with a command line flag.
  */
 export function decryptRc2(key: Buffer, iv: Buffer, bytes: Buffer): Buffer {
   const expanded = expand(key);
@@ -50,7 +50,10 @@ function expand(key: Buffer): Buffer {
   return expanded;
 }
 
-/** Undoes 16 rounds of mixing, and the mashing after the 5th and the 11th. */
+/**
+ * Decrypts one RC2 block in place. It reverses the 16 mixing rounds of RFC 2268, and the mashing rounds that follow the
+ * 5th and the 11th.
+ */
 function decryptBlock(block: Buffer, key: Buffer): void {
   const word = (index: number): number => block.readUInt16LE(2 * (index & 3));
   const keyWord = (index: number): number => key.readUInt16LE(2 * (index & 63));

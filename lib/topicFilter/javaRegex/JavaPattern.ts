@@ -7,27 +7,27 @@ import type { RegexNode } from './regexTree';
 import { toJavaScript } from './toJavaScript';
 import { MAX_TOPIC_LENGTH } from './topicChars';
 
-/** Matching needs no time limit if it takes at most this many steps per topic, which is about a millisecond. */
+/** A match runs without a timeout if it is certain to take at most this many steps, which is about a millisecond. */
 const MAX_UNTIMED_STEPS = 100_000;
 
-/** The CPU time that a regex may use in each period, so that the rest of the process can continue. */
+/** A regex may use `LIMIT_MS` of CPU time in every `PERIOD_MS`, so that a slow regex cannot block the process. */
 const LIMIT_MS = 500;
 const PERIOD_MS = 10_000;
 
-/** What the time limit itself may cost per topic. Not counted. */
+/** The allowance for the overhead of running one match with a timeout. It is subtracted from the measured CPU time. */
 const TIMER_OVERHEAD_MS = 0.2;
 
-/** How many results are cached. */
+/** The maximum number of match results that are cached for one regex. */
 const MAX_RESULTS = 50_000;
 
 /** A Java regex (java.util.regex of Java 8 to 17) that is matched against whole topic names. */
 export class JavaPattern {
   readonly #regexp: RegExp;
-  /** Longer topics need a time limit. */
+  /** Topic names up to this length are matched without a timeout, because the regex cannot be slow on them. */
   readonly #maxUntimedLength: number;
-  /** The results for longer topics, by topic. */
+  /** The cached match results, by topic name, for the names that have to be matched with a timeout. */
   readonly #results = new Map<string, boolean>();
-  /** The start of the current period, and the time that the regex has used in it. */
+  /** The start of the current accounting period, and the CPU time that the regex has used since then. */
   #periodStart: MonotonicMs = 0;
   #takenMs = 0;
 
@@ -39,9 +39,9 @@ export class JavaPattern {
   }
 
   /**
-   * Whether the whole name matches.
+   * Returns true if the regex matches the whole topic name.
    *
-   * @throws UnsupportedRegex if the regex takes too long
+   * @throws UnsupportedRegex if matching takes too long
    */
   matches(topic: string): boolean {
     if (topic.length <= this.#maxUntimedLength) return withEngineErrors(() => this.#regexp.test(topic));
@@ -68,7 +68,8 @@ export class JavaPattern {
       const isDone = finishesWithin(LIMIT_MS - this.#takenMs, match);
       this.#takenMs += Math.max(0, cpuTimeSince(before) - TIMER_OVERHEAD_MS);
       if (isDone) return isMatch;
-      // The limit uses the clock. If other processes used the processor in the meantime, the regex has some time left.
+      // The timeout measures elapsed time, not CPU time. Try again if the regex has CPU time left because other
+      // processes were using the processor.
     } while (this.#takenMs < 0.9 * LIMIT_MS);
     throw new UnsupportedRegex(
       `it takes longer than ${LIMIT_MS} ms to match, at the topic ${excerpt(topic)}`,
@@ -76,10 +77,10 @@ export class JavaPattern {
   }
 }
 
-/** In milliseconds. */
+/** A reading of the monotonic clock and of the CPU time used, both in milliseconds. */
 interface Times {
   readonly clock: number;
-  /** Of all threads of the process. */
+  /** The CPU time used by all threads of the process. */
   readonly cpu: number;
 }
 
@@ -88,25 +89,34 @@ function timesNow(): Times {
   return { clock: performance.now(), cpu: (user + system) / 1000 };
 }
 
-/** An upper bound for this thread's CPU time since then. Other threads of the process may have worked, too. */
+/**
+ * Returns an upper bound for the CPU time that this thread has used since the given reading. The exact value is
+ * unknown, because Node reports CPU time for the whole process.
+ */
 function cpuTimeSince({ clock, cpu }: Times): number {
   const now = timesNow();
   return Math.min(now.clock - clock, now.cpu - cpu);
 }
 
-/** The longest of these topic lengths that certainly takes few steps. */
+/**
+ * Returns a topic name length up to which the regex is certain to match within `MAX_UNTIMED_STEPS`, or 0 if none of the
+ * lengths tried is safe.
+ */
 function maxUntimedLength(tree: RegexNode): number {
   const lengths = [MAX_TOPIC_LENGTH, 128, 64, 32, 16];
   return lengths.find((length) => matchingSteps(tree, length) <= MAX_UNTIMED_STEPS) ?? 0;
 }
 
-/** The engine rejects regexes that are too large, either when they are created or at the first match. */
+/**
+ * Runs `work`, and converts errors of the JavaScript regex engine to UnsupportedRegex. The engine rejects a regex that
+ * is too large, either when it is created or when it is first used.
+ */
 function withEngineErrors<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {
     if (error instanceof UnsupportedRegex || !(error instanceof Error)) throw error;
-    // The message starts with the whole regex.
+    // Keep only the reason, because the engine's message starts with the whole regex.
     const reason = error.message.replace(/^.*: /s, '');
     throw new UnsupportedRegex(`it is too complex for the JavaScript engine (${reason})`, { cause: error });
   }

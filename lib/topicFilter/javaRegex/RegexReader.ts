@@ -17,19 +17,22 @@ export class RegexReader {
     return this.#at >= this.text.length;
   }
 
-  /** Whether this text is next. */
+  /** Returns true if `text` is at the current position, without consuming it. */
   sees(text: string): boolean {
     return this.text.startsWith(text, this.#at);
   }
 
-  /** Skips this text if it is next. */
+  /** Consumes `text` if it is at the current position, and returns true if it was. */
   skip(text: string): boolean {
     const isNext = this.sees(text);
     if (isNext) this.#at += text.length;
     return isNext;
   }
 
-  /** Reads what a regex with the flags `uy` matches here; null if it does not match. */
+  /**
+   * Consumes and returns the match of `pattern` at the current position, or returns null. `pattern` needs the flags
+   * `uy`.
+   */
   take(pattern: RegExp): RegExpExecArray | null {
     pattern.lastIndex = this.#at;
     const match = pattern.exec(this.text);
@@ -37,19 +40,19 @@ export class RegexReader {
     return match;
   }
 
-  /** The next character, as a code point like in Java; '' at the end. */
+  /** Consumes and returns the next code point, which is the unit that Java's parser reads. Returns '' at the end. */
   takeChar(): string {
     return this.take(/./suy)?.[0] ?? '';
   }
 
-  /** The text that was read since `start`. */
+  /** Returns the text from position `start` up to the current position. */
   since(start: number): string {
     return this.text.slice(start, this.#at);
   }
 
   /**
-   * Rejects the regex because of the part since `start`, or because of the next characters if nothing was read since
-   * then.
+   * Throws UnsupportedRegex. The message quotes the text that was read since `start`, or the next few characters if
+   * nothing was read.
    */
   refuse(why: string, start: number): never {
     const part = this.#at > start ? this.since(start) : this.text.slice(start, start + 10);
@@ -58,15 +61,18 @@ export class RegexReader {
 }
 
 /**
- * A regex that Java rejects, or that cannot be evaluated exactly as in Java. The message names the part and the reason.
+ * Thrown for a regex that Java rejects, or that cannot be evaluated exactly as in Java. The message quotes the
+ * offending part and gives the reason.
  */
 export class UnsupportedRegex extends Error {}
 
-/** The flags of a part of a regex, such as `(?i)`, as far as they matter for topic names. */
+/**
+ * The inline flags, such as `(?i)`, that apply to a part of a regex. Only flags that affect topic names are tracked.
+ */
 export class RegexFlags {
-  /** `i`: ASCII letters match in both cases. */
+  /** True if the flag `i` is set, so that ASCII letters match regardless of case. */
   readonly ignoreCase: boolean;
-  /** `u`, which `U` includes: with `i`, letters outside ASCII match in both cases, too. */
+  /** True if the flag `u` or `U` is set, which extends case-insensitive matching to letters outside ASCII. */
   readonly #unicodeCase: boolean;
 
   constructor(ignoreCase = false, unicodeCase = false) {
@@ -75,20 +81,22 @@ export class RegexFlags {
   }
 
   /**
-   * Whether we cannot know which topic characters match this one. Some letters outside ASCII correspond to an ASCII
-   * letter.
+   * Returns true if it is uncertain which characters of topic names the code point matches. With Unicode
+   * case-insensitive matching, some letters outside ASCII match an ASCII letter.
    */
   isUnclear(code: number): boolean {
     return this.ignoreCase && this.#unicodeCase && code > 0x7f;
   }
 
-  /** These flags after the changes that are next, such as `i`, `-i` or `is-x`. */
+  /**
+   * Reads flag changes such as `i`, `-i` or `is-x` from the reader, and returns the flags with those changes applied.
+   */
   changedBy(reader: RegexReader, start: number): RegexFlags {
     const [, on = '', off = ''] = reader.take(/([a-zA-Z]*)(?:-([a-zA-Z]*))?/uy) ?? [];
     const other = /[^imsduUx]/.exec(on + off);
     if (other !== null)
       reader.refuse(`${other[0]} is not a flag that all supported Java releases know`, start);
-    // m, s and d concern lines, and topic names have no line ends.
+    // The flags m, s and d are ignored, because they affect only line breaks, which topic names cannot contain.
     if (on.includes('x') && /[\t-\r #]/.test(reader.text)) {
       reader.refuse('the flag x is not supported if the regex contains white space or a #', start);
     }

@@ -2,19 +2,21 @@ import { createContext, Script, type Context } from 'node:vm';
 
 import type { RegexNode } from './regexTree';
 
-/** The work to run in the context. */
+/** The global object of the `vm` context. Its `run` property is the function to execute with a timeout. */
 interface Job {
   run: () => void;
 }
 
-/** Created at the first use, because it costs a millisecond and most regexes do not need it. */
+/**
+ * The `vm` context and script that run a function with a timeout. They are created on first use, because that takes a
+ * millisecond and most regexes never need them.
+ */
 let guarded: { readonly job: Job; readonly context: Context; readonly script: Script } | null = null;
 
 /**
- * Runs `work`, and interrupts it after this time, even while it matches a regex. Setting the limit costs about 50
- * microseconds.
+ * Runs `work` with a timeout, which can interrupt even a regex match. The timeout adds about 50 microseconds.
  *
- * @returns false if it was interrupted
+ * @returns true if `work` has finished, and false if it was interrupted
  */
 export function finishesWithin(limitMs: number, work: () => void): boolean {
   if (guarded === null) {
@@ -41,11 +43,11 @@ function isTimeout(error: unknown): boolean {
   );
 }
 
-/** Upper bounds for one position in a topic name. */
+/** Upper bounds for the cost of matching a regex node at one position in a topic name. */
 interface Effort {
-  /** In how many ways a node may match there. What follows is tried this often. */
+  /** The number of different ways in which the node can match. The rest of the regex may be tried once for each. */
   readonly ways: number;
-  /** The steps to try all of these ways. */
+  /** The number of steps needed to try every way in which the node can match. */
   readonly steps: number;
 }
 
@@ -78,7 +80,7 @@ function effortOf(node: RegexNode, topicLength: number): Effort {
   const body = within(node.body);
   const each = node.mode === 'possessive' ? { ways: 1, steps: body.steps } : body;
   const maxRepeats = Math.min(node.max, topicLength + 1);
-  // If each repetition matches in one way, there is one way for each number of repetitions.
+  // If the body can match in only one way, the node has one way to match for each possible number of repetitions.
   const ways = each.ways === 1 ? maxRepeats - node.min + 1 : (each.ways + 1) ** maxRepeats;
   return { ways: node.mode === 'possessive' ? 1 : ways, steps: Math.max(ways, maxRepeats, 1) * each.steps };
 }

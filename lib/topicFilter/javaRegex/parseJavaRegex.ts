@@ -5,14 +5,17 @@ import type { AnchorNode, LookNode, RegexNode, RepeatNode } from './regexTree';
 import { ALL_TOPIC_CHARS, charsBetween, MAX_TOPIC_LENGTH } from './topicChars';
 
 /**
- * The longest regex, in characters. A list of hundreds of topics fits, and a longer one would take the engine seconds.
+ * The maximum length of a regex. It is enough to list hundreds of topics; a longer regex could take the engine seconds.
  */
 const MAX_LENGTH = 20_000;
 
-/** The deepest nesting of groups, so that the stack does not overflow, here or in the engine. */
+/** The maximum nesting depth of groups, which prevents a stack overflow in this parser or in the regex engine. */
 const MAX_DEPTH = 100;
 
-/** Topic names contain no line ends, so all three end anchors mean the same, with and without the flag m. */
+/**
+ * Maps Java's anchors to JavaScript's. Because topic names contain no line breaks, `$`, `\z` and `\Z` are equivalent,
+ * with or without the flag m.
+ */
 const ANCHORS: Readonly<Record<string, AnchorNode['text']>> = {
   '^': '^',
   '\\A': '^',
@@ -72,7 +75,10 @@ class RegexParser {
     return { kind: 'sequence', parts };
   }
 
-  /** A part that a quantifier can repeat; null for flags. */
+  /**
+   * Parses one element that a quantifier can follow. Returns null for a flag change such as `(?i)`, which matches
+   * nothing.
+   */
   #parseAtom(): RegexNode | null {
     const reader = this.#reader;
     const start = reader.at;
@@ -84,7 +90,7 @@ class RegexParser {
     }
     const anchor = reader.take(/[$^]|\\[AGzZbB]/uy)?.[0];
     if (anchor !== undefined) return { kind: 'anchor', text: ANCHORS[anchor] ?? '^' };
-    // Line breaks never occur in topic names.
+    // `\R` matches a line break, so it never matches anything in a topic name.
     if (reader.skip('\\R')) return { kind: 'chars', chars: '' };
     return this.#parseCharacter(start);
   }
@@ -132,7 +138,7 @@ class RegexParser {
     );
   }
 
-  /** The reader is at the opening parenthesis. */
+  /** Parses a group, starting at its opening parenthesis. Returns null for a flag change such as `(?i)`. */
   #parseGroup(): RegexNode | null {
     const reader = this.#reader;
     const start = reader.at;
@@ -149,7 +155,10 @@ class RegexParser {
     return opening === 'atomic' ? { kind: 'atomic', body } : { kind: 'look', opening, body };
   }
 
-  /** The kind of group that starts here; null for flags that apply from here on. */
+  /**
+   * Reads the opening of a group and returns its kind. Returns null for a flag change such as `(?i)`, which has no
+   * body.
+   */
   #parseOpening(start: number): 'group' | 'atomic' | LookNode['opening'] | null {
     const reader = this.#reader;
     const look = reader.take(/\(\?<?[=!]/uy)?.[0];
@@ -183,9 +192,9 @@ class RegexParser {
 }
 
 /**
- * Replaces `\Q...\E` before anything else is parsed, as Java does: the quoted text is written with backslashes. So a
- * quantifier after it repeats only the last character, and a quote may be part of a class. Without `\E` the quote
- * extends to the end.
+ * Replaces each `\Q...\E` section with the same text escaped by backslashes. Java also does this before parsing, so a
+ * quantifier after `\E` repeats only the last character, and a section may be inside a character class. If `\E` is
+ * missing, the section extends to the end of the regex.
  */
 export function withoutQuotes(regex: string): string {
   return regex.replace(/\\Q(.*?)(?:\\E|$)|\\./gsu, (part: string, quoted: string | undefined) =>
@@ -195,6 +204,6 @@ export function withoutQuotes(regex: string): string {
 
 function escaped(quoted: string): string {
   const symbolsEscaped = quoted.replace(/[^0-9A-Za-z\u0080-\u{10ffff}]/gu, '\\$&');
-  // Otherwise a digit at the start would belong to an escape before the quote.
+  // Write a leading digit as a hex escape, so that it cannot become part of an escape that precedes the `\Q`.
   return symbolsEscaped.replace(/^[0-9]/, '\\x3$&');
 }

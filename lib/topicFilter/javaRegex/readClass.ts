@@ -2,10 +2,13 @@ import { readEscape } from './readEscape';
 import type { RegexFlags, RegexReader } from './RegexReader';
 import { charsBetween, complement, intersection, union, type TopicChars } from './topicChars';
 
-/** The deepest nesting of classes, so that the stack does not overflow. Nobody needs more than two levels. */
+/**
+ * The maximum nesting depth of character classes, which prevents a stack overflow. Real regexes need at most two
+ * levels.
+ */
 const MAX_DEPTH = 50;
 
-/** Reads `[...]`; the reader is at the bracket. */
+/** Reads a character class, starting at its `[`, and returns the characters of topic names that it matches. */
 export function readClass(reader: RegexReader, flags: RegexFlags): TopicChars {
   return new ClassReader(reader, flags).read(1);
 }
@@ -36,12 +39,14 @@ class ClassReader {
     return isNegated ? complement(chars) : chars;
   }
 
-  /** Reads up to the closing bracket. The class is plain if it contains neither a nested class nor an intersection. */
+  /**
+   * Reads the contents of a character class up to its `]`. `isPlain` is true if they have no nested class and no `&&`.
+   */
   #readBody(depth: number, start: number): { chars: TopicChars; isPlain: boolean } {
     const reader = this.#reader;
     let chars: TopicChars | null = null;
     let isPlain = true;
-    // A closing bracket at the start is a character.
+    // A `]` at the very start of a class is a literal character, not the end of the class.
     while (chars === null || !reader.sees(']')) {
       if (reader.isAtEnd) reader.refuse('this class is not closed', start);
       if (reader.sees('[')) {
@@ -76,12 +81,12 @@ class ClassReader {
     return chars;
   }
 
-  /** Reads one character, a range, or an escape for a class. */
+  /** Reads one item of a character class: a character, a range, or an escape such as `\d`. */
   #readItem(): TopicChars {
     const reader = this.#reader;
     const start = reader.at;
     const { ignoreCase } = this.#flags;
-    // At the start of a range it means the tab.
+    // At the start of a range, Java reads `\v` as the vertical tab character instead of a class.
     if (reader.sees('\\v-')) reader.refuse('Java does not interpret this \\v as a class', start);
     const first = this.#readEnd();
     if (typeof first === 'string') return first;
@@ -98,7 +103,10 @@ class ClassReader {
     return charsBetween(first, last, ignoreCase);
   }
 
-  /** Reads one end of a range, as its code point; or a class. */
+  /**
+   * Reads one character, which may be either end of a range, and returns its code point. For an escape such as `\d`, it
+   * returns the set of characters instead.
+   */
   #readEnd(): number | TopicChars {
     if (!this.#reader.sees('\\')) return this.#reader.takeChar().codePointAt(0) ?? 0;
     const escape = readEscape(this.#reader, this.#flags.ignoreCase);

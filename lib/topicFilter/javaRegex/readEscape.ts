@@ -1,7 +1,7 @@
 import type { RegexReader } from './RegexReader';
 import { complement, isClosedUnderCase, topicChars, type TopicChars, unicodeProperty } from './topicChars';
 
-/** A backslash and what belongs to it: a code point, or a class of characters. */
+/** The meaning of a backslash escape: either a single code point, or a set of characters. */
 export type Escape = { readonly code: number } | { readonly chars: TopicChars };
 
 const CONTROL_CODES: Readonly<Record<string, number>> = { t: 9, n: 10, r: 13, f: 12, a: 7, e: 27 };
@@ -9,7 +9,9 @@ const CONTROL_CODES: Readonly<Record<string, number>> = { t: 9, n: 10, r: 13, f:
 const DIGITS = topicChars((char) => /\d/.test(char));
 const WORD = topicChars((char) => /\w/.test(char));
 
-/** Topic names contain no white space. */
+/**
+ * The characters that each class escape, such as `\d`, matches in topic names. The white space classes match nothing.
+ */
 const CLASSES: Readonly<Record<string, TopicChars>> = {
   d: DIGITS,
   D: complement(DIGITS),
@@ -23,7 +25,7 @@ const CLASSES: Readonly<Record<string, TopicChars>> = {
   V: complement(''),
 };
 
-/** Reads an escape that means the same inside and outside of a class. The reader is at the backslash. */
+/** Reads an escape that means the same inside and outside a character class, starting at its backslash. */
 export function readEscape(reader: RegexReader, ignoreCase: boolean): Escape {
   const start = reader.at;
   reader.skip('\\');

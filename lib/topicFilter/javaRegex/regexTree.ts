@@ -2,7 +2,7 @@ import { excerpt } from '../../common/excerpt';
 import { UnsupportedRegex } from './RegexReader';
 import { MAX_TOPIC_LENGTH, type TopicChars } from './topicChars';
 
-/** A parsed Java regex, as far as it matters for whole topic names. */
+/** A node in the syntax tree of a Java regex. The tree keeps only what matters for matching whole topic names. */
 export type RegexNode =
   | CharsNode
   | AnchorNode
@@ -10,18 +10,23 @@ export type RegexNode =
   | RepeatNode
   | { readonly kind: 'sequence'; readonly parts: readonly RegexNode[] }
   | { readonly kind: 'choice'; readonly options: readonly RegexNode[] }
-  /** `(...)`, `(?<name>...)`, `(?:...)` or `(?i:...)`. Nothing refers to captured text. */
+  /**
+   * A group: `(...)`, `(?<name>...)`, `(?:...)` or `(?i:...)`. Captures are ignored, as backreferences are unsupported.
+   */
   | { readonly kind: 'group'; readonly body: RegexNode }
-  /** `(?>...)`: only the first way in which the body matches counts. */
+  /** An atomic group, `(?>...)`: once its body has matched, the engine does not backtrack into it. */
   | { readonly kind: 'atomic'; readonly body: RegexNode };
 
-/** One of these characters. If there are none, nothing in a topic name matches. */
+/** Matches one character from `chars`. If `chars` is empty, the node never matches. */
 export interface CharsNode {
   readonly kind: 'chars';
   readonly chars: TopicChars;
 }
 
-/** The start or end of the name, or a word boundary (or its opposite). These mean the same in JavaScript. */
+/**
+ * Matches the start or end of the name, a word boundary, or a non-boundary. `text` means the same in Java and
+ * JavaScript.
+ */
 export interface AnchorNode {
   readonly kind: 'anchor';
   readonly text: '^' | '$' | '\\b' | '\\B';
@@ -37,10 +42,10 @@ export interface RepeatNode {
   readonly kind: 'repeat';
   readonly body: RegexNode;
   readonly min: number;
-  /** 1 for `?`, Infinity for `*` and `+`, otherwise the same as `min`. */
+  /** The maximum number of repetitions: 1 for `?`, Infinity for `*` and `+`, and equal to `min` for `{n}`. */
   readonly max: number;
   readonly mode: 'greedy' | 'lazy' | 'possessive';
-  /** The original text, for messages. */
+  /** The source text of the node, for use in error messages. */
   readonly text: string;
 }
 
@@ -86,7 +91,10 @@ export function looksAround(node: RegexNode): boolean {
   }
 }
 
-/** The length of the longest text that a look-behind can match. Java must be able to determine it, too. */
+/**
+ * Returns the maximum length of the text that the body of a look-behind can match. Throws if Java might be unable to
+ * determine that length, because Java then rejects the regex.
+ */
 export function lengthBehind(node: RegexNode): number {
   switch (node.kind) {
     case 'chars':
@@ -129,8 +137,8 @@ function checked(length: number): number {
 }
 
 /**
- * Whether all matches have the same length, as Java sees it: it assumes different lengths for alternatives and optional
- * parts, even if they are equal.
+ * Returns true if Java considers all matches of the node to have the same length. Java never does so for alternatives
+ * and optional parts, even if their lengths are in fact equal.
  */
 function hasFixedLength(node: RegexNode): boolean {
   switch (node.kind) {

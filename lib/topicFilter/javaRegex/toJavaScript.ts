@@ -11,21 +11,23 @@ import {
 import { ALL_TOPIC_CHARS, type TopicChars } from './topicChars';
 
 /**
- * The source of a JavaScript regex that matches the same topic names.
+ * Returns the source of a JavaScript regex that matches the same topic names as the parsed Java regex.
  *
- * @throws UnsupportedRegex if there is none
+ * @throws UnsupportedRegex if the regex cannot be translated exactly
  */
 export function toJavaScript(tree: RegexNode): string {
   return new JavaScriptWriter().write(tree, false);
 }
 
 class JavaScriptWriter {
-  /** The number of atomic groups so far. Only these groups capture. */
+  /** The number of atomic groups written so far. It gives each of their capture groups a unique name. */
   #atomicGroups = 0;
 
   /**
-   * @param onlyFirst - whether the node is in an atomic group. Then the order in which its matches are tried counts as
-   *   well, not only which matches exist.
+   * Returns the JavaScript source for a node.
+   *
+   * @param onlyFirst - true if the node is inside an atomic group. Only the first match counts there, so the
+   * translation must also preserve the order in which matches are tried.
    */
   write(node: RegexNode, onlyFirst: boolean): string {
     switch (node.kind) {
@@ -49,13 +51,16 @@ class JavaScriptWriter {
     }
   }
 
-  /** A look-ahead is atomic. The captured text is then consumed. */
+  /**
+   * Emulates an atomic group, which JavaScript lacks. A look-ahead, which is never backtracked into, captures the text,
+   * and a backreference then consumes it.
+   */
   #atomic(node: RegexNode): string {
     const name = `atomic${++this.#atomicGroups}`;
     return `(?=(?<${name}>${this.write(node, true)}))\\k<${name}>`;
   }
 
-  /** In Java each repetition is atomic as well. */
+  /** Translates a possessive quantifier into an atomic group. As in Java, each single repetition is atomic too. */
   #possessive(node: RepeatNode): string {
     const body: RegexNode = node.body.kind === 'group' ? { kind: 'atomic', body: node.body } : node.body;
     return this.#atomic({ ...node, body, mode: 'greedy' });
@@ -65,7 +70,8 @@ class JavaScriptWriter {
     if (node.body.kind === 'group') checkEmptyRepetitions(node, onlyFirst);
     const body = this.write(node.body, onlyFirst);
     const isLazy = node.mode === 'lazy';
-    // JavaScript never lets an optional part match an empty string, but this can matter for the order.
+    // Write `?` as an alternation. JavaScript's `?` rejects an empty match of its body, which would change the order in
+    // which matches are tried.
     if (isOptional(node)) return isLazy ? `(?:|${body})` : `(?:${body}|)`;
     const count = node.max === Infinity ? (node.min === 0 ? '*' : '+') : `{${node.min}}`;
     return `${node.body.kind === 'chars' ? body : `(?:${body})`}${count}${isLazy ? '?' : ''}`;
@@ -73,8 +79,9 @@ class JavaScriptWriter {
 }
 
 /**
- * In Java, a repetition that matches nothing ends the loop over a group, whatever number was requested. In JavaScript
- * it counts up to the requested number, and is not allowed after that.
+ * Throws if a repeated group that can match an empty string might behave differently in Java and JavaScript. In Java,
+ * an empty repetition ends the loop, regardless of the required count. In JavaScript, empty repetitions count towards
+ * the required number, and are not allowed beyond it.
  */
 function checkEmptyRepetitions(node: RepeatNode, onlyFirst: boolean): void {
   if (isOptional(node) || !mayBeEmpty(node.body)) return;
@@ -97,7 +104,10 @@ function classOf(chars: TopicChars): string {
   return `[${rangesOf(chars).join('')}]`;
 }
 
-/** The characters must be ordered by their code. */
+/**
+ * Compresses characters into ranges such as `a-z`, for use in a character class. `chars` must be sorted by character
+ * code.
+ */
 function rangesOf(chars: TopicChars): string[] {
   const ranges: { first: string; last: string }[] = [];
   for (const char of chars) {

@@ -1,6 +1,6 @@
 /**
- * A set of characters that can be in topic names, as a string without repetition. Other characters do not matter for
- * topic names, so every character class is reduced to such a set.
+ * A set of characters that are allowed in topic names, represented as a string without duplicates. Every character
+ * class is reduced to such a set, because other characters can never occur in a topic name.
  */
 export type TopicChars = string;
 
@@ -27,7 +27,10 @@ export function intersection(one: TopicChars, other: TopicChars): TopicChars {
   return topicChars((char) => one.includes(char) && other.includes(char));
 }
 
-/** The characters between two code points. If the regex ignores case, also those that match in the other case. */
+/**
+ * Returns the characters of topic names whose code points are in the range `first` to `last`, inclusive. With
+ * `ignoreCase`, it also returns letters whose other case is in the range.
+ */
 export function charsBetween(first: number, last: number, ignoreCase: boolean): TopicChars {
   const isBetween = (char: string): boolean => char.charCodeAt(0) >= first && char.charCodeAt(0) <= last;
   if (!ignoreCase) return topicChars(isBetween);
@@ -36,7 +39,7 @@ export function charsBetween(first: number, last: number, ignoreCase: boolean): 
   );
 }
 
-/** Whether each letter is included in both cases or not at all. */
+/** Returns true if the set contains both the uppercase and the lowercase form of each of its letters. */
 export function isClosedUnderCase(chars: TopicChars): boolean {
   return Array.from(chars).every(
     (char) => chars.includes(char.toLowerCase()) && chars.includes(char.toUpperCase()),
@@ -47,7 +50,7 @@ const UPPER = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const LOWER = 'abcdefghijklmnopqrstuvwxyz';
 const DIGITS = '0123456789';
 
-/** The topic characters of each general category. Its name may also start with "Is". */
+/** The characters of topic names in each Unicode general category. In a regex, the name may have the prefix "Is". */
 const CATEGORIES: Readonly<Record<string, TopicChars>> = {
   L: UPPER + LOWER,
   LC: UPPER + LOWER,
@@ -65,7 +68,7 @@ const EMPTY_CATEGORIES = new Set(
   'Lt Lm Lo M Mn Me Mc Nl No Ps Pe Pi Pf S Sm Sc Sk So Z Zs Zl Zp C Cc Cf Co Cs Cn'.split(' '),
 );
 
-/** The POSIX classes, which contain only ASCII characters in Java. */
+/** The characters of topic names in each POSIX class, such as `\p{Alpha}`. In Java, these classes cover only ASCII. */
 const POSIX: Readonly<Record<string, TopicChars>> = {
   Lower: LOWER,
   Upper: UPPER,
@@ -82,7 +85,7 @@ const POSIX: Readonly<Record<string, TopicChars>> = {
   Space: '',
 };
 
-/** The topic characters of `\p{name}`; undefined for an unknown name. */
+/** Returns the characters of topic names that `\p{name}` matches, or undefined if the name is unknown. */
 export function unicodeProperty(name: string): TopicChars | undefined {
   if (Object.hasOwn(POSIX, name)) return POSIX[name];
   const category = name.replace(/^Is/, '');
