@@ -6,30 +6,33 @@ import { codecProblems, type Codecs } from './kafka/compression/codecs';
 import type { SaslLogin } from './security/sasl/SaslExchange';
 import { signalProblem } from './stream/streamOptions';
 
-/** Options of a connector besides its settings. */
+/** The second argument of a connector's constructor: options that cannot be written in a properties file. */
 export interface ConnectorOptions {
   /**
-   * Receives the connector's log. Default: warnings and errors are written to the console, one line each. `null`:
-   * nothing is logged.
+   * Receives the connector's log. By default, warnings and errors are written to the console, one line each. Pass
+   * `null` to log nothing.
    */
   readonly logger?: Logger | null;
   /** Aborting this signal has the same effect as `shutdown()`. */
   readonly signal?: AbortSignal;
   /**
-   * Decompressors that replace the built-in ones in this connector. Native code is faster than the built-in JavaScript.
+   * Decompression functions that replace the built-in ones in this connector, for example with native code, which is
+   * faster than the built-in JavaScript.
    *
-   * They run in the event loop, once per compressed batch (snappy: once per block). If one throws, the partition stops
-   * with DECODE_FAILED. Each must respect its argument `maxBytes`; docs/reference/decoding.md has an example.
+   * They run synchronously, once per compressed batch (for snappy, once per block). If one throws, the partition stops
+   * with DECODE_FAILED. Each function must respect its `maxBytes` argument; docs/reference/decoding.md has an example.
    */
   readonly codecs?: Partial<Codecs>;
   /**
-   * How to log in to brokers, instead of `sasl.jaas.config`: `oauthBearer(getToken)`, or a mechanism of your own.
-   * `security.protocol` must be `SASL_SSL` or `SASL_PLAINTEXT`. If the login throws, the error is BROKER_ERROR.
+   * A SASL login for the brokers, which replaces `sasl.jaas.config`: either `oauthBearer(getToken)` or a mechanism of
+   * your own. `security.protocol` must be `SASL_SSL` or `SASL_PLAINTEXT`. An exception from the login is reported as
+   * BROKER_ERROR.
    */
   readonly sasl?: SaslLogin;
   /**
-   * Opens all connections to brokers and ZooKeeper, for example through a proxy or a tunnel. TLS and SASL run on top of
-   * its sockets, and check the name that it was given. If it throws, the server counts as unreachable.
+   * A function that opens all connections to brokers and ZooKeeper, for example through a proxy or a tunnel. TLS and
+   * SASL run on top of the returned socket, and verify the host name that was passed to the function. If the function
+   * throws, the server counts as unreachable.
    */
   readonly socketFactory?: SocketFactory;
 }
@@ -42,7 +45,10 @@ const OPTION_NAMES = Object.keys({
   socketFactory: true,
 } satisfies Record<keyof ConnectorOptions, true>);
 
-/** Rejects options that would fail later or silently have no effect. The logger is checked where it is used. */
+/**
+ * Throws if an option is unknown or invalid, rather than let it fail later or be silently ignored. The logger is
+ * checked where it is used.
+ */
 export function assertConnectorOptions(options: ConnectorOptions): void {
   const problems = unknownNameProblems(options, OPTION_NAMES, 'the options of the connector');
   const wrongSignal = signalProblem(options.signal);

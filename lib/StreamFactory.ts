@@ -20,12 +20,12 @@ interface StreamOwner {
   readonly commit: (stream: ConnectorStream) => Promise<void>;
 }
 
-/** What the member must subscribe to for some new streams. */
+/** The subscription, and any explicitly selected partitions, that a set of new streams needs. */
 type Interest = Pick<OwnSubscription, 'selected'> & { readonly subscription: Subscription };
 
-/** Checks the arguments of the calls that create streams, and builds the streams. */
+/** Validates the arguments of `createMessageStreams` and its variants, and builds the streams. */
 export class StreamFactory {
-  /** Of all its streams. */
+  /** Counts and logs the failed handler calls of all streams that this factory builds. */
   readonly workFailures: WorkFailures;
   readonly #context: Context;
   readonly #owner: StreamOwner;
@@ -63,7 +63,7 @@ export class StreamFactory {
     return { subscription, selected, streams: this.#build(null, count, guarded) };
   }
 
-  /** Checks the options of streams, and returns them with guarded decoders. */
+  /** Validates the stream options, and returns them with the decoders wrapped to detect an unexpected promise. */
   #checked<K, V>(options: StreamOptions<K, V>): StreamOptions<K, V> {
     const { logger } = this.#context;
     assertStreamOptions(options);
@@ -99,7 +99,10 @@ export class StreamFactory {
   }
 }
 
-/** Well below what a session survives ("Lost session" in docs/reference/delivery.md), because the next block may be longer. */
+/**
+ * Returns how long the event loop may be blocked before the session is at risk. The result is well below what a session
+ * survives ("Lost session" in docs/reference/delivery.md), because the next block may be longer.
+ */
 function dangerousBlockMs({ config }: Context): number {
   const inZookeeper = config['zookeeper.session.timeout.ms'] / 8;
   const atCoordinator = config['session.timeout.ms'] / 3;

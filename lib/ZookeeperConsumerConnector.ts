@@ -46,13 +46,15 @@ const DRIVERS = {
 } satisfies Record<string, CreateDriver>;
 
 /**
- * The high-level consumer of Apache Kafka (kafka.consumer.ZookeeperConsumerConnector, Kafka 0.8 to 1.1). It joins a
- * group in ZooKeeper, which it can share with JVM connectors, or with `group.membership=coordinator` a group that the
- * brokers manage, which it can share with Java consumers. With `group.membership=migrating` it can change from one
- * to the other while it runs, and with `group.membership=none` it reads without a group.
+ * The high-level consumer of Apache Kafka (kafka.consumer.ZookeeperConsumerConnector in Kafka 0.8 to 1.1).
  *
- * `createMessageStreams` connects, registers and rebalances. Read the streams with `for await`. `shutdown` commits,
- * releases the partitions and ends everything. Settings that the JVM clients also have keep their names.
+ * By default, it joins a group in ZooKeeper, which may also contain JVM connectors. With
+ * `group.membership=coordinator`, it joins a group that the brokers manage, which may also contain Java consumers. With
+ * `group.membership=migrating`, it can move between the two while it runs. With `group.membership=none`, it reads
+ * without a group.
+ *
+ * `createMessageStreams` connects, joins the group and rebalances. Read the streams with `for await`. `shutdown`
+ * commits, releases the partitions and closes all connections. Settings have the same names as in the JVM clients.
  *
  * ```ts
  * const connector = new ZookeeperConsumerConnector({ 'zookeeper.connect': 'localhost:2181', 'group.id': 'my-group' });
@@ -61,13 +63,13 @@ const DRIVERS = {
  * ```
  */
 export class ZookeeperConsumerConnector implements AsyncDisposable {
-  /** `group.id`; empty if there is none. */
+  /** The value of `group.id`, or an empty string if it is not set. */
   readonly groupId: string;
   /** The name of this member in its group. It never changes during the life of the connector. */
   readonly consumerId: string;
   /**
-   * Resolves when the connector has ended: after `shutdown()`, or because another process uses its `group.instance.id`.
-   * All other failures are retried.
+   * Resolves when the connector has shut down. That happens after `shutdown()`, or when another process takes over its
+   * `group.instance.id`. No other failure ends the connector: it retries.
    */
   readonly closed: Promise<void>;
 
@@ -80,20 +82,26 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   readonly #streamFactory: StreamFactory;
   /** Calls the application's rebalance listener. */
   #callbacks: RebalanceCallbacks;
-  /** Registers and rebalances; null until streams are created. */
+  /** Joins the group and runs its rebalances. Null until streams are created. */
   #membership: GroupMembership | null = null;
-  /** Lasts as long as the membership. */
+  /** The broker connections and metadata. They are created and closed together with `#membership`. */
   #cluster: Cluster | null = null;
   #oldPartitions: OldPartitions | null = null;
-  /** What the membership follows. */
+  /** The topics or topic filter that this member subscribes to. Null until streams are created. */
   #subscription: OwnSubscription | null = null;
-  /** Resolves when the join and all changes of topics so far have ended. Never rejects. */
+  /**
+   * Resolves when the join and all topic changes requested so far have finished. It serializes those calls, and never
+   * rejects.
+   */
   #lastChange: Promise<unknown> = Promise.resolve();
-  /** The state of the connector. While it is `active`, the session and the rebalance decide the details. */
+  /**
+   * The lifecycle phase. While it is `active`, the public `state` depends on the session and on whether a rebalance is
+   * running.
+   */
   #phase: 'idle' | 'connecting' | 'active' | 'closing' | 'closed' = 'idle';
   /** Aborted when the shutdown begins. */
   readonly #closing = new AbortController();
-  /** The shutdown, shared by all callers. */
+  /** The promise that every call of `shutdown()` returns. Null until the shutdown begins. */
   #shutdown: Promise<void> | null = null;
   /** Resolves `closed`. */
   readonly #resolveClosed: () => void;
@@ -101,10 +109,11 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   readonly #forgetSignal: () => void;
 
   /**
-   * Checks all settings. Does not connect yet.
+   * Validates all settings. It does not connect yet.
    *
-   * @param config - `group.id` is required, and `zookeeper.connect` or, with `group.membership=coordinator`,
-   *   `bootstrap.servers`. `group.membership=none` requires only one of the two addresses
+   * @param config - the settings. `group.id` and `zookeeper.connect` are required. With `group.membership=coordinator`,
+   * `bootstrap.servers` is required instead of `zookeeper.connect`. With `group.membership=none`, either address is
+   * enough, and `group.id` is optional.
    * @param options - see {@link ConnectorOptions}
    * @throws ConnectorError CONFIG_INVALID with all problems in `context.faults`
    */
@@ -141,7 +150,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       state: () => this.state,
       listenerSinceMs: () => this.#callbacks.startingSinceMs,
     });
-    setMaxListeners(Infinity, this.#closing.signal); // one per periodic task and request, which is not a leak
+    // Each periodic task and request adds a listener. That is not a leak, so turn off Node's warning.
+    setMaxListeners(Infinity, this.#closing.signal);
 
     let resolveClosed = (): void => undefined;
     this.closed = new Promise((resolve) => (resolveClosed = resolve));
@@ -149,11 +159,13 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
 
     const onAbort = (): void => void this.shutdown();
     this.#forgetSignal = () => signal?.removeEventListener('abort', onAbort);
-    if (signal !== undefined) setMaxListeners(Infinity, signal); // many connectors may share it, which is not a leak
+    // Many connectors may share the application's signal. That is not a leak either.
+    if (signal !== undefined) setMaxListeners(Infinity, signal);
     signal?.addEventListener('abort', onAbort);
     if (signal?.aborted === true) onAbort();
   }
 
+  /** The current state of the connector. docs/reference/monitoring.md explains each state. */
   get state(): ConnectorState {
     if (this.#phase !== 'active') return this.#phase;
     if (this.#membership?.sessionState !== 'connected') return 'suspended';
@@ -161,20 +173,20 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Joins the group with the given number of streams (consumer threads) per topic. Returns the streams of each topic;
-   * index n is thread n.
+   * Joins the group with the given number of streams (consumer threads) per topic. Returns an array of streams for each
+   * topic, in which index n is consumer thread n.
    *
-   * Resolves when the first rebalance has succeeded and the position of each partition is known, so no message produced
-   * after that is skipped. If the rebalance keeps failing, resolves after `rebalance.max.retries` attempts while
-   * further ones continue.
+   * It resolves when the first rebalance has succeeded and the start position of each partition is known, so no message
+   * produced after that is skipped. If the rebalance keeps failing, it resolves after `rebalance.max.retries` attempts,
+   * and the connector keeps retrying in the background.
    *
-   * Can be called only once; see `addMessageStreams`. An empty map joins the group without consuming. If `shutdown()` is called in the meantime,
-   * resolves with streams whose loops end at once.
+   * It can be called only once; use `addMessageStreams` to add topics later. An empty map joins the group without
+   * consuming. If `shutdown()` is called while this call is pending, it resolves with streams that end immediately.
    *
    * @throws ConnectorError ZOOKEEPER_UNREACHABLE, SESSION_LOST, CHROOT_MISSING or BROKER_UNREACHABLE if the problem
-   *   lasts longer than `zookeeper.connection.timeout.ms` (in a coordinator group, `socket.timeout.ms`); NO_AUTH,
-   *   CONSUMER_ID_IN_USE or BROKER_ERROR at once. After these errors it can be called again. CONFIG_INVALID,
-   *   STREAMS_EXIST, CONNECTOR_CLOSED (after `shutdown()`)
+   * lasts longer than `zookeeper.connection.timeout.ms` (in a coordinator group, `socket.timeout.ms`); NO_AUTH,
+   * CONSUMER_ID_IN_USE or BROKER_ERROR immediately. After any of those errors, you can call the method again. It also
+   * throws CONFIG_INVALID, STREAMS_EXIST, and CONNECTOR_CLOSED after `shutdown()`.
    */
   async createMessageStreams<K = Buffer, V = Buffer>(
     topicCountMap: Record<string, number> | ReadonlyMap<string, number>,
@@ -187,11 +199,11 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Joins the group with streams that share all topics selected by the filter, including topics that are created later.
-   * A stream receives the messages of several topics. Otherwise the same as `createMessageStreams`.
+   * Joins the group with streams that share all topics matching the filter, including topics that are created later.
+   * One stream can receive messages of several topics. In all other respects, it works like `createMessageStreams`.
    *
    * @param filter - a `Whitelist` or a `Blacklist`
-   * @param numStreams - default 1
+   * @param numStreams - the number of streams. Default: 1.
    */
   async createMessageStreamsByFilter<K = Buffer, V = Buffer>(
     filter: TopicFilter,
@@ -205,13 +217,15 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Adds topics to a running member, and returns their streams. Arguments and result are those of `createMessageStreams`,
-   * and it resolves at the same point of the rebalance. Calls that change topics run one after the other.
+   * Adds topics to a running member, and returns their streams. It has the same arguments and result as
+   * `createMessageStreams`, and likewise resolves after the rebalance. Calls that add or remove topics run one at a
+   * time.
    *
-   * The rebalance may wait for messages in progress, so do not await this while you process one, or in the rebalance listener.
+   * Do not await this call while you process a message, or in the rebalance listener, because the rebalance may be
+   * waiting for that code to finish.
    *
-   * @throws ConnectorError STREAMS_EXIST if a topic has streams, CONNECTOR_CLOSED, CONFIG_INVALID (wrong arguments, a
-   *   member with a filter, or no `createMessageStreams` before)
+   * @throws ConnectorError STREAMS_EXIST if a topic already has streams; CONNECTOR_CLOSED; CONFIG_INVALID if the
+   * arguments are invalid, the member uses a topic filter, or `createMessageStreams` has not been called
    */
   async addMessageStreams<K = Buffer, V = Buffer>(
     topicCountMap: Record<string, number> | ReadonlyMap<string, number>,
@@ -231,13 +245,14 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Removes topics from a running member. A rebalance waits for their messages in progress, commits, and releases their
-   * partitions. Then the loops of their streams end normally, and this resolves.
+   * Removes topics from a running member. A rebalance waits for their messages that are being processed, commits, and
+   * releases their partitions. Then their streams end normally, and this call resolves.
    *
-   * If `rebalance.max.retries` attempts fail before that, the streams end without the commit, and a warning says so.
-   * Do not await this while you process a message, or in the rebalance listener.
+   * If `rebalance.max.retries` attempts of that rebalance fail, the streams end without a commit, and a warning is
+   * logged. Do not await this call while you process a message, or in the rebalance listener.
    *
-   * @throws ConnectorError CONNECTOR_CLOSED, CONFIG_INVALID (a topic without streams, or a member with a filter)
+   * @throws ConnectorError CONNECTOR_CLOSED; CONFIG_INVALID if a topic has no streams, or the member uses a topic
+   * filter
    */
   async removeMessageStreams(topics: readonly string[] | ReadonlySet<string>): Promise<void> {
     const removed = topicsGiven(topics);
@@ -247,7 +262,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
         'subscription-changed',
         () => !this.ownedPartitions().some(({ topic }) => removed.has(topic)),
       );
-      // A shutdown commits and ends all streams itself.
+      // Skip this during a shutdown, which commits and ends all streams itself.
       if (this.#shutdown === null) this.#consumption.removeTopics(removed, error);
       this.#oldPartitions?.forgetTopics(removed);
     });
@@ -265,17 +280,21 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#callbacks = this.#callbacksTo(listener);
   }
 
-  /** The partitions that this member currently owns, with the position after the last delivered message. */
+  /**
+   * Returns the partitions that this member currently owns, each with the offset that follows its last delivered
+   * message.
+   */
   ownedPartitions(): readonly OwnedPartition[] {
     return this.#consumption.ownedPartitions();
   }
 
   /**
-   * For a producer that commits offsets in its transactions. Null outside a coordinator group, which includes the time
-   * between two generations in which this member has no partitions.
+   * Returns the group metadata that a transactional producer needs to commit this member's offsets. Returns null unless
+   * the member is in a generation of a coordinator group, so it is also null between two generations, while the member
+   * has no partitions.
    *
-   * Call it when the work on a message starts, before the first `await`. Later, the member may have lost the partition
-   * and joined again, and brokers would accept the old work with the new generation.
+   * Call it when you start to process a message, before the first `await`. If you call it later, the member may have
+   * lost the partition and rejoined, and the brokers would accept the stale work under the new generation.
    */
   groupMetadata(): GroupMetadata | null {
     const generation = this.#membership?.generation ?? null;
@@ -284,29 +303,36 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     return { groupId: group, memberId, generationId, groupInstanceId: instanceId };
   }
 
-  /** Lag, rates, times and queue sizes, with the names of the Java consumer. See also `registerMetrics`. */
+  /**
+   * Returns the current lag, rates, latencies and queue sizes, under the Java consumer's metric names. See also
+   * `registerMetrics`.
+   */
   metrics(): ConnectorMetrics {
     return this.#monitor.metrics();
   }
 
-  /** What keeps messages from being read or committed, since when, and what to do. Waits for no server. */
+  /**
+   * Returns the problems that keep messages from being read or committed, each with its start time and advice. It
+   * returns immediately, without waiting for any server.
+   */
   health(): Health {
     return this.#monitor.health();
   }
 
   /**
-   * Commits offsets. Without an argument it stores the position after the last delivered message of each partition, as
-   * in Scala. With an argument it stores exactly these positions.
+   * Commits offsets. Without an argument, it commits the offset after the last delivered message of each partition, as
+   * the Scala connector does. With an argument, it commits exactly the given offsets.
    *
-   * Do not call it without an argument while other streams are read with `for await`, `batches` or `toReadable`: it
-   * also commits the messages that they are still working on, and a crash loses those. Use `stream.commitOffsets()`.
-   * Unfinished work of `forEach` is never included.
+   * Do not call it without an argument while other streams are being read with `for await`, `batches` or `toReadable`.
+   * It would also commit the messages that those streams are still processing, and a crash would lose them. Use
+   * `stream.commitOffsets()` instead. Messages whose `forEach` callback has not finished are never committed.
    *
-   * Positions before the last stored one are ignored with a warning, except after a seek, or if `auto.offset.reset` has
-   * only looked that one up. While a rebalance has left this member without partitions, the call waits for the new ones.
+   * An offset below the last committed one is ignored with a warning. There are two exceptions: after a seek, and while
+   * the start position comes from `auto.offset.reset` and no message has been delivered yet. If a rebalance has taken
+   * away this member's partitions, the call waits for the new assignment.
    *
-   * @throws ConnectorError COMMIT_FAILED, NOT_OWNED, OFFSET_INVALID, CONNECTOR_CLOSED, CONFIG_INVALID (wrong arguments,
-   *   or no `group.id`)
+   * @throws ConnectorError COMMIT_FAILED, NOT_OWNED, OFFSET_INVALID, CONNECTOR_CLOSED, CONFIG_INVALID (invalid
+   * arguments, or no `group.id`)
    */
   commitOffsets(offsets?: Iterable<NextOffsetLike>): Promise<void> {
     if (this.groupId === '') return Promise.reject(noGroupId());
@@ -324,8 +350,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Ends the pause of these partitions, including partitions that another member owns in the meantime. Does nothing
-   * for a partition that is not paused.
+   * Resumes these partitions, even if another member currently owns them, so that they are not paused when they come
+   * back. It does nothing for a partition that is not paused.
    *
    * @throws ConnectorError CONFIG_INVALID (wrong arguments)
    */
@@ -334,11 +360,11 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Continues at another position, or at a time (a `Date`). To skip a message that could not be delivered, pass
-   * `error.context.nextOffset`.
+   * Moves the read position of a partition to another offset, or to a time (a `Date`). To skip a message that could not
+   * be delivered, pass `error.context.nextOffset`.
    *
    * @throws ConnectorError NOT_OWNED, OFFSET_INVALID, BROKER_UNREACHABLE, BROKER_ERROR (no timestamps), SESSION_LOST,
-   *   ZOOKEEPER_UNREACHABLE (if leaders are looked up there), CONFIG_INVALID (wrong arguments)
+   * ZOOKEEPER_UNREACHABLE (if leaders are looked up in ZooKeeper), CONFIG_INVALID (wrong arguments)
    */
   seek(to: SeekTarget | NextOffsetLike): Promise<void> {
     return this.#positions.seek(to);
@@ -364,14 +390,20 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     return this.#end(null);
   }
 
+  /** Calls `shutdown()`, so that a connector can be declared with `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.shutdown();
   }
 
-  /** @param error - why the connector ends, unless that was requested */
+  /**
+   * Starts the shutdown unless it has already begun, and returns its promise.
+   *
+   * @param error - the error that forces the shutdown, or null if the application requested it
+   */
   #end(error: ConnectorError | null): Promise<void> {
     if (this.#shutdown === null) {
-      // Set first: closing aborts signals, and their listeners may call the connector again.
+      // Set `#shutdown` before closing, because closing aborts signals whose listeners may call back into the
+      // connector.
       this.#shutdown = this.closed;
       void this.#close(error);
     }
@@ -394,7 +426,10 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     return new RebalanceCallbacks(listener, config['rebalance.drain.timeout.ms'], logger);
   }
 
-  /** Streams exist as soon as they are requested, so a second call in the meantime is rejected, too. */
+  /**
+   * Throws if the connector is shut down or already has streams. Streams count as existing while `createMessageStreams`
+   * is still pending, so a concurrent second call is rejected too.
+   */
   #assertNoStreams(
     advice = 'a connector creates them only once. To read more topics, call addMessageStreams',
   ): void {
@@ -403,7 +438,10 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     throw new ConnectorError('STREAMS_EXIST', `streams already exist: ${advice}`);
   }
 
-  /** Runs a change after the earlier ones. A shutdown that begins meanwhile is no error. */
+  /**
+   * Runs a change of topics after the join and all earlier changes have finished. If a shutdown begins while the change
+   * is running, the call resolves once the shutdown is complete.
+   */
   #changeTopics(
     call: string,
     change: (subscription: OwnSubscription, membership: GroupMembership) => Promise<void>,
@@ -428,9 +466,10 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     return joining;
   }
 
-  /** Registers and rebalances. From then on messages are delivered. */
+  /** Joins the group, waits for the first rebalance, and then starts delivering messages. */
   async #start(subscription: OwnSubscription, streams: readonly ConnectorStream[]): Promise<void> {
-    loadSocketSource(); // before a session or a deadline starts
+    // Load the socket code now, so that loading does not count against a session or request timeout.
+    loadSocketSource();
     this.#phase = 'connecting';
     this.#subscription = subscription;
     for (const stream of streams) stream.isWithheld = true;
@@ -455,7 +494,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       await this.#membership.join();
       await this.#consumption.automaticCommits.untilPositioned(this.#closing.signal);
     } catch (error) {
-      // Nothing stays registered, so the application can try again.
+      // Leave the group completely, so that the application can call `createMessageStreams` again.
       await this.#leave();
       if (this.#shutdown === null) {
         this.#consumption.removeStreams();
@@ -464,7 +503,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
         throw error;
       }
     }
-    // A requested shutdown is not an error: the loops of these streams end at once.
+    // A shutdown during the join is not an error. The caller gets streams that end immediately.
     if (this.#shutdown !== null) return this.#shutdown;
     for (const stream of streams) stream.isWithheld = false;
     this.#phase = 'active';
@@ -476,13 +515,13 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     });
   }
 
-  /** Leaves no handle in this process. */
+  /** Leaves the group and closes all connections, so that nothing keeps the process alive. */
   async #leave(): Promise<void> {
     await this.#membership?.close();
     this.#cluster?.close();
   }
 
-  /** Resolves when no rebalance attempt runs. */
+  /** Resolves when no rebalance attempt is in progress. Rejects if the connector is closed. */
   async #attempt(): Promise<void> {
     if (this.#phase === 'closed') throw closedError();
     await this.#membership?.rebalanceSettled;

@@ -2,9 +2,11 @@ import { wrongArguments } from './common/wrongArguments';
 import { METRICS } from './monitoring/metricTable';
 import type { ZookeeperConsumerConnector } from './ZookeeperConsumerConnector';
 
-/** What `registerMetrics` uses of a prom-client `Registry`. */
+/** The methods of a prom-client `Registry` that `registerMetrics` uses. */
 export interface MetricsRegistry {
+  /** Adds a metric to the registry. */
   registerMetric(metric: object): void;
+  /** Returns the metric that is registered under this name, if there is one. */
   getSingleMetric(name: string): unknown;
 }
 
@@ -16,18 +18,24 @@ interface Source {
 }
 
 const HELP = { ...METRICS, 'health-problems': 'The number of problems that health() reports.' };
-/** A scrape asks for one metric after the other. They share one reading. */
+/**
+ * A cache of each connector's metrics, cleared in the next microtask. A scrape reads the metrics one by one, and this
+ * lets them share one snapshot.
+ */
 const readings = new Map<Source, Figures>();
 
 /** One metric of all connectors in a registry, in the form that prom-client expects. */
 class ConnectorMetric {
-  /** A registry for OpenMetrics removes `_total` from it. */
+  /** The metric's name. It is writable, because an OpenMetrics registry removes the suffix `_total` from it. */
   name: string;
   readonly help: string;
   readonly type: 'counter' | 'gauge';
-  /** Each connector has its own labels, so there is nothing to add up between the workers of a cluster. */
+  /**
+   * How prom-client merges values from the workers of a Node cluster. Each connector has its own labels, so there is
+   * nothing to sum.
+   */
   readonly aggregator = 'first';
-  /** By consumer id. */
+  /** The connectors that report this metric, keyed by consumer id. */
   readonly sources = new Map<string, Source>();
   readonly #key: string;
 
@@ -48,7 +56,7 @@ class ConnectorMetric {
   }
 
   reset(): void {
-    // The figures belong to the connectors.
+    // There is nothing to reset, because the connectors hold the values.
   }
 }
 
@@ -60,9 +68,9 @@ function readingOf(source: Source): Figures {
 }
 
 /**
- * Adds the metrics of a connector to a registry of the application's prom-client, until the connector is shut down. They are
- * named `kafka_consumer_records_lag_max` and so on, with the labels `group` and `consumer_id`. Several connectors can share a
- * registry.
+ * Adds the metrics of a connector to a prom-client registry, until the connector is shut down. The metrics are named
+ * `kafka_consumer_records_lag_max` and so on, and have the labels `group` and `consumer_id`. Several connectors can
+ * share a registry.
  *
  * @throws ConnectorError CONFIG_INVALID (wrong arguments)
  */
@@ -85,7 +93,9 @@ export function registerMetrics(connector: ZookeeperConsumerConnector, registry:
     sources.set(consumerId, source);
     void connector.closed.then(() => sources.get(consumerId) === source && sources.delete(consumerId));
   }
-  source.read(); // starts the background checks before the first scrape
+  // Read once now, because the first read starts the connector's background checks, whose results the first scrape
+  // needs.
+  source.read();
 }
 
 function hasMethod(value: unknown, name: string): boolean {
