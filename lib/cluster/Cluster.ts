@@ -446,7 +446,8 @@ export class Cluster {
       const isNewer = (): boolean => createdBy > (topic.createdBy ?? createdBy);
       if (isNewer()) {
         const id = await registry.topicId(name);
-        if (!isNewer()) continue; // another look-up was quicker
+        // A concurrent look-up may have handled the new znode during the wait.
+        if (!isNewer()) continue;
         if (id === null || id !== topic.identity.id || topic.hasNewId) recreate(id);
         topic.createdBy = createdBy;
       } else if (topic.createdBy === null && topic.isRead && identity.id !== null) {

@@ -20,7 +20,8 @@ export async function explainKafkaPorts<T>(
   const { servers } = parseConnectString(options.servers);
   const ending = new AbortController();
   const { signal } = ending;
-  setMaxListeners(Infinity, signal); // one per server, which is not a leak
+  // Each server adds an abort listener, which is not a leak.
+  setMaxListeners(Infinity, signal);
   const found = new Set<string>();
   void delay(timeoutMs / 2, signal).then(() =>
     Promise.all(

@@ -146,7 +146,8 @@ export class OldPartitions {
     const waitMs = Math.min(MAX_LOOK_UP_MS, sessionMs / 2, this.#config['max.poll.interval.ms'] / 2);
     const before = new Map<string, number>();
     await untilAnyAborted([signal], (ending) => {
-      setMaxListeners(Infinity, ending); // some per topic, which is not a leak
+      // Each topic adds a few abort listeners, which is not a leak.
+      setMaxListeners(Infinity, ending);
       const { mayHaveCopies = false } = store;
       const search = {
         cluster: this.#cluster,

@@ -213,7 +213,8 @@ export class RebalanceRuns {
     const pauseAfter = growingPauses(config);
     let failingSinceMs: number | null = null;
     for (let attempt = 1; !this.#isClosing(); attempt += 1) {
-      this.#retryNow = new Wakeup(); // earlier events, above all the trigger of this run, must not shorten the pause
+      // Use a new Wakeup, so that earlier events, such as the trigger of this run, do not shorten the backoff.
+      this.#retryNow = new Wakeup();
       this.#served = [...this.#requests];
       events.emit('rebalance:started', { attempt, trigger });
       this.#warnings.beginRound();

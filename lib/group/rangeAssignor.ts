@@ -31,7 +31,8 @@ function divide(partitions: readonly number[], subscribers: readonly string[]): 
   for (const [index, subscriber] of subscribers.entries()) {
     const start = share * index + Math.min(index, extras);
     const end = start + share + (index < extras ? 1 : 0);
-    if (start === end) break; // the others get nothing either
+    // If this subscriber gets no partition, the remaining subscribers get none either.
+    if (start === end) break;
     for (const partition of inOrder.slice(start, end)) owners.set(partition, subscriber);
   }
   return owners;

@@ -28,15 +28,23 @@ import { isRemoval, reactionTo } from '../coordinator/classic/reactions';
 import { consumerIdIn } from './marks';
 import { blocked } from './phases';
 
-/** The whole group may be waiting. A step that fails is tried again later. */
+/**
+ * The request timeout. It is short because the whole group may be paused, and a failed migration step is retried later.
+ */
 const LIMIT_MS = 3_000;
-/** A login may take longer. When the group pauses, the connection is open already. */
+/**
+ * The connect timeout. It can be long enough for a slow login, because the connection is already open by the time the
+ * group pauses.
+ */
 const CONNECT_LIMIT_MS = 10_000;
-/** The first version of OffsetFetch that can ask for all offsets. */
+/** The first version of OffsetFetch that can request all offsets of a group. */
 const WITH_ALL_OFFSETS = 2;
-/** The version of OffsetFetch that came with Kafka 2.1. */
+/** The OffsetFetch version of Kafka 2.1, the release that began to expire a group's offsets together (KIP-211). */
 const WITH_GROUP_EXPIRY = 5;
-/** Kafka 3 knows ConsumerGroupDescribe, but refuses it unless the new protocol is enabled. */
+/**
+ * The ConsumerGroupDescribe errors that mean that the group does not use KIP-848. Kafka 3 knows the request, but
+ * responds with UNSUPPORTED_VERSION unless the protocol is enabled.
+ */
 const NOT_CONVERTED = [GROUP_ID_NOT_FOUND, UNSUPPORTED_VERSION];
 
 interface Result extends Partial<TopicPartition> {
@@ -47,30 +55,36 @@ export interface CoordinatedMember {
   readonly memberId: string;
   readonly clientId: string;
   readonly host: string;
-  /** Null unless it has `group.membership=migrating`. */
+  /** The member's consumer id, or null if the member does not use `group.membership=migrating`. */
   readonly consumerId: string | null;
-  /** In a converted group, if the coordinator tells. */
+  /**
+   * The member's group protocol. Set only in a group that was converted to KIP-848, and only if the coordinator reports
+   * it.
+   */
   readonly protocol?: 'classic' | 'consumer' | null;
 }
 
 export interface CoordinatedGroup {
-  /** Whether it has, or once had, members. */
+  /** True if the group has, or once had, members at the coordinator. */
   readonly isManaged: boolean;
-  /** Whether it has members with `group.protocol=consumer`. All others then look like strangers, too. */
+  /**
+   * True if the group has members with `group.protocol=consumer`. Migrating members then cannot be recognised, so
+   * `consumerId` is null for every member.
+   */
   readonly isConverted?: true;
-  /** Null during a rebalance, in which the coordinator does not tell what kind they are. */
+  /** The group's members. Null during a rebalance, when the coordinator does not return their subscriptions. */
   readonly members: readonly CoordinatedMember[] | null;
 }
 
-/** Whether the broker has Kafka 0.10.2 or later. */
+/** Returns true if the broker runs Kafka 0.10.2 or later, which a live migration requires. */
 export function canMigrate(versions: BrokerVersions): boolean {
   return (versions.of(OFFSET_FETCH) ?? 0) >= WITH_ALL_OFFSETS;
 }
 
 /**
- * Whether Kafka counts the retention of the group's offsets from when its last member has left, whatever is committed
- * later (KIP-211). Only deleting the group ends that. With `group.protocol=consumer`, Kafka counts from each commit
- * instead.
+ * Returns true if Kafka counts the retention of the group's offsets from when its last member left, regardless of later
+ * commits (KIP-211). Only deleting the group changes that. With `group.protocol=consumer`, Kafka counts from each
+ * commit instead.
  */
 export function expiresAsWhole(
   { isManaged, isConverted }: CoordinatedGroup,
@@ -79,23 +93,31 @@ export function expiresAsWhole(
   return isManaged && isConverted !== true && hasGroupExpiry(versions);
 }
 
-/** Whether the broker has Kafka 2.1 or later. */
+/** Returns true if the broker runs Kafka 2.1 or later, and so expires a group's offsets together (KIP-211). */
 export function hasGroupExpiry(versions: BrokerVersions | null | undefined): boolean {
   return (versions?.of(OFFSET_FETCH) ?? 0) >= WITH_GROUP_EXPIRY;
 }
 
-/** Whether Kafka is counting down to deleting all offsets, because the last member has left. */
+/**
+ * Returns true if the group's last member has left, so Kafka will delete all its offsets after the retention period.
+ */
 export function isExpiring(group: CoordinatedGroup, versions: BrokerVersions | null | undefined): boolean {
   return group.members?.length === 0 && expiresAsWhole(group, versions);
 }
 
-/** For a group that is back in ZooKeeper, and still expires as a whole. */
+/**
+ * The warning for a group that has moved back to ZooKeeper, but whose offsets Kafka will still delete despite new
+ * commits.
+ */
 export const EXPIRY_WARNING =
   "Kafka will delete the group's offsets when offsets.retention.minutes have passed since its last member left the " +
   'coordinator, whatever is committed until then. To prevent that, grant the members Delete permission for the group, ' +
   'run all of them with this release and group.membership=migrating, and repeat "migrate switch" and "migrate back"';
 
-/** The group at its coordinator, seen from outside. Each call is tried once, and rejects if it fails. */
+/**
+ * Sends requests about a group to its coordinator, without being a member. Calls are not retried, and reject on
+ * failure.
+ */
 export class KafkaGroup {
   readonly #group: string;
   readonly #signal: AbortSignal;
@@ -107,7 +129,10 @@ export class KafkaGroup {
     this.#coordinator = new GroupCoordinator(cluster, group);
   }
 
-  /** Rejects unless this client could join and commit. A heartbeat needs the same permission, and changes nothing. */
+  /**
+   * Rejects unless this client is allowed to join the group and commit. It tests this with a heartbeat for a dummy
+   * member, which needs the same permission and changes nothing.
+   */
   async assertServed(): Promise<void> {
     const nobody = { group: this.#group, generationId: -1, memberId: 'nobody', instanceId: null };
     await this.#request(
@@ -138,7 +163,10 @@ export class KafkaGroup {
     };
   }
 
-  /** All offsets of the group. With `requireStable`, it rejects while one is part of an open transaction. */
+  /**
+   * Returns all committed offsets of the group. With `requireStable`, rejects if any offset is part of an open
+   * transaction.
+   */
   async offsets({ requireStable = false } = {}): Promise<readonly StoredPartition[]> {
     const { partitions } = await this.#request(
       'OffsetFetch',
@@ -149,9 +177,9 @@ export class KafkaGroup {
   }
 
   /**
-   * Returns the partitions that the coordinator does not know.
+   * Commits offsets, and returns the partitions that the coordinator refused as unknown.
    *
-   * @param generation - the coordinator accepts a commit without one only while the group has no members
+   * @param generation - the generation to commit in. Without one, the commit is accepted only while the group is empty.
    */
   async commit(
     positions: readonly CommittedPosition[],
@@ -171,9 +199,9 @@ export class KafkaGroup {
   }
 
   /**
-   * Deletes the empty group with all its offsets. Returns false if this client may not.
+   * Deletes the empty group with all its offsets. Returns false if the broker does not support or allow that.
    *
-   * @param assertAllowed - called right before the request is sent
+   * @param assertAllowed - called right before the request is sent, and can cancel it by throwing
    */
   async delete(assertAllowed: () => void): Promise<boolean> {
     if (this.#coordinator.versions?.of(DELETE_GROUPS) === null) return false;
@@ -201,7 +229,10 @@ export class KafkaGroup {
     this.#coordinator.close();
   }
 
-  /** DescribeGroups calls a group dead once a consumer with `group.protocol=consumer` has joined it. */
+  /**
+   * Describes the group with ConsumerGroupDescribe. This is needed because DescribeGroups reports a group as dead once
+   * a consumer with `group.protocol=consumer` has joined it.
+   */
   async #describeConverted(): Promise<CoordinatedGroup> {
     const request = (): ReturnType<typeof consumerGroupDescribeRequest> =>
       consumerGroupDescribeRequest([this.#group]);
@@ -216,7 +247,11 @@ export class KafkaGroup {
     };
   }
 
-  /** @param results - the parts of the response that must have no error */
+  /**
+   * Sends a request to the coordinator, and throws if the response has an error.
+   *
+   * @param results - selects the parts of the response whose error codes are checked
+   */
   #request<R extends WithErrorCodes>(
     name: GroupRequest,
     request: () => KafkaRequest<R>,

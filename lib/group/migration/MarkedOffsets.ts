@@ -10,28 +10,35 @@ import { missingOffsets } from './missingOffsets';
 import { currentOffsetsIn } from './OffsetCopies';
 
 export interface MarkedOffsetsOptions {
-  /** Stores a mark with each offset. */
+  /**
+   * The Kafka offset store. It commits each offset with a migration mark, a metadata string that shows that the group
+   * has moved.
+   */
   readonly kafka: OffsetStore;
   readonly cluster: Cluster;
-  /** Null without a connection to ZooKeeper. */
+  /** Returns access to the migration's znodes, or null while ZooKeeper is not connected. */
   readonly nodes: () => MigrationNodes | null;
 }
 
 /**
- * The offsets of a migrating member at the coordinator. Where Kafka has deleted one, ZooKeeper's copy counts. Each partition
- * gets its mark before it is first read, because the application may never commit.
+ * The offset store of a migrating member that consumes through the coordinator. If Kafka has deleted an offset, the
+ * copy in ZooKeeper is used instead. Before a partition starts, its offset is committed once with a migration mark in
+ * the metadata, because the application itself may never commit.
  */
 export class MarkedOffsets implements OffsetStore {
   readonly forgets = true;
   readonly #options: MarkedOffsetsOptions;
-  /** By {@link keyOf}. */
+  /** The partitions whose offsets this store has committed with a migration mark, by {@link keyOf}. */
   readonly #marked = new Set<string>();
 
   constructor(options: MarkedOffsetsOptions) {
     this.#options = options;
   }
 
-  /** Only for partitions that this member has claimed, and not started yet. */
+  /**
+   * Reads the offsets, and commits them again with a migration mark. Because it writes, call it only for partitions
+   * that this member owns and has not started yet.
+   */
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const { kafka, cluster } = this.#options;
     const positions = new Map(await kafka.read(partitions, signal));
@@ -47,7 +54,7 @@ export class MarkedOffsets implements OffsetStore {
       if (this.#marked.has(key) || ConnectorError.is(stored)) return [];
       return { nextOffset: NO_OFFSET, ...stored, topic, partition };
     });
-    // What fails now gets its mark with the next commit.
+    // Errors are tolerated here, because the partition's next commit writes the migration mark too.
     const errors = await kafka.write(unmarked, { retryOnFailure: false });
     for (const key of unmarked.map(keyOf)) if (!errors.has(key)) this.#marked.add(key);
     return positions;

@@ -26,30 +26,31 @@ import { readsThrough, ROLES, SIDES, type GroupSide } from './phases';
 import { PhaseWatch } from './PhaseWatch';
 import { Side } from './Side';
 
-/** How long a call of the application waits while the whole group pauses. */
+/** The longest time that a call from the application waits while the migration has paused the whole group. */
 const PAUSE_LIMIT_MS = 30_000;
 /** How long a shutdown waits for the last update of ZooKeeper's copy of the offsets. */
 const LAST_COPY_MS = 2_000;
 
 /**
- * A member that follows its group from ZooKeeper to the coordinator, and back. It has an ordinary membership on each side.
- * The phase says which of them exist and which reads; `Steward` explains the phases.
+ * The membership for `group.membership=migrating`, which follows its group from ZooKeeper to the coordinator and back.
+ * It wraps two ordinary memberships, called sides: one in ZooKeeper and one at the coordinator. The migration phase
+ * decides which sides exist and which one consumes. `Steward` explains the phases.
  */
 export class MigratingMembership implements GroupMembership {
   readonly #context: Context;
   readonly #coordinatorCommitMs: number;
   readonly #options: GroupMembershipOptions;
   readonly #closing = new AbortController();
-  /** Aborted after the last commit. */
+  /** Aborted at the end of the shutdown, after the last commit. */
   readonly #closed = new AbortController();
   readonly #log: LogDeduplicator;
   readonly #kafka: KafkaGroup;
   readonly #watch: PhaseWatch;
   readonly #readiness: OwnReadiness;
   readonly #sides: Readonly<Record<GroupSide, Side>>;
-  /** Aborted, and replaced, whenever the phase or a side changes. */
+  /** Signals a change of the phase or of either membership. Each change aborts this controller and replaces it. */
   #changes = new AbortController();
-  /** Why the side that should read could not join, until `join` has ended. */
+  /** The error with which the membership that should be consuming has failed to join. `join` throws it. */
   #refusal: ConnectorError | null = null;
 
   constructor(given: Context, options: GroupMembershipOptions) {
@@ -62,11 +63,13 @@ export class MigratingMembership implements GroupMembership {
         ? 'both'
         : config['offsets.storage'];
     const onChange = (): void => this.#follow();
-    setMaxListeners(Infinity, this.#closing.signal); // one per waiting call, which is not a leak
+    // Each waiting call adds an abort listener, which is not a leak.
+    setMaxListeners(Infinity, this.#closing.signal);
     this.#options = options;
     this.#coordinatorCommitMs = atCoordinator.config['auto.commit.interval.ms'];
     this.#log = new LogDeduplicator(logger);
-    // The coordinator's side, and the marks in Kafka, must not depend on ZooKeeper.
+    // Use ZooKeeper for cluster metadata only while consuming through ZooKeeper. The coordinator membership, and
+    // reading the migration marks in Kafka, must work without it.
     cluster.readsZookeeper = (session) => session?.error === null && this.#sides.zookeeper.turn !== 'waiting';
     this.#kafka = new KafkaGroup(cluster, config['group.id'], this.#closed.signal);
     this.#readiness = new OwnReadiness(context, cluster, this.#kafka, home);
@@ -78,7 +81,8 @@ export class MigratingMembership implements GroupMembership {
       generation: () => this.#sides.coordinator.membership?.generation ?? null,
       onChange: () => {
         this.#follow();
-        // ZooKeeper may be turned off long before the next commit, which would also store the new mark.
+        // Commit the `finished` mark to Kafka now, because ZooKeeper may be shut down long before the next regular
+        // commit.
         if (this.#watch.phase === 'finished' && this.#reader === this.#sides.coordinator)
           void options.consumption.automaticCommits.renewals.renewNow();
       },
@@ -126,7 +130,9 @@ export class MigratingMembership implements GroupMembership {
     return this.#holder?.membership?.absentTopics ?? [];
   }
 
-  /** A pause of the group is one long rebalance. */
+  /**
+   * Resolves when the current rebalance has ended. A pause of the group for the migration counts as one long rebalance.
+   */
   get rebalanceSettled(): Promise<void> {
     return this.#afterPause().then(async (reader) => {
       await reader?.rebalanceSettled;
@@ -140,7 +146,7 @@ export class MigratingMembership implements GroupMembership {
     this.#watch.start();
     while (this.#watch.phase === null && !signal.aborted) {
       const { error, nodes } = this.#watch;
-      // Without ZooKeeper, the marks may still tell.
+      // Do not fail early if ZooKeeper is unreachable, because the migration marks in Kafka may still reveal the phase.
       const isFinal = error !== null && nodes !== null && kindOfFailure(error) === 'permanent';
       if (error !== null && (isFinal || deadline.isOver)) throw withAdvice(error, nodes);
       await this.#changed();
@@ -163,7 +169,8 @@ export class MigratingMembership implements GroupMembership {
   async request(trigger: RebalanceTrigger, isEnough?: () => boolean): Promise<ConnectorError | null> {
     for (;;) {
       const reader = await this.#afterPause();
-      // A membership that waits must not start with the old topics.
+      // Also rebalance a membership that is not consuming, so that it does not start later with an outdated
+      // subscription.
       for (const { turn, membership } of Object.values(this.#sides))
         if (turn !== 'reading') membership?.trigger(trigger);
       if (reader === null) return null;
@@ -182,7 +189,7 @@ export class MigratingMembership implements GroupMembership {
     await this.#watch.close();
   }
 
-  /** The side whose partitions the connector has. */
+  /** The membership (ZooKeeper or coordinator) that currently owns the connector's partitions, if any. */
   get #holder(): Side | undefined {
     return Object.values(this.#sides).find(({ turn }) => turn !== 'waiting');
   }
@@ -191,7 +198,10 @@ export class MigratingMembership implements GroupMembership {
     return this.#holder?.turn === 'reading' ? this.#holder : undefined;
   }
 
-  /** Brings both sides a step closer to their roles. One reads only after the other has given up all its partitions. */
+  /**
+   * Moves both memberships one step towards their roles in the current phase. One starts consuming only after the other
+   * has released all its partitions.
+   */
   #follow(): void {
     if (this.#closing.signal.aborted) return;
     const { phase } = this.#watch;
@@ -200,19 +210,23 @@ export class MigratingMembership implements GroupMembership {
       const role = phase === null ? undefined : ROLES[phase][name];
       side.follow(role === 'reads' && (this.#holder ?? side) !== side ? 'waits' : role);
     }
-    // The brokers notice it meanwhile if a topic is created again. Its new node must not count a second time.
+    // Forget the topics' znodes. At the coordinator, a recreated topic is detected through broker metadata, and its new
+    // znode must not be reported as a second recreation later.
     if (this.#holder === this.#sides.coordinator) this.#options.cluster.metadata.forgetNodes();
     this.#changes.abort();
     this.#changes = new AbortController();
   }
 
-  /** Resolves at the next change, when the member closes, or after this time. */
+  /** Resolves when the phase or a membership changes, when the member closes, or after `limitMs`. */
   #changed(limitMs = PAUSE_LIMIT_MS): Promise<void> {
     setMaxListeners(Infinity, this.#changes.signal);
     return untilAnyAborted([this.#changes.signal, this.#closing.signal], (signal) => delay(limitMs, signal));
   }
 
-  /** The membership that reads, once it has rebalanced. Null if the pause takes too long, or the member closes. */
+  /**
+   * Waits until one of the two memberships is consuming and has rebalanced, and returns it. Returns null on timeout,
+   * when the member closes, or when `isPointless` returns true.
+   */
   async #afterPause(isPointless = (): boolean => false): Promise<GroupMembership | null> {
     const deadline = new Deadline(PAUSE_LIMIT_MS);
     while (!deadline.isOver && !this.#closing.signal.aborted && !isPointless()) {
@@ -244,13 +258,14 @@ export class MigratingMembership implements GroupMembership {
       beforeRegistering: async (session) => {
         const nodes = new MigrationNodes(session, group);
         const state = await nodes.read();
-        // What `finish` has deleted must not come back.
+        // Do not register after `migrate finish`, because that would recreate the znodes that it has deleted.
         if (state === null || state.phase === 'finished') throw this.#outdated();
         await this.#readiness.announceIn(nodes);
       },
       storeAfterClaim: async (session, offsets) => {
         const phase = (await new MigrationNodes(session, group).read())?.phase;
-        // The turn ends next, and that releases the claim.
+        // Fail the attempt if the phase has changed. This membership stops consuming next, which deletes the new owner
+        // znodes.
         if (readsThrough(phase) !== 'zookeeper') throw this.#outdated();
         return phase === 'zookeeper' ? offsets.store : offsets.inZookeeper;
       },
@@ -259,16 +274,21 @@ export class MigratingMembership implements GroupMembership {
 
   #atCoordinator(): ClassicHooks {
     const watch = this.#watch;
-    /** While the coordinator knows this member id, its group has not been empty, and so cannot have gone back. */
+    /**
+     * The member id for which the phase was last verified. While the coordinator still knows this id, the group has not
+     * been empty, and so cannot have moved back to ZooKeeper.
+     */
     let confirmedId: string | null = null;
     return {
       report: (bytes) => {
-        // The group may have gone back since `beforeJoining`, while the coordinator was looked up.
+        // Check the phase again, because the group may have moved back to ZooKeeper while the coordinator was being
+        // looked up.
         const isAway = watch.phase === null || ROLES[watch.phase].coordinator === undefined;
         if (isAway && this.#sides.coordinator.membership?.generation == null) throw this.#outdated();
         return withConsumerId(bytes, this.#options.consumerId);
       },
-      // The group may have gone back. While a member is at the coordinator, brokers refuse the commits of the others.
+      // Do not join if the group has moved back to ZooKeeper. As long as the coordinator has a member, it refuses the
+      // commits of the members in ZooKeeper.
       beforeJoining: () => watch.assertMoved({ orIsMoving: true }),
       beforeClaiming: async (memberId) => {
         if (memberId !== confirmedId) await watch.assertMoved();
@@ -280,7 +300,10 @@ export class MigratingMembership implements GroupMembership {
     };
   }
 
-  /** The group may now be down for longer than Kafka keeps offsets. */
+  /**
+   * Updates ZooKeeper's copy of the offsets at shutdown, because the group may now stay down for longer than Kafka
+   * keeps offsets.
+   */
   async #copyLastOffsets(): Promise<void> {
     const { nodes, phase } = this.#watch;
     if (nodes === null || phase !== 'coordinator') return;

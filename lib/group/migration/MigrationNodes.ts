@@ -11,33 +11,35 @@ const PHASES = Object.keys(ROLES) as MigrationPhase[];
 const STORES: readonly Store[] = ['zookeeper', 'kafka', 'both'];
 
 export interface RecordedState extends MigrationState {
-  /** Of the node. */
+  /** The version of the znode, for conditional updates. */
   readonly nodeVersion: number;
 }
 
-/** What a migrating member says about itself. */
+/** A migrating member's report in ZooKeeper on whether it could switch to the coordinator. */
 export interface Readiness {
   readonly store: Store;
-  /** Why the coordinator would not serve it; null if it would. */
+  /** Why the member cannot use the coordinator, or null if it can. */
   readonly problem: string | null;
-  /** Whether only a person can correct that. */
+  /** True if the problem is permanent, so that an operator has to fix it. */
   readonly isPermanent: boolean;
 }
 
 export interface RegisteredMember {
   readonly consumerId: string;
-  /** Null unless it has `group.membership=migrating`. */
+  /** The member's readiness report, or null if the member does not use `group.membership=migrating`. */
   readonly readiness: Readiness | null;
 }
 
 /**
- * The nodes of a migration, in one session:
+ * Reads and writes a group's migration znodes within one ZooKeeper session.
  *
- * - `migration`: the state.
- * - `migration/cluster`: the id of a cluster that has none in ZooKeeper. The first member that knows it creates the node.
- * - `migration/members/[session id]`: the readiness of a member. It is created before the registration and in the same
- *   session, so a registration or owner node without one belongs to a member that cannot migrate.
- * - `migration/steward`: ephemeral. Its owner takes the next step, and writes into it what it is waiting for.
+ * - `migration`: the state of the migration.
+ * - `migration/cluster`: the cluster id, if the brokers have not stored one in ZooKeeper. The first member that knows
+ *   the id creates this znode.
+ * - `migration/members/[session id]`: a member's readiness report. A member creates it before it registers, in the same
+ *   session. So a registration or owner znode without a report belongs to a member that cannot migrate.
+ * - `migration/steward`: an ephemeral lock. Its owner, the steward, performs the migration's steps, and stores in it
+ *   what it is waiting for.
  */
 export class MigrationNodes {
   readonly session: ZookeeperSession;
@@ -52,7 +54,9 @@ export class MigrationNodes {
     this.#steward = `${this.paths.migration}/steward`;
   }
 
-  /** Null before the first migrating member has started, and after `finish`. */
+  /**
+   * Reads the migration state. Returns null before the first migrating member has started, and after `migrate finish`.
+   */
   async read(options?: WatchOption): Promise<RecordedState | null> {
     const path = this.paths.migration;
     const node = await this.session.read(path, options);
@@ -68,30 +72,36 @@ export class MigrationNodes {
     };
   }
 
-  /** A server may lag behind. A write passes the leader, even if it fails, and later reads see all that came before it. */
+  /**
+   * Reads the migration state, guaranteed up to date even if our ZooKeeper server lags. It first sends a dummy write,
+   * which goes through the leader even though it fails, so the read sees all earlier changes.
+   */
   async readLatest(): Promise<RecordedState | null> {
     await this.session.write(`${this.paths.migration}/absent`, Buffer.alloc(0));
     return this.read();
   }
 
-  /** Does nothing if there is a state already. */
+  /** Creates the initial migration state, unless a state already exists. */
   async create(home: Store): Promise<void> {
     const state = { phase: 'zookeeper', goal: 'zookeeper', store: home, home, calledOff: null } as const;
     await this.session.createWithParents(this.paths.migration, encodeState(state), 'persistent');
   }
 
-  /** Does nothing if one is recorded already, or there is no state. */
+  /** Stores the cluster id. Does nothing if an id is already stored, or if there is no migration state. */
   async recordCluster(id: string): Promise<void> {
     await this.session.create(this.paths.migrationCluster, encode({ id }), 'persistent');
   }
 
-  /** Returns false if the state is no longer this one. Then it must be read again. */
+  /**
+   * Applies `change` unless the znode has been modified since `state` was read. In that case it returns false, and the
+   * caller must read the state again.
+   */
   async update(state: RecordedState, change: Partial<MigrationState>): Promise<boolean> {
     const data = encodeState({ ...state, ...change });
     return (await this.session.replace(this.paths.migration, data, state.nodeVersion)) === 'written';
   }
 
-  /** Writes the readiness of the member that registers in this session. */
+  /** Writes the readiness report of the member that registers in this session. */
   async announce({ store, problem, isPermanent }: Readiness): Promise<void> {
     const path = `${this.#members}/${this.session.id}`;
     const data = encode({ store, problem, isPermanent });
@@ -100,7 +110,7 @@ export class MigrationNodes {
     await this.session.create(path, data, 'ephemeral');
   }
 
-  /** All members that are registered in ZooKeeper, by name. */
+  /** Returns all members that are registered in ZooKeeper, sorted by consumer id. */
   async members(options?: WatchOption): Promise<RegisteredMember[]> {
     const ids = (await this.session.children(this.paths.ids, options)) ?? [];
     const members = await inParallel(ids.sort(), async (consumerId) => {
@@ -110,13 +120,16 @@ export class MigrationNodes {
     return members.flat();
   }
 
-  /** Of the member that has created this ephemeral node; null if it cannot migrate. */
+  /**
+   * Returns the readiness report of the member that created this ephemeral znode. Returns null if that member cannot
+   * migrate, and `gone` if the znode no longer exists.
+   */
   async readinessBehind(ephemeral: string): Promise<Readiness | null | 'gone'> {
     const sessionId = (await this.session.exists(ephemeral))?.ephemeralOwner;
     if (sessionId === undefined) return 'gone';
     const path = `${this.#members}/${sessionId}`;
     const node = await this.session.read(path);
-    // The session may have ended between the two reads.
+    // Check the znode again, because the report is also missing if the session has ended between the two reads.
     if (node === null)
       return (await this.session.exists(ephemeral))?.ephemeralOwner === sessionId ? null : 'gone';
     const { choice, text } = fieldsOf(node.data, path);
@@ -127,31 +140,39 @@ export class MigrationNodes {
     };
   }
 
-  /** Whether a member that cannot migrate is registered. */
+  /** Returns true if any registered member does not use `group.membership=migrating`. */
   async hasOldMembers(options?: WatchOption): Promise<boolean> {
     return (await this.members(options)).some(({ readiness }) => readiness === null);
   }
 
-  /** Makes all registered members rebalance. The two requests go out together, so they hardly ever see the node. */
+  /**
+   * Makes all registered members rebalance, by creating and deleting a dummy registration. The two requests are sent
+   * together, so members rarely see the dummy.
+   */
   async triggerRebalance(): Promise<void> {
     const path = this.paths.id(`steward-${this.session.id}`);
     const data = encodeRegistration({ pattern: 'static', subscription: new Map(), timestampMs: Date.now() });
     await Promise.all([this.session.create(path, data, 'ephemeral'), this.session.remove(path)]);
   }
 
-  /** Whether this session is the steward, or has just become it. Watches the node. */
+  /**
+   * Tries to make this session the steward, the one member that performs the migration's steps. Returns true if it is
+   * the steward afterwards. Sets a watch on the steward's znode.
+   */
   async claimSteward(): Promise<boolean> {
     const node = await this.session.exists(this.#steward, { watch: true });
     if (node !== null) return node.ephemeralOwner === this.session.id;
     return (await this.session.create(this.#steward, null, 'ephemeral')) === 'created';
   }
 
-  /** Only for the steward. */
+  /** Publishes what the migration is waiting for. Only the owner of the `steward` znode may call this. */
   async tell(waitingFor: string): Promise<void> {
     await this.session.write(this.#steward, Buffer.from(waitingFor));
   }
 
-  /** Null if there is none. */
+  /**
+   * Returns what the steward (the member that performs the migration) is waiting for, or null if there is no steward.
+   */
   async steward(): Promise<{ readonly waitingFor: string | null } | null> {
     const node = await this.session.read(this.#steward);
     return node && { waitingFor: node.data.length === 0 ? null : node.data.toString() };
@@ -171,7 +192,10 @@ interface Fields {
   readonly text: (name: string) => string | null;
 }
 
-/** A member that does not understand a node must not act on it. */
+/**
+ * Parses a migration znode. Unknown versions and values throw, because a member must not act on state that it does not
+ * understand.
+ */
 function fieldsOf(data: Buffer, path: string): Fields {
   const subject: ZnodeSubject = { code: 'MIGRATION_BLOCKED', what: 'migration state', path };
   const { text, fields } = parseZnodeObject(data, subject);

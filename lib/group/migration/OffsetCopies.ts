@@ -17,14 +17,14 @@ import type { MigrationNodes } from './MigrationNodes';
 import { partitionsBelow } from './OwnerLocks';
 import { blocked, type Store } from './phases';
 
-/** What both stores hold for a partition that is in at least one of them. */
+/** A partition's offsets in ZooKeeper and in Kafka. At least one of the two stores has an entry for it. */
 interface Row extends TopicPartition {
   readonly zookeeper: StoredPosition | null;
   readonly kafka: StoredPosition | null;
-  /** The larger of the two. */
+  /** The larger of the ZooKeeper offset and the Kafka offset. */
   readonly both: StoredPosition | null;
   readonly isMarked: boolean;
-  /** What Kafka stores with its offset, unless that is a mark. */
+  /** The metadata string of the Kafka offset. Undefined if that string is a migration mark. */
   readonly metadata: string | undefined;
 }
 
@@ -36,8 +36,8 @@ export interface OffsetCopiesOptions {
 }
 
 /**
- * Copies all offsets of a group from one store to the other, whoever has committed them. A partition without a valid
- * offset loses its old one in the other store, too.
+ * Copies all offsets of a group between ZooKeeper and Kafka, no matter which member committed them. If a partition has
+ * no offset in the source store, its offset in the target store is removed.
  */
 export class OffsetCopies {
   readonly #options: OffsetCopiesOptions;
@@ -46,7 +46,7 @@ export class OffsetCopies {
     this.#options = options;
   }
 
-  /** The partitions of all topics that the group has ever owned or committed. */
+  /** Returns the partitions of all topics for which the group has ever had an owner or a committed offset. */
   async partitions(): Promise<TopicPartition[]> {
     const { nodes, kafka, cluster, signal } = this.#options;
     const { session, paths } = nodes;
@@ -67,8 +67,9 @@ export class OffsetCopies {
   }
 
   /**
-   * Rejects unless the brokers accept a mark. Commits one offset as it is, so nobody else may commit to Kafka meanwhile, and the
-   * coordinator's group must be empty.
+   * Tests that the brokers accept offset metadata as long as a migration mark, and rejects otherwise. The test
+   * recommits one offset unchanged, so the coordinator's group must be empty, and nobody else may commit to Kafka
+   * meanwhile.
    */
   async tryMark([first]: readonly TopicPartition[]): Promise<void> {
     if (first === undefined) return;
@@ -81,16 +82,16 @@ export class OffsetCopies {
     }
   }
 
-  /** While nobody reads. */
+  /** Copies the offsets from `home`, the group's configured store, to ZooKeeper. No member may be consuming. */
   async homeToZookeeper(home: Store, existing: readonly TopicPartition[]): Promise<void> {
     const rows = await this.#read(existing);
     await this.#writeToZookeeper(rows.map((row) => positionOf(row, row[home])));
   }
 
   /**
-   * While nobody reads.
+   * Copies the offsets from ZooKeeper to Kafka. No member may be consuming.
    *
-   * @param generation - in which the members wait
+   * @param generation - the generation in which the members are waiting at the coordinator
    */
   async zookeeperToKafka(existing: readonly TopicPartition[], generation: GenerationIdentity): Promise<void> {
     const rows = await this.#read(existing);
@@ -101,10 +102,14 @@ export class OffsetCopies {
   }
 
   /**
-   * While the coordinator's group is empty, and ZooKeeper's offsets are the valid ones. A group that expires as a whole is
-   * deleted first, and the copy creates one that never had members. Returns false if that was needed, but not possible.
+   * Copies the offsets from ZooKeeper back to Kafka, for a group that is configured to store them there. The
+   * coordinator's group must be empty, and ZooKeeper must have the valid offsets.
    *
-   * @param inUse - read by members that have never used ZooKeeper's offsets. Their offsets in Kafka must stay.
+   * If Kafka would expire the offsets because the group once had members, the group is deleted first, and the copy
+   * recreates it without that history. Returns false if this deletion was needed but not possible.
+   *
+   * @param inUse - partitions consumed by members that never used ZooKeeper's offsets. Their Kafka offsets are left
+   *   alone.
    */
   async zookeeperToHome(
     existing: readonly TopicPartition[],
@@ -123,8 +128,9 @@ export class OffsetCopies {
   }
 
   /**
-   * While the coordinator's group is empty. Erases all marks: that commit fails if a member has joined, and a member that
-   * joins after it finds no reason to read. Where Kafka has deleted an offset, ZooKeeper's copy counts.
+   * Copies the offsets from Kafka to ZooKeeper, keeping ZooKeeper's offset where Kafka has deleted its own. The
+   * coordinator's group must be empty. First erases all migration marks in Kafka: that commit fails if a member has
+   * joined, and a member that joins afterwards finds no mark and does not consume.
    */
   async kafkaToZookeeper(existing: readonly TopicPartition[]): Promise<void> {
     const rows = await this.#read(existing);
@@ -136,8 +142,9 @@ export class OffsetCopies {
   }
 
   /**
-   * Updates ZooKeeper's copy while the group reads through the coordinator. A node is written only if it has not changed
-   * since before the phase and Kafka's offset were read. So a late update never replaces a newer one, or a real commit.
+   * Updates ZooKeeper's copy of the offsets while the group consumes through the coordinator. A znode is written only
+   * if it has not changed since before the phase and Kafka's offset were read. So a delayed update never overwrites a
+   * newer update or a real commit.
    */
   async refresh(): Promise<void> {
     const { nodes, kafka } = this.#options;
@@ -155,7 +162,7 @@ export class OffsetCopies {
       if (node == null) return session.createWithParents(path, data, 'persistent');
       return node.data.equals(data) ? 'written' : session.replace(path, data, node.version);
     });
-    // The other update may have been the older one.
+    // Start over after a conflict, because the concurrent update may have written older offsets.
     if (outcomes.includes('changed')) await this.refresh();
   }
 
@@ -201,7 +208,10 @@ export class OffsetCopies {
     });
   }
 
-  /** Kafka does not know who the steward is. One that has been replaced must not write. */
+  /**
+   * Throws if the ZooKeeper session is lost, because another member may then be performing the migration. Call this
+   * before writing to Kafka, which cannot fence our writes itself.
+   */
   readonly #assertSteward = (): void => {
     if (!this.#options.nodes.session.isValid)
       throw new ConnectorError('SESSION_LOST', 'the session was lost before the copy');
@@ -216,7 +226,7 @@ export class OffsetCopies {
   ): Promise<void> {
     const { kafka } = this.#options;
     this.#assertSteward();
-    // Brokers sometimes keep the offsets of a deleted topic.
+    // Tolerate unknown partitions that no longer exist, because brokers sometimes keep the offsets of a deleted topic.
     const deleted = without(await kafka.commit(positions, generation), existing);
     const stored = byKey(await kafka.offsets());
     const wrong = without(positions, deleted).filter(
@@ -230,7 +240,10 @@ export class OffsetCopies {
   }
 }
 
-/** The group's offsets in ZooKeeper, without those of topics that were created again. */
+/**
+ * Returns a store for the group's offsets in ZooKeeper. It ignores offsets that were committed before their topic was
+ * recreated.
+ */
 export function currentOffsetsIn({ session, paths }: MigrationNodes): ZookeeperOffsetStore {
   return new ZookeeperOffsetStore(session, paths, { onRecreated: () => undefined, onDoubt: () => undefined });
 }

@@ -11,18 +11,24 @@ import type { MigrationNodes, Readiness } from './MigrationNodes';
 import { obstaclesAtCoordinator } from './obstacles';
 import { readsThrough, type Store } from './phases';
 
-/** A permission may be granted, or taken away, at any time. */
+/** How often the readiness check is repeated, because permissions can be granted or revoked at any time. */
 const INTERVAL_MS = 10_000;
 const UNTIL_READY = { firstMs: 100, maxMs: 2_000 };
 
-/** Finds out whether the coordinator would serve this member, and tells the group. */
+/**
+ * Checks whether this member could use the coordinator, and publishes the result in ZooKeeper for the rest of the
+ * group.
+ */
 export class OwnReadiness {
   readonly #context: Context;
   readonly #cluster: Cluster;
   readonly #kafka: KafkaGroup;
   #hasBootstrapped = false;
   #readiness: Readiness;
-  /** In the session of the registration. */
+  /**
+   * Access to the migration's znodes through the session in which this member is registered. Null before it first
+   * registers.
+   */
   #nodes: MigrationNodes | null = null;
   #announced: Readiness | null = null;
 
@@ -33,7 +39,9 @@ export class OwnReadiness {
     this.#readiness = { store, problem: 'it has not reached the coordinator yet', isPermanent: false };
   }
 
-  /** Must be called before each registration, in its session. */
+  /**
+   * Publishes this member's readiness. Must be called before each registration, with the session that will register.
+   */
   async announceIn(nodes: MigrationNodes): Promise<void> {
     const readiness = this.#readiness;
     await nodes.announce(readiness);
@@ -42,7 +50,10 @@ export class OwnReadiness {
     await this.#update();
   }
 
-  /** Checks regularly before the switch, until the context's signal is aborted. Never rejects. */
+  /**
+   * Repeats the readiness check while the group has not moved to the coordinator, until the context's signal is
+   * aborted. Never rejects.
+   */
   async run(phase: () => MigrationPhase | null): Promise<void> {
     const { signal } = this.#context;
     const log = new LogDeduplicator(this.#context.logger);
@@ -66,11 +77,14 @@ export class OwnReadiness {
     const isPermanent = error !== null && kindOfFailure(error) === 'permanent';
     if (isPermanent) logger.warn('this member is not ready to switch to the coordinator', { error });
     this.#readiness = { ...this.#readiness, problem: error?.message ?? null, isPermanent };
-    // This fails only with the session, and the next one gets a new node.
+    // Ignore a failure. It means that the session is lost, and the next session publishes the readiness again.
     await this.#update().catch(() => undefined);
   }
 
-  /** ZooKeeper's list of brokers would hide a wrong `bootstrap.servers` until a restart after the switch. */
+  /**
+   * Rejects unless this member can use the coordinator. It also tests `bootstrap.servers` explicitly, because the
+   * broker list in ZooKeeper would hide a wrong address until a restart after the switch.
+   */
   async #assertServed(): Promise<void> {
     if (!this.#hasBootstrapped) await this.#cluster.assertBootstrap(this.#context.signal);
     this.#hasBootstrapped = true;

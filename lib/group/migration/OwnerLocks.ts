@@ -6,23 +6,27 @@ import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { NO_SESSION } from '../zookeeper/ConsumerRegistry';
 import { LOCK_OWNER } from '../zookeeper/PartitionOwnership';
 
-/** A Scala member deletes its former owner nodes by path when it wakes up. That fails for a node with a child. */
+/**
+ * The name of a child znode that protects each lock. A Scala consumer that wakes from a pause deletes its former owner
+ * znodes by path, which fails if the znode has a child.
+ */
 const CHILD = 'locked';
 const SPARE = 16;
 
-/** An owner node of a member. */
+/** A partition that a member still owns, with the path of its owner znode. */
 export interface HeldPartition extends TopicPartition {
   readonly path: string;
 }
 
 /**
- * Persistent owner nodes. A lock can be created only after the last owner has committed and released the partition, and
- * while it exists, no member of any release can read the partition through ZooKeeper. Only the steward changes them.
+ * Locks partitions during a migration by creating persistent owner znodes. A lock can be created only after the last
+ * owner has committed and released the partition. While it exists, no member of any release can consume the partition
+ * through ZooKeeper. Only the steward, the member that performs the migration, changes locks.
  */
 export class OwnerLocks {
   readonly #session: ZookeeperSession;
   readonly #paths: GroupPaths;
-  /** The paths of those that are known to be complete. */
+  /** The paths of the locks that are known to exist together with their child znode. */
   readonly #locked = new Set<string>();
 
   constructor(session: ZookeeperSession, paths: GroupPaths) {
@@ -30,7 +34,7 @@ export class OwnerLocks {
     this.#paths = paths;
   }
 
-  /** Locks those of these partitions that are free. Returns all partitions of the group that members still own. */
+  /** Locks the given partitions that have no owner. Returns all partitions of the group that members still own. */
   async lock(partitions: readonly TopicPartition[]): Promise<HeldPartition[]> {
     const existing = await this.#existing();
     const all = new Map([...partitions.map((at) => this.#entryOf(at)), ...existing]);
@@ -39,7 +43,8 @@ export class OwnerLocks {
       const isCreated =
         !existing.has(path) &&
         (await this.#session.createWithParents(path, Buffer.from(LOCK_OWNER), 'persistent')) === 'created';
-      // A request that was repeated after a lost connection finds its own node.
+      // An existing persistent znode is a lock too. A create that was retried after a connection loss finds its own
+      // znode.
       const isLocked = isCreated || (await this.#session.exists(path))?.ephemeralOwner === NO_SESSION;
       if (!isLocked || (await this.#session.create(`${path}/${CHILD}`, null, 'persistent')) === 'no-parent')
         return { ...at, path };
@@ -49,7 +54,9 @@ export class OwnerLocks {
     return held.flat();
   }
 
-  /** Takes partitions from their owners, which notice that in their next rebalance. */
+  /**
+   * Deletes the owner znodes of these partitions and locks them. The owners notice the loss in their next rebalance.
+   */
   async seize(held: readonly HeldPartition[]): Promise<void> {
     if (held.length === 0) return;
     await inParallel(held, ({ path }) => this.#session.remove(path));
@@ -67,7 +74,7 @@ export class OwnerLocks {
     this.#locked.clear();
   }
 
-  /** The owner nodes of both kinds, by path. */
+  /** Returns all existing owner znodes, both locks and members' znodes, by path. */
   async #existing(): Promise<Map<string, TopicPartition>> {
     const partitions = await partitionsBelow(this.#session, this.#paths.owners);
     return new Map(partitions.map((at) => this.#entryOf(at)));
@@ -78,14 +85,16 @@ export class OwnerLocks {
   }
 }
 
-/** These partitions, and those that their topics are likely to get. */
+/**
+ * Returns these partitions plus extra partition ids for each topic, so that partitions added later are already locked.
+ */
 export function withRoomToGrow(partitions: readonly TopicPartition[]): TopicPartition[] {
   return [...groupBy(partitions, ({ topic }) => topic)].flatMap(([topic, { length }]) =>
     Array.from({ length: 2 * length + SPARE }, (_, partition) => ({ topic, partition })),
   );
 }
 
-/** The partitions that have nodes below the group's `owners` or `offsets`. */
+/** Returns the partitions that have a znode below `parent`, which is the group's `owners` or `offsets` znode. */
 export async function partitionsBelow(session: ZookeeperSession, parent: string): Promise<TopicPartition[]> {
   const lists = await inParallel((await session.children(parent)) ?? [], async (topic) =>
     partitionsNamed(topic, (await session.children(`${parent}/${topic}`)) ?? []),

@@ -20,34 +20,38 @@ import { phaseWithoutState } from './phaseWithoutState';
 import { Steward, type StewardOptions } from './Steward';
 
 const AFTER_FAILURE = { firstMs: 50, maxMs: 2_000 };
-/** ZooKeeper knows more than the marks, so it gets this long to respond before they are read. */
+/**
+ * How often the migration marks in Kafka are polled while ZooKeeper is not connected. The first poll waits this long
+ * too, because ZooKeeper has more precise information.
+ */
 const MARKS_INTERVAL_MS = 1_000;
 
 export interface PhaseWatchOptions
   extends Pick<GroupMembershipOptions, 'openSession'>, Pick<StewardOptions, 'generation'> {
-  /** The store that this member's settings select. */
+  /** The offset store that this member's settings select. */
   readonly home: Store;
   readonly kafka: KafkaGroup;
   readonly cluster: Cluster;
-  /** Called when the phase or the error has changed. */
+  /** Called when `PhaseWatch.phase` or `PhaseWatch.error` has changed. */
   readonly onChange: () => void;
 }
 
 /**
- * Knows the phase of the group: from ZooKeeper, in a session of its own, or without ZooKeeper from the marks in Kafka. It
- * also takes the steps of the steward, if no other member does.
+ * Tracks the group's migration phase. It reads the phase from ZooKeeper in a separate session. Without ZooKeeper, it
+ * infers the phase from the migration marks in Kafka's offset metadata. If no other member is performing the
+ * migration's steps, it also runs the `Steward`.
  */
 export class PhaseWatch {
-  /** Null while it is unknown. */
+  /** The current phase, or null while it is unknown. */
   phase: MigrationPhase | null = null;
-  /** Why the last look at ZooKeeper has failed. */
+  /** The error of the latest attempt to read the phase from ZooKeeper, or null if it succeeded. */
   error: ConnectorError | null = null;
   readonly #context: Context;
   readonly #options: PhaseWatchOptions;
   readonly #log: LogDeduplicator;
   readonly #wakeup = new Wakeup();
   #session: ZookeeperSession | null = null;
-  /** Whether ZooKeeper has named the cluster in this session. */
+  /** True once the cluster id has been read from ZooKeeper in the current session, and the client is pinned to it. */
   #isTied = false;
   #hasSeenState = false;
   #steward: Steward | null = null;
@@ -60,29 +64,32 @@ export class PhaseWatch {
     this.#log = new LogDeduplicator(context.logger);
   }
 
-  /** Null without a connection to ZooKeeper. */
+  /** Access to the migration's znodes, or null while ZooKeeper is not connected. */
   get nodes(): MigrationNodes | null {
     return this.#session?.state === 'connected' ? this.#nodesOf(this.#session) : null;
   }
 
-  /** Runs until the context's signal is aborted, or the migration is finished. */
+  /** Starts tracking the phase, until the context's signal is aborted or the migration is finished. */
   start(): void {
     this.#running = Promise.all([this.#followState(), this.#followMarks()]);
   }
 
-  /** The phase may have changed. */
+  /** Makes the watch read the phase again now, because it may have changed. */
   lookAgain(): void {
     this.#wakeup.wake();
   }
 
-  /** Rejects unless the group reads through the coordinator at a moment after this call. */
+  /**
+   * Reads the phase afresh, and rejects unless the group has moved to the coordinator. With `orIsMoving`, a phase in
+   * which members wait at the coordinator is accepted too.
+   */
   async assertMoved({ orIsMoving = false } = {}): Promise<void> {
     if (this.phase === 'finished') return;
     const state = await this.nodes?.readLatest().catch(() => null);
     const phase = state?.phase ?? markedPhase(await this.#options.kafka.offsets());
     const role = phase === null ? undefined : ROLES[phase].coordinator;
     if (role === 'reads' || (orIsMoving && role === 'waits')) return;
-    // The group may have gone back while this member was away.
+    // Forget the cached phase, because the group may have moved back to ZooKeeper while this member was disconnected.
     if (phase === null && this.nodes === null && readsThrough(this.phase) === 'coordinator')
       this.#enter(null);
     this.lookAgain();
@@ -91,7 +98,10 @@ export class PhaseWatch {
     throw new ConnectorError('REBALANCE_FAILED', text);
   }
 
-  /** Gives up the switch to the coordinator, if it is under way. Never rejects: the caller's problem will come again. */
+  /**
+   * Cancels a switch to the coordinator that is in progress. Never rejects, because the caller will meet its problem
+   * again and call once more.
+   */
   async callOff(why: string): Promise<void> {
     const { nodes } = this;
     try {
@@ -103,10 +113,11 @@ export class PhaseWatch {
     }
   }
 
-  /** After the context's signal is aborted. */
+  /** Closes the ZooKeeper session. The context's signal must be aborted first. */
   async close(): Promise<void> {
     await Promise.all([this.#session?.close(), this.#running]);
-    await this.#session?.close(); // one may have been opened meanwhile
+    // Close again, because a new session may have been opened meanwhile.
+    await this.#session?.close();
   }
 
   async #followState(): Promise<void> {
@@ -126,7 +137,10 @@ export class PhaseWatch {
     if (this.phase === 'finished') await this.#session?.close();
   }
 
-  /** Returns when to look again, in ms, unless a watch fires. */
+  /**
+   * Reads the phase, and performs a migration step if this member is the steward. Returns the time in ms until the next
+   * read, unless a watch fires earlier.
+   */
   async #look(): Promise<number> {
     const { config, logger, signal } = this.#context;
     const { kafka, cluster, generation, home } = this.#options;
@@ -147,26 +161,32 @@ export class PhaseWatch {
     this.#hasSeenState = true;
     if (!this.#isTied && cluster.id !== null && state.phase !== 'finished') {
       await nodes.recordCluster(cluster.id);
-      await this.#tie(nodes); // another member may have been quicker
+      // Read the id back, because another member may have stored a different one first.
+      await this.#tie(nodes);
     }
     this.error = null;
-    // A reason from before this member's time is no news.
+    // Do not report a cancellation that happened before this member started.
     if (this.phase === null) this.#calledOff = state.calledOff;
     this.#enter(state.phase, state.calledOff);
     if (state.phase === 'finished' || !(await nodes.claimSteward())) return config['metadata.max.age.ms'];
     if (this.#steward !== null) return this.#steward.step(state);
-    // The last steward may have changed the state since it was read.
+    // This member has just become the steward. Read the state again before acting, because the previous steward may
+    // have changed it.
     this.#steward = new Steward({ config, logger, signal, nodes, kafka, cluster, generation });
     return 0;
   }
 
-  /** Rejects if the brokers are not those of this group. */
+  /**
+   * Pins the client to the cluster that ZooKeeper names for this group. Rejects if the brokers belong to a different
+   * one.
+   */
   async #tie(nodes: MigrationNodes): Promise<void> {
     if (this.#isTied) return;
     const named = await clusterOf(nodes.session, nodes.paths);
     const { config, logger, signal } = this.#context;
     const { cluster } = this.#options;
-    // Brokers without an id may run Kafka 0.9, which never responds to ApiVersions. Their registrations show that.
+    // Without a cluster id, the brokers may run Kafka 0.9, which never responds to ApiVersions. Read their
+    // registrations first, which show that.
     if (named === null)
       await cluster.brokers.all(new ZookeeperRegistry(nodes.session, config['security.protocol'], logger));
     await cluster.tieTo(named, signal);
@@ -184,7 +204,10 @@ export class PhaseWatch {
     return (this.#session = await this.#options.openSession(options, last));
   }
 
-  /** A member that has lost ZooKeeper during the switch still follows the others, and one can start without it. */
+  /**
+   * Polls the migration marks in Kafka's offset metadata while ZooKeeper is not connected. This lets a member follow
+   * the switch if it loses ZooKeeper, and lets it start without ZooKeeper afterwards.
+   */
   async #followMarks(): Promise<void> {
     const { logger, signal } = this.#context;
     const isNeeded = (): boolean => this.nodes === null && readsThrough(this.phase) !== 'coordinator';
@@ -202,11 +225,13 @@ export class PhaseWatch {
 
   #failed(error: ConnectorError): void {
     this.error = error;
-    // The marks that this member has followed may be those of another cluster.
+    // Forget the phase if the cluster ids do not match, because it may come from migration marks in the wrong cluster.
     if (isMismatch(error)) this.#enter(null);
-    // While the member reads through ZooKeeper, its own session reports an outage.
+    // Do not warn about an outage while consuming through ZooKeeper, because that membership's session already reports
+    // it.
     const isReported = readsThrough(this.phase) === 'zookeeper' && kindOfFailure(error) === 'outage';
-    // The first request in a cluster creates the offsets topic. If that takes too long, the start fails.
+    // Do not warn about a missing coordinator at startup, which is normal while a new cluster creates its offsets
+    // topic. If that takes too long, the start fails anyway.
     const isRoutine = this.phase === null && isElection(error);
     const text =
       this.phase === 'coordinator'

@@ -24,20 +24,30 @@ import { canMigrate } from './KafkaGroup';
 import { markedPhase } from './marks';
 import { missingOffsets } from './missingOffsets';
 
-/** How long a rebalance waits for the coordinator. After that, only the partitions without offsets do. */
+/**
+ * How long a rebalance waits for the coordinator's offsets. After that it continues, and only partitions without an
+ * offset keep waiting.
+ */
 const WAIT_MS = 2_000;
 const LOOK_LIMIT_MS = 10_000;
-/** A group in ZooKeeper must also work in a cluster whose coordinators never do. */
+/**
+ * If the coordinator is unavailable for this long, the group is assumed not to have migrated. A ZooKeeper group must
+ * also work in a cluster whose coordinators are broken.
+ */
 const GIVE_UP_AFTER_MS = 30_000;
 
 type Parts = Pick<DriverParts, 'cluster' | 'oldPartitions'>;
 
-/** The offsets in Kafka if they have a mark, otherwise null; or why that is unknown. */
+/**
+ * The result of checking Kafka for a past migration: the group's offsets if they have a migration mark, null if they
+ * have none, or the error if the check failed.
+ */
 type Look = StoredPositions | null | ConnectorError;
 
 /**
- * The offsets of an ordinary member in ZooKeeper, during one session. Its deploy may have been rolled back after `migrate
- * finish`, which has deleted the offsets there. If the marks in Kafka show that, it warns, and copies those that it lacks.
+ * Wraps the offset store of an ordinary ZooKeeper member for one session, to protect against a rollback of the
+ * deployment after `migrate finish` has deleted the offsets in ZooKeeper. If the offset metadata in Kafka shows that
+ * the group has migrated, this store logs a warning, and copies the missing offsets from Kafka.
  */
 export class RolledBackOffsets implements OffsetStore {
   readonly forgets: boolean;
@@ -45,10 +55,10 @@ export class RolledBackOffsets implements OffsetStore {
   readonly #parts: Parts;
   readonly #store: OffsetStore;
   #group: 'unknown' | 'moved' | 'ordinary' = 'unknown';
-  /** The partitions that have offsets in Kafka, if none has a mark. By {@link keyOf}. */
+  /** The partitions that have offsets in Kafka although the group has no migration mark, by {@link keyOf}. */
   readonly #unmarked = new Set<string>();
   #looking: Promise<Look> | null = null;
-  /** Runs while brokers respond, but the coordinator does not. */
+  /** When to stop waiting for the coordinator. Set while the brokers respond but the coordinator does not. */
   #giveUpDeadline: Deadline | null = null;
 
   constructor(context: Context, parts: Parts, store: OffsetStore) {
@@ -58,7 +68,10 @@ export class RolledBackOffsets implements OffsetStore {
     this.forgets = store.forgets;
   }
 
-  /** Only for partitions that this member has claimed, and not started yet. */
+  /**
+   * Reads the offsets, and copies missing ones from Kafka if the group has migrated. Because it writes, call it only
+   * for partitions that this member owns and has not started yet.
+   */
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const { cluster, oldPartitions } = this.#parts;
     const positions = new Map(await this.#store.read(partitions, signal));
@@ -78,7 +91,7 @@ export class RolledBackOffsets implements OffsetStore {
       for (const at of missing) positions.set(keyOf(at), error);
     } else if (inKafka === null) this.#warnOfUnmarked(missing);
     else {
-      // These offsets also show which partitions were added since.
+      // Kafka's offsets also show which partitions were added after the group began to consume the topic.
       await oldPartitions.checkCommits({ read: () => Promise.resolve(inKafka), mayHaveCopies: true }, signal);
       const copies = missing.flatMap(({ topic, partition }) => {
         const stored = inKafka.get(keyOf({ topic, partition }));
@@ -86,7 +99,7 @@ export class RolledBackOffsets implements OffsetStore {
           ? { nextOffset: stored.nextOffset, leaderEpoch: stored.leaderEpoch, topic, partition }
           : [];
       });
-      // Kafka will delete them, and a quiet partition gets no commit.
+      // Store the copies now, because Kafka will expire its offsets, and an idle partition gets no regular commit.
       const [error] = (await this.#store.write(copies, { retryOnFailure: false })).values();
       if (error !== undefined) throw error;
       for (const key of missing.map(keyOf)) positions.set(key, inKafka.get(key) ?? null);
@@ -104,7 +117,10 @@ export class RolledBackOffsets implements OffsetStore {
     this.#store.close();
   }
 
-  /** Other clients erase the marks. But these offsets may also be leftovers, so they are not used. */
+  /**
+   * Warns if partitions have offsets only in Kafka, without a migration mark. Another client may have erased the marks,
+   * but the offsets may also be stale leftovers, so they are not used.
+   */
   #warnOfUnmarked(missing: readonly TopicPartition[]): void {
     const { config, logger } = this.#context;
     const ignored = missing.filter((at) => this.#unmarked.delete(keyOf(at)));
@@ -115,7 +131,7 @@ export class RolledBackOffsets implements OffsetStore {
     );
   }
 
-  /** Never rejects. */
+  /** Checks whether the group has migrated, and updates `#group`. Never rejects. */
   async #look(): Promise<Look> {
     const { config, logger } = this.#context;
     const name = `group ${excerpt(config['group.id'])}`;
@@ -147,7 +163,7 @@ export class RolledBackOffsets implements OffsetStore {
     const { cluster } = this.#parts;
     const group = this.#context.config['group.id'];
     const broker = await findCoordinator(cluster, group, { signal });
-    // On the shared connection: one request does not need another login.
+    // Use the shared connection, because a single request is not worth another login.
     const request = allOffsetsRequest(group, { requireStable: true });
     const { errorCode, partitions: offsets } = await cluster.pool.request(broker, request, { signal });
     const failure = (code: number, at?: TopicPartition): ConnectorError =>
@@ -160,7 +176,10 @@ export class RolledBackOffsets implements OffsetStore {
     return null;
   }
 
-  /** A request for the coordinator would make the brokers create the offsets topic. */
+  /**
+   * Returns false if the group cannot have migrated, because the offsets topic is missing or the brokers are too old.
+   * This is checked first, because FindCoordinator would make the brokers create the offsets topic.
+   */
   async #mayHaveMarks(signal: AbortSignal): Promise<boolean> {
     const { cluster } = this.#parts;
     const [topic] = await cluster.existingTopics([OFFSETS_TOPIC]);

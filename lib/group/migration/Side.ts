@@ -13,27 +13,30 @@ const AFTER_FAILURE = { firstMs: 100, maxMs: 5_000 };
 export interface SideOptions {
   readonly member: GroupMembershipOptions;
   readonly createDriver: CreateDriver;
-  /** Called when a turn has ended or begun, or a membership can be created. */
+  /** Called when the membership has stopped consuming, has failed to join, or has left its group. */
   readonly onChange: () => void;
-  /** Called when a membership could not join. Another one is tried. */
+  /** Called when the membership could not join. A new membership is tried after a backoff. */
   readonly onRefused: (error: ConnectorError) => void;
 }
 
 interface Current {
   readonly membership: MemberInTurn;
   readonly turn: Turn;
-  /** Resolves with whether it has joined. */
+  /** Resolves with true once the membership has joined, or with false if joining failed. */
   readonly joined: Promise<boolean>;
-  /** Resolves after the first rebalance of its latest turn. */
+  /** Resolves after the membership's first rebalance since it was last told to consume. */
   started: Promise<unknown>;
 }
 
-/** The membership of a migrating connector in one kind of group. It comes and goes with the phases. */
+/**
+ * Manages a migrating connector's membership in one kind of group, either ZooKeeper or the coordinator. It joins and
+ * leaves that group as the migration phase requires.
+ */
 export class Side {
   readonly #context: Context;
   readonly #options: SideOptions;
   #current: Current | null = null;
-  /** Resolves when the last membership has left its group; null after that. */
+  /** Resolves when the previous membership has left its group. Null if no membership is leaving. */
   #leaving: Promise<void> | null = null;
   #failures = 0;
 
@@ -50,12 +53,17 @@ export class Side {
     return this.#current?.turn.state ?? 'waiting';
   }
 
-  /** Resolves after the first rebalance of this turn, or when that has been given up. Never rejects. */
+  /**
+   * Resolves when the first rebalance since the membership was told to consume has finished or failed. Never rejects.
+   */
   get started(): Promise<unknown> | undefined {
     return this.#current?.started;
   }
 
-  /** Takes the next step towards this role. Must be called again after each `onChange`. */
+  /**
+   * Takes one step towards `role`: consuming, waiting as an idle member, or (if undefined) staying out of the group.
+   * Must be called again after each `onChange`.
+   */
   follow(role: 'reads' | 'waits' | undefined): void {
     const current = this.#current;
     if (current === null) {
@@ -72,7 +80,7 @@ export class Side {
     } else if (role === undefined && turn.state === 'waiting') this.#leave(current, 0);
   }
 
-  /** With the turn, the membership commits first. Never rejects. */
+  /** Leaves the group. If the membership is consuming, it commits first. Never rejects. */
   async close(): Promise<void> {
     await Promise.all([this.#current?.membership.close(), this.#leaving]);
   }
@@ -89,7 +97,8 @@ export class Side {
       },
       (cause: unknown) => {
         if (this.#current !== current || this.#context.signal.aborted) return false;
-        turn.state = 'waiting'; // it has claimed nothing
+        // The join failed, so the membership has no partitions to revoke.
+        turn.state = 'waiting';
         this.#leave(current, backoff(this.#failures++, AFTER_FAILURE));
         onRefused(asRebalanceError(cause));
         onChange();
@@ -107,7 +116,10 @@ export class Side {
     });
   }
 
-  /** The application hears only of the membership that its partitions depend on. */
+  /**
+   * Returns an emitter that forwards events to the application only while this membership owns the connector's
+   * partitions.
+   */
   #eventsDuring(turn: Turn): Events {
     const events = new Events(this.#context.logger);
     for (const name of EVENT_NAMES)

@@ -18,69 +18,83 @@ import { OwnerLocks, withRoomToGrow, type HeldPartition } from './OwnerLocks';
 import { blocked, readsThrough, type MigrationState } from './phases';
 
 /*
- * The state machine of a migration. Commands only set the goal. One member, the steward, moves the group towards it, and all
- * members do what `ROLES` says for the phase. In the phases in brackets nobody reads.
+ * The state machine of a migration. Commands only set the goal. One member, called the steward, moves the group through
+ * the phases towards that goal, and every member does what `ROLES` says for the current phase. During the phases in
+ * brackets, the group is paused: no member consumes.
  *
  *   switch            zookeeper → joining → [switching] → coordinator
  *   back              coordinator → [returning] → [unlocking] → zookeeper
  *   finish            coordinator → finished, by the command itself
- *   called off        joining → zookeeper
- *   a pause fails     [returning] → coordinator; any other → [unlocking] → where the store allows the group to read
+ *   cancelled         joining → zookeeper
+ *   a pause fails     [returning] → coordinator; any other → [unlocking] → a phase that can use the valid offsets
  *
- * Brokers refuse commits without a generation while a group has members, and a new group takes seconds to form. So the
- * members commit to ZooKeeper while they join. A group that keeps its offsets in Kafka has more steps:
+ * Members commit to ZooKeeper during `joining`, because a new coordinator group takes seconds to form, and brokers refuse
+ * commits without a generation as soon as it has members. So a group that stores its offsets in Kafka needs more steps:
  *
  *   switch            zookeeper → [preparing] → [unlocking] → joining → …
  *   back              coordinator → [returning] → [restoring] → [unlocking] → zookeeper
- *   called off        joining → leaving → [restoring] → [unlocking] → zookeeper
+ *   cancelled         joining → leaving → [restoring] → [unlocking] → zookeeper
  *
- * Invariants:
+ * The invariants below use two terms. A lock is a persistent owner znode (see `OwnerLocks`). A mark is a metadata string,
+ * committed with an offset, that shows that the group has moved to the coordinator (see `MARKS`).
  *
- * 1. Whoever reads through ZooKeeper has an owner node, and has read the phase after creating it. So once all partitions are
- *    locked in a phase in brackets, nobody reads through ZooKeeper until they are unlocked.
- * 2. Whoever reads through the coordinator is a member there, and has seen the phase `coordinator` or a mark since it became
- *    one. Marks are written only by such members, and by commands that are the steward. So once the coordinator's group
- *    is empty in `returning` and the marks are erased, nobody reads through it until the next switch.
- * 3. `store` changes only while nobody reads, after all offsets were copied from the valid store, which the copy leaves as it
- *    is. So any step can be repeated or given up, by any steward.
- * 4. The locks exist from before `coordinator` until after `returning`. So the two sides never read at the same time.
- * 5. A steward reads the state after it has become one, and changes it only if it is still the one that the step began with.
+ * 1. A member that consumes through ZooKeeper has an owner znode, and has read the phase after creating it. So once all
+ *    partitions are locked during a pause, nobody consumes through ZooKeeper until they are unlocked.
+ * 2. A member that consumes through the coordinator has joined there, and has since seen the phase `coordinator` or a
+ *    mark. Only such members, and commands that act as the steward, write marks. So once the coordinator's group is empty
+ *    in `returning` and the marks are erased, nobody consumes through the coordinator until the next switch.
+ * 3. `store` changes only during a pause, after all offsets were copied from the valid store. Copying does not modify the
+ *    valid store, so any steward can repeat or abandon any step.
+ * 4. The locks exist from before `coordinator` until after `returning`. So the group never consumes through ZooKeeper and
+ *    through the coordinator at the same time.
+ * 5. A member reads the state after it has become the steward, and changes the state only if nobody else has changed it
+ *    since the step began.
  * 6. The coordinator's group is deleted only while `store` is ZooKeeper and all partitions are locked.
  */
 
-/** While the whole group waits. */
+/** The polling backoff while the whole group is paused. */
 const PAUSED_POLL = { firstMs: 5, maxMs: 100 };
-/** While it reads. */
+/** The polling backoff while the group is consuming. */
 const POLL = { firstMs: 100, maxMs: 1_000 };
-/** A pause that has led to nothing is not repeated at once. */
+/** The backoff before the group is paused again after a pause has failed. */
 const AFTER_FAILURE = { firstMs: 1_000, maxMs: 30_000 };
 /** How often ZooKeeper's copy of the offsets is updated, and new partitions are locked. */
 const UPKEEP_MS = 5_000;
-/** For the requests of a pause, in addition to the application's work. */
+/**
+ * The time allowed for the requests during a pause of the group, in addition to the time for the application's work.
+ */
 const MARGIN_MS = 3_000;
 const WARN_AFTER_MS = 15_000;
 
 export interface StewardOptions extends OffsetCopiesOptions {
   readonly config: ResolvedConfig;
   readonly logger: Logger;
-  /** The generation that this member has joined at the coordinator, if any. */
+  /** Returns the generation that this member has joined at the coordinator, or null if there is none. */
   readonly generation: () => GenerationIdentity | null;
 }
 
-/** The next state, or what the step is waiting for; null if the group is at its goal. */
+/**
+ * The result of a migration step: a change of the state, a text that says what the step is waiting for, or null if the
+ * group has reached its goal.
+ */
 type Outcome = Partial<MigrationState> | string | null;
 
-/** Takes the steps of a migration, for as long as its session owns the node `steward`. */
+/**
+ * Performs the steps of a migration. Only one member does so at a time: the one whose session owns the `steward` znode.
+ */
 export class Steward {
   readonly #options: StewardOptions;
   readonly #locks: OwnerLocks;
   readonly #copies: OffsetCopies;
   #visit: Visit | null = null;
-  /** Pauses in a row that were given up, and when the next may begin. */
+  /**
+   * The number of consecutive pauses of the group that have failed. `#notBeforeMs` is the earliest time for the next
+   * one.
+   */
   #failures = 0;
   #notBeforeMs: MonotonicMs = 0;
   #lastFailure = '';
-  /** What the node `steward` says. */
+  /** The text that was last written to the `steward` znode. */
   #told = '';
 
   constructor(options: StewardOptions) {
@@ -89,7 +103,10 @@ export class Steward {
     this.#copies = new OffsetCopies(options);
   }
 
-  /** Takes one step. Returns when the next is due, in ms, unless the state changes earlier. Rejects if ZooKeeper fails. */
+  /**
+   * Performs one migration step. Returns the time in ms until the next step, unless the state changes earlier. Rejects
+   * if a ZooKeeper request fails.
+   */
   async step(state: RecordedState): Promise<number> {
     const { nodes, signal } = this.#options;
     if (this.#visit?.phase !== state.phase || this.#visit.goal !== state.goal)
@@ -145,7 +162,8 @@ export class Steward {
         if (goal === 'zookeeper') return { phase: 'unlocking' };
         const held = await this.#lock(visit);
         if (held.length > 0) return this.#waitForOwners(state, visit, held);
-        // If the commit is accepted, this was the generation without strangers. Later ones start at the copied offsets.
+        // Read the generation before checking the members. If the commit in that generation is accepted, the check was
+        // for the same generation, so it had only migrating members. Later generations start at the copied offsets.
         const generation = ownGeneration();
         if (generation === null || (await this.#assertNoStrangers()) === null)
           throw failed('the members at the coordinator have changed meanwhile');
@@ -169,7 +187,8 @@ export class Steward {
         if (joined?.length !== 0) {
           const who = joined === null ? 'the members' : listOf(joined);
           if (!this.#isOverdue(visit)) return `${who} to leave the coordinator's group`;
-          // A coordinator that was away still has the members that could not tell it that they leave.
+          // Treat this as temporary if a request has failed in this phase. After an outage, the coordinator still lists
+          // members whose LeaveGroup did not reach it.
           if (visit.hasFailed === true) throw failed(`${who} did not leave the coordinator's group in time`);
           throw blocked(`${who} did not leave the coordinator's group: check that they can reach ZooKeeper`);
         }
@@ -182,7 +201,8 @@ export class Steward {
 
       case 'unlocking':
         await this.#locks.unlockAll();
-        // A Scala member gives up after a few attempts, and tries again only when the group changes.
+        // Trigger a rebalance, because a Scala consumer gives up after a few attempts, and retries only when the group
+        // changes.
         if (await nodes.hasOldMembers()) await nodes.triggerRebalance();
         if (goal === 'coordinator' && store === 'zookeeper') return { phase: 'joining' };
         return { phase: store === home ? 'zookeeper' : 'leaving' };
@@ -195,11 +215,13 @@ export class Steward {
 
       case 'restoring': {
         if (goal === 'coordinator') return { phase: 'unlocking' };
-        // A steward may have deleted the offsets in Kafka, and members that cannot migrate would start without them.
+        // If non-migrating members are present, keep the locks after a failure. The offsets in Kafka may already be
+        // deleted, and those members would start without them.
         visit.keepsLocks = await nodes.hasOldMembers();
         const held = await this.#lock(visit);
         visit.keepsLocks &&= held.length === 0;
-        // Such members never release their partitions, and have always used the group's own store.
+        // Do not wait for non-migrating members. They never release their partitions, and have always used the group's
+        // configured offset store.
         const owners = await inParallel(held, ({ path }) => nodes.readinessBehind(path));
         const awaited = held.filter((_, at) => owners[at] !== null);
         if (awaited.length > 0) return this.#waitForOwners(state, visit, awaited);
@@ -213,7 +235,10 @@ export class Steward {
     }
   }
 
-  /** The group must not pause for long. It goes on reading, and tries again later, unless a person has to act first. */
+  /**
+   * Decides what to do after a failed step. A paused group resumes consuming, and the step is retried later. A
+   * permanent error cancels the migration instead, because an operator has to act first.
+   */
   #afterFailure({ phase, goal }: MigrationState, visit: Visit, error: ConnectorError): Outcome {
     visit.hasFailed = true;
     const isPermanent = kindOfFailure(error) === 'permanent';
@@ -222,7 +247,8 @@ export class Steward {
     if (isPermanent && goal !== side && phase !== 'unlocking')
       return { phase: before ?? phase, goal: side, calledOff: error.message };
     const text = `this to pass: ${error.message}`;
-    // Without the coordinator, nobody could read through it either.
+    // Keep retrying in `returning` until it times out. Going back would not help, because nobody can consume through a
+    // coordinator that is down.
     if (before === undefined || (phase === 'returning' && !this.#isOverdue(visit))) return text;
     this.#options.logger.warn(`the phase "${phase}" of the migration has failed, and will be tried again`, {
       error,
@@ -232,7 +258,10 @@ export class Steward {
     return { phase: before };
   }
 
-  /** Begins a phase in which nobody reads. What would fail there, should fail before. */
+  /**
+   * Enters a phase in which no member consumes. Lists the partitions first, so that a likely error occurs before the
+   * group is paused.
+   */
   async #pause(phase: MigrationPhase): Promise<Outcome> {
     if (performance.now() < this.#notBeforeMs) return this.#lastFailure;
     await this.#copies.partitions();
@@ -255,18 +284,25 @@ export class Steward {
     return `the owners of ${namesOf(held)} to release them`;
   }
 
-  /** Other members may allow their applications more time, so the limit grows with each failure. */
+  /**
+   * Returns true if the group has been paused for too long. The timeout grows with each failure, because other members
+   * may be configured to give their applications more time.
+   */
   #isOverdue({ phase, sinceMs }: Visit): boolean {
     const { config } = this.#options;
-    // The messages in progress, then the rebalance listener.
+    // Allow the drain timeout twice: once for the messages in progress, and once for the rebalance listener.
     const workMs = 2 * config['rebalance.drain.timeout.ms'] + MARGIN_MS;
-    // To call off `returning` takes long, too, so it waits until a dead member has timed out.
+    // In `returning`, wait until a dead member's session has timed out, because cancelling that phase is slow too.
     const limitMs =
       phase === 'returning' ? workMs + 2 * config['session.timeout.ms'] : workMs * (1 + this.#failures);
     return performance.now() - sinceMs > limitMs;
   }
 
-  /** Old members that come back must find every partition locked. They watch the topics, and would be faster than we are. */
+  /**
+   * Locks new partitions and updates ZooKeeper's copy of the offsets while the group is at the coordinator. If
+   * non-migrating members are registered, it also locks partitions that do not exist yet, because those members watch
+   * the topics and would claim a new partition first.
+   */
   async #keepUp(visit: Visit): Promise<void> {
     const { nodes, logger } = this.#options;
     const hasOldMembers = await nodes.hasOldMembers({ watch: true });
@@ -287,7 +323,8 @@ export class Steward {
 
   async #lock(visit: Visit): Promise<HeldPartition[]> {
     const held = await this.#locks.lock(await this.#partitions(visit));
-    // A partition may have been added, and read, since they were listed.
+    // Once all partitions are locked, list them one more time. A partition may have been added and consumed since the
+    // first listing.
     if (held.length > 0 || visit.isListedAgain === true) return held;
     visit.isListedAgain = true;
     delete visit.partitions;
@@ -298,14 +335,17 @@ export class Steward {
     return (visit.partitions ??= await this.#copies.partitions());
   }
 
-  /** Returns the names of the members in ZooKeeper. */
+  /** Throws if a member in ZooKeeper cannot migrate. Returns the consumer ids of the members in ZooKeeper. */
   async #assertReady({ home }: MigrationState): Promise<string[]> {
     const members = await this.#options.nodes.members();
     assertNone(obstaclesAmong(members, home));
     return members.map(({ consumerId }) => consumerId);
   }
 
-  /** Returns the names of the members at the coordinator; null during a rebalance. */
+  /**
+   * Throws if the coordinator's group has a member without `group.membership=migrating`. Returns the consumer ids of
+   * its members, or null during a rebalance.
+   */
   async #assertNoStrangers(): Promise<string[] | null> {
     const group = await this.#options.kafka.describe();
     assertNone(obstaclesAtCoordinator(group));
@@ -319,30 +359,34 @@ export class Steward {
       logger.warn(`the migration is still in the phase "${visit.phase}", and waits for ${waitingFor}`);
       visit.hasWarned = true;
     }
-    // A pause is usually over before anybody could look.
+    // Skip the write if the text is unchanged, or if a pause has only just begun. Most pauses end before anyone could
+    // read it.
     if (waitingFor === this.#told || (readsThrough(visit.phase) === null && waitedMs < POLL.maxMs)) return;
     await nodes.tell(waitingFor);
     this.#told = waitingFor;
   }
 }
 
-/** The time that the group has spent in one phase with one goal, as far as this steward has seen it. */
+/** What this steward remembers about the current combination of phase and goal. It is replaced when either changes. */
 interface Visit extends Pick<MigrationState, 'phase' | 'goal'> {
   readonly sinceMs: MonotonicMs;
   steps: number;
   hasWarned?: true;
   hasFailed?: true;
-  /** Whether the pause must go on after a failure. */
+  /** True if the partitions must stay locked, and the group paused, even after a failure. */
   keepsLocks?: boolean;
-  /** Those of the group, and whether they were listed after the last member had stopped. */
+  /**
+   * The cached partitions of the group. `isListedAgain` is set once they were listed again after all members had
+   * stopped.
+   */
   partitions?: readonly TopicPartition[];
   isListedAgain?: true;
-  /** When the next upkeep is due, and what the last one has found. */
+  /** When `#keepUp` next locks partitions and copies offsets. `hasOldMembers` is what its previous run found. */
   upkeepMs?: number;
   hasOldMembers?: boolean;
 }
 
-/** Where the group goes if a pause is given up. */
+/** The phase that the group enters if a phase that pauses it fails. */
 const BEFORE_PAUSE: Partial<Record<MigrationPhase, MigrationPhase>> = {
   preparing: 'unlocking',
   switching: 'unlocking',

@@ -8,11 +8,11 @@ import { Member, type CreateDriver } from '../Member';
 import type { RebalanceRuns } from '../RebalanceRuns';
 
 /**
- * A migrating connector has two members, which read in turn.
+ * Says whether one of a migrating connector's two memberships may consume. At most one of them does at a time.
  *
- * - `waiting`: the member is in its group, but claims nothing and leaves the connector's partitions alone.
- * - `reading`: it works as usual.
- * - `ending`: its next attempt revokes all partitions. Then it is `waiting`.
+ * - `waiting`: the member is in its group, but claims nothing, and does not touch the connector's partitions.
+ * - `reading`: the member consumes as usual.
+ * - `ending`: the member's next rebalance attempt revokes all partitions, and then it is `waiting`.
  */
 export class Turn {
   state: 'waiting' | 'reading' | 'ending';
@@ -23,7 +23,10 @@ export class Turn {
     this.#onEnded = onEnded;
   }
 
-  /** All partitions are revoked. The turn may have been given back meanwhile. */
+  /**
+   * Called when all partitions are revoked. Switches to `waiting`, unless the member has been told to consume again
+   * meanwhile.
+   */
   ended(): void {
     if (this.state !== 'ending') return;
     this.state = 'waiting';
@@ -31,7 +34,7 @@ export class Turn {
   }
 }
 
-/** A member that reads only in its turn. */
+/** One of a migrating connector's two members. It consumes only while its `Turn` is in the state `reading`. */
 export class MemberInTurn extends Member {
   readonly #consumption: Consumption;
   readonly #turn: Turn;
@@ -56,7 +59,10 @@ export class MemberInTurn extends Member {
   }
 }
 
-/** While its member waits, the connector's partitions are those of the other one. */
+/**
+ * A `Handover` that does nothing while its member is `waiting`, because the connector's partitions then belong to the
+ * other membership.
+ */
 class HandoverInTurn extends Handover {
   readonly #turn: Turn;
 

@@ -5,12 +5,18 @@ import { CLUSTER_ID_PATH, type GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { MigrationNodes } from './MigrationNodes';
 
-/* Which cluster the nodes of a group belong to. */
+/** Finds out which Kafka cluster a group's znodes belong to. */
 
-/** The search for a chroot is only a hint, so it stays short in a ZooKeeper that many applications share. */
+/**
+ * The maximum number of top-level znodes to check for a forgotten chroot. The result only improves an error message, so
+ * the search stays short in a ZooKeeper that many applications share.
+ */
 const MAX_CHROOTS = 200;
 
-/** The cluster that has used this ZooKeeper, or else the one that the migration has recorded. Null if neither tells. */
+/**
+ * Returns the cluster id that the brokers have stored in this ZooKeeper, or else the one that the group's migration has
+ * stored. Returns null if there is neither.
+ */
 export async function clusterOf(
   session: ZookeeperSession,
   group: GroupPaths | null,
@@ -23,7 +29,10 @@ export async function clusterOf(
   return null;
 }
 
-/** The node one level down that names this cluster, or that names none and holds a group of this name. */
+/**
+ * Searches the top-level znodes for the chroot that `zookeeper.connect` probably should have. A match has our cluster
+ * id, or has no cluster id but contains this group.
+ */
 export async function forgottenChroot(
   { session, paths }: MigrationNodes,
   clusterId: string | null,

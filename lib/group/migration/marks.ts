@@ -3,34 +3,43 @@ import { COORDINATOR_MARK, FINISHED_MARK } from '../../offsets/KafkaOffsetStore'
 import { readOffer } from '../coordinator/classic/protocols';
 import { isJsonObject, type JsonObject } from '../../zookeeper/znodeText';
 
-/* How migrating members can be recognised at the brokers. */
+/**
+ * The markers by which migrating members can be recognised in Kafka: in offset metadata, and in their subscriptions.
+ */
 
 type MovedPhase = Extract<MigrationPhase, 'coordinator' | 'finished'>;
 
 /**
- * The metadata of each offset that a member commits while it reads through the coordinator. Brokers keep no other mark for a
- * group. The group goes back only after all marks are erased, so one is enough to show that it has moved.
+ * The migration marks: the metadata strings that members commit with each offset while they consume through the
+ * coordinator. Brokers offer no other place to store a flag for a group. All marks are erased before a group moves back
+ * to ZooKeeper, so a single mark proves that the group is at the coordinator.
  */
 export const MARKS: Readonly<Record<MovedPhase, string>> = {
   coordinator: COORDINATOR_MARK,
   finished: FINISHED_MARK,
 };
 
-/** As long as the longest mark. A real one would let members read before the group has moved. */
+/**
+ * A dummy metadata string as long as the longest migration mark, to test that the brokers accept that length. A real
+ * mark would let members start consuming before the group has moved.
+ */
 export const TRIAL_MARK = 'migration:trial'.padEnd(COORDINATOR_MARK.length, '.');
 
-/** What the marks of these offsets show; null if there are none. */
+/** Returns the phase that the migration marks in these offsets' metadata indicate, or null if there are no marks. */
 export function markedPhase(offsets: readonly { readonly metadata?: string }[]): MovedPhase | null {
   const phases = ['finished', 'coordinator'] as const;
   return phases.find((phase) => offsets.some(({ metadata }) => metadata === MARKS[phase])) ?? null;
 }
 
-/** Adds the member's name to the report in its subscription. Other members ignore it. */
+/**
+ * Adds the consumer id to the JSON in a member's subscription user data, which identifies it as a migrating member.
+ * Other members ignore the field.
+ */
 export function withConsumerId(report: Buffer, consumerId: string): Buffer {
   return Buffer.from(JSON.stringify({ ...fieldsOf(report), migrating: consumerId }));
 }
 
-/** Null if this is not the subscription of a migrating member. */
+/** Returns the consumer id in a migrating member's subscription, or null for any other subscription. */
 export function consumerIdIn(strategy: string, subscription: Buffer): string | null {
   try {
     const { migrating } = fieldsOf(readOffer(strategy, subscription).report);

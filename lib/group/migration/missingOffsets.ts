@@ -3,7 +3,10 @@ import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { StoredPositions } from '../../offsets/OffsetStore';
 
-/** The partitions whose offsets may come from the other store. Its offsets are outdated if the topic was created again. */
+/**
+ * Returns the partitions that have no offset, and so may take one from the other store (Kafka or ZooKeeper). Recreated
+ * topics are excluded, because the other store's offsets for them are stale.
+ */
 export function missingOffsets(
   partitions: readonly TopicPartition[],
   positions: StoredPositions,

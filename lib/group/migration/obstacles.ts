@@ -4,9 +4,16 @@ import type { CoordinatedGroup, CoordinatedMember } from './KafkaGroup';
 import type { RegisteredMember } from './MigrationNodes';
 import type { Store } from './phases';
 
-/* What keeps a group from switching, until a person changes it. Commands refuse for these reasons, and members call off. */
+/**
+ * Finds the problems that block a switch to the coordinator until an operator fixes them. Commands refuse to start the
+ * switch for these reasons, and members cancel it.
+ */
 
-/** @param home - the store that all of them must use */
+/**
+ * Returns a message for each problem with the members that are registered in ZooKeeper.
+ *
+ * @param home - the offset store that all members must be configured to use
+ */
 export function obstaclesAmong(members: readonly RegisteredMember[], home: Store): string[] {
   const unready = members.filter(({ readiness }) => readiness === null);
   const names = shortList(unready.map(({ consumerId }) => excerpt(consumerId)));

@@ -5,7 +5,10 @@ import type { DriverParts } from '../Driver';
 import type { ZookeeperHooks } from '../zookeeper/ZKRebalanceListener';
 import { RolledBackOffsets } from './RolledBackOffsets';
 
-/** The hooks of a member with `group.membership=zookeeper`, whose group may be migrating or have migrated. */
+/**
+ * Returns the hooks for a member with `group.membership=zookeeper`. They protect the member in case its group is
+ * migrating or has migrated.
+ */
 export function ordinaryHooks(parts: DriverParts): ZookeeperHooks {
   const { cluster } = parts;
   const { config, signal } = parts.runs.context;
@@ -13,7 +16,8 @@ export function ordinaryHooks(parts: DriverParts): ZookeeperHooks {
   return {
     beforeRegistering: async (session) => {
       if (config['bootstrap.servers'] === undefined) return;
-      // `Cluster` itself follows the id that brokers have left in ZooKeeper.
+      // Check only the cluster id that a migration has stored. `Cluster` already checks the id that brokers store in
+      // ZooKeeper.
       const path = new GroupPaths(config['group.id']).migrationCluster;
       const id = await clusterIdAt(session, path);
       if (id !== null) await cluster.tieTo({ id, path }, signal);

@@ -13,17 +13,21 @@ import { blocked } from './phases';
 
 interface Caller extends OffsetCopiesOptions {
   readonly group: string;
-  /** Whether it has been reading through the coordinator. */
+  /** True if the caller has been consuming through the coordinator. */
   readonly hasMoved?: boolean;
-  /** Whether it has seen the state in this ZooKeeper. */
+  /** True if the caller has seen a migration state in this ZooKeeper before. */
   readonly hasSeenState?: boolean;
-  /** Whether Kafka's offsets shall count, whatever old members have done since the migration was finished. */
+  /**
+   * True if Kafka's offsets are to be used even if old members have consumed through ZooKeeper since the migration
+   * finished.
+   */
   readonly isFinishing?: boolean;
 }
 
 /**
- * ZooKeeper has no state before a migration, after it, and under a wrong chroot. A wrong guess would skip or repeat
- * messages, or have two groups read at once. So this rejects with MIGRATION_BLOCKED unless both sides agree.
+ * Determines the phase if ZooKeeper has no migration state, which happens before a migration, after it, and with a
+ * wrong chroot. A wrong guess could skip or repeat messages, or let two groups consume at once. So this rejects with
+ * MIGRATION_BLOCKED unless the data in ZooKeeper and in Kafka agree.
  */
 export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | 'finished'> {
   const {
@@ -47,10 +51,11 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
   try {
     [offsets, described] = await Promise.all([kafka.offsets(), kafka.describe()]);
   } catch (error) {
-    // A client that the brokers refuse has not moved. And a group in ZooKeeper must not depend on them.
+    // Assume that the group is in ZooKeeper if the brokers refuse this client, which then cannot have migrated. Do the
+    // same if the group has data in ZooKeeper, because such a group must not depend on the coordinator.
     const isRefused = ConnectorError.is(error) && kindOfFailure(error) === 'permanent';
     if (!hasMoved && (isRefused || isInZookeeper)) return 'zookeeper';
-    // The only bootstrap server may have just started. It names the others for the next try.
+    // The only bootstrap server may have just started. Fetch its metadata, so that the retry can ask the other brokers.
     if (cluster.brokers.advertised.length === 0)
       await cluster.refresh('all', { signal }).catch(() => undefined);
     throw error;
@@ -78,7 +83,7 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
   );
 }
 
-/** The partitions that have been read further through ZooKeeper than these offsets in Kafka show. */
+/** Returns the partitions whose offset in ZooKeeper is higher than their offset in Kafka. */
 export async function aheadInZookeeper(
   nodes: MigrationNodes,
   inKafka: readonly (TopicPartition & { readonly offset: number })[],

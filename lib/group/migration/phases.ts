@@ -1,25 +1,28 @@
 import { ConnectorError } from '../../common/errors';
 import type { MigrationPhase } from '../../common/events';
 
-/** Where offsets are stored. With `both`, the larger one counts (`dual.commit.enabled`). */
+/** Where offsets are stored. With `both` (`dual.commit.enabled`), the larger of the two offsets is used. */
 export type Store = 'zookeeper' | 'kafka' | 'both';
 
 export type GroupSide = 'zookeeper' | 'coordinator';
 
-/** The content of the node `migration`. `Steward` says how it changes. */
+/** The content of the group's `migration` znode. `Steward` describes how it changes. */
 export interface MigrationState {
   readonly phase: MigrationPhase;
-  /** Where the group shall be. Commands change this, and the members do the rest. */
+  /** Where the group should end up. Commands only change this field, and the members then carry out the migration. */
   readonly goal: GroupSide;
-  /** The store whose offsets are valid. */
+  /** The store that currently has the valid offsets. */
   readonly store: Store;
   /** The store that the members' settings select while the group is in ZooKeeper. */
   readonly home: Store;
-  /** Why the last goal was given up, until there is a new one. */
+  /** Why the last switch or return was cancelled. Null if it was not, or once a new goal is set. */
   readonly calledOff: string | null;
 }
 
-/** What a member does on each side: it reads, it is a member that waits, or it stays away. */
+/**
+ * What a member does in the ZooKeeper group and in the coordinator group during each phase. It consumes (`reads`), is
+ * an idle member (`waits`), or stays out of that group (no entry).
+ */
 export const ROLES: Readonly<Record<MigrationPhase, Partial<Record<GroupSide, 'reads' | 'waits'>>>> = {
   zookeeper: { zookeeper: 'reads' },
   preparing: { zookeeper: 'waits' },
@@ -35,12 +38,15 @@ export const ROLES: Readonly<Record<MigrationPhase, Partial<Record<GroupSide, 'r
 
 export const SIDES: readonly GroupSide[] = ['zookeeper', 'coordinator'];
 
-/** Null if the whole group pauses, or the phase is unknown. */
+/**
+ * Returns the kind of group through which members consume in this phase. Returns null if the whole group is paused, or
+ * the phase is unknown.
+ */
 export function readsThrough(phase: MigrationPhase | null | undefined): GroupSide | null {
   return SIDES.find((side) => phase != null && ROLES[phase][side] === 'reads') ?? null;
 }
 
-/** An error that only a person can correct. */
+/** Creates the error for a problem that blocks the migration until an operator fixes it. */
 export function blocked(text: string): ConnectorError {
   return new ConnectorError('MIGRATION_BLOCKED', text);
 }

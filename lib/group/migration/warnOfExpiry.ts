@@ -5,19 +5,19 @@ import { excerpt } from '../../common/excerpt';
 import type { Context } from '../../config/Context';
 import { hasGroupExpiry, KafkaGroup } from './KafkaGroup';
 
-/** Enough for a coordinator that is being elected. */
+/** How many times the check is tried. This is enough to outlast the election of a coordinator. */
 const MAX_TRIES = 3;
 const PAUSE_MS = 10_000;
 
 /**
- * Warns if this connector stores offsets in Kafka without being a member at the coordinator, under an id that once had such
- * members. Its commits then do not keep the offsets from expiring. Never rejects: the connector works without the answer.
+ * Warns if this connector commits to Kafka without joining at the coordinator, under a group id that once had members
+ * there. Kafka then expires the offsets despite the connector's commits. Never rejects, because the check is optional.
  */
 export async function warnOfExpiry(context: Context, cluster: Cluster): Promise<void> {
   const { config, logger, signal } = context;
   const group = config['group.id'];
   const { versions } = cluster.metadata;
-  // A migration has its own warning, with another remedy.
+  // Skip migrating members, which get a separate warning with different advice.
   const isOutside = config['group.membership'] === 'zookeeper' || config['group.membership'] === 'none';
   if (!isOutside || group === '' || config['offsets.storage'] !== 'kafka') return;
   if (versions && !hasGroupExpiry(versions)) return;

@@ -5,22 +5,22 @@ import type { Context } from '../../config/Context';
 import { KafkaOffsetStore } from '../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../offsets/OffsetStore';
 
-/** How a connector without a group reaches its cluster and its offsets. */
+/** Gives a connector without a group (`group.membership=none`) access to its cluster and its offset store. */
 export interface StandaloneAccess {
   readonly sessionState: SessionState | null;
   readonly lastHeartbeatMs: number | null;
   /** How long `createMessageStreams` tries to connect. */
   readonly connectLimitMs: number;
-  /** Those of `group.id`. It connects at its first use. */
+  /** The offset store for `group.id`. It connects on first use. */
   readonly offsets: OffsetStore;
-  /** Does nothing if it is connected. */
+  /** Connects to the servers, unless it is already connected. */
   connect(): Promise<void>;
   topicRecreated?(topic: string): void;
-  /** Never rejects. */
+  /** Closes the connections. Never rejects. */
   close(): Promise<void>;
 }
 
-/** Through `bootstrap.servers` alone. There is no session that could be lost. */
+/** Accesses the cluster through `bootstrap.servers` only, so there is no session that could be lost. */
 export class BrokerAccess implements StandaloneAccess {
   sessionState: 'connected' | null = null;
   readonly lastHeartbeatMs = null;
@@ -34,7 +34,7 @@ export class BrokerAccess implements StandaloneAccess {
     this.#context = context;
     this.#cluster = cluster;
     this.connectLimitMs = config['socket.timeout.ms'];
-    // Commits have no generation, so the coordinator refuses them while the group has members.
+    // These commits have no generation, so the coordinator refuses them while the group has members.
     this.offsets = new KafkaOffsetStore(context, { group: config['group.id'], cluster, isValid: () => true });
   }
 

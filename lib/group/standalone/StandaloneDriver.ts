@@ -12,24 +12,24 @@ import { UnstoredPositions } from './UnstoredPositions';
 import { WantedPartitions } from './WantedPartitions';
 import { ZookeeperAccess } from './ZookeeperAccess';
 
-/** Nobody can take the partitions away. */
+/** A lease that never expires, because without a group nobody can take the partitions away. */
 const ENDLESS_LEASE: Lease = { endsAtMs: Infinity, isValid: true, whenValid: () => undefined };
 const ENDLESS_OWNERSHIP: OwnershipToken = { watched: Symbol('standalone'), othersInTopic: null };
 
 /**
- * Reads partitions without joining a group (`group.membership=none`). A rebalance starts the partitions that have
- * appeared, and releases those that are gone. The others keep running, in the same streams.
+ * Consumes partitions without joining a group (`group.membership=none`). A rebalance starts new partitions, and
+ * releases those that no longer exist or are no longer wanted. All other partitions keep running in the same streams.
  */
 export class StandaloneDriver implements Driver {
-  /** Its rebalance listener is called as in an eager member. */
+  /** False, so that the rebalance listener is called as it is for a member with eager rebalancing. */
   readonly isCooperative = false;
   readonly leaveLimitMs = 0;
   readonly #parts: DriverParts;
   readonly #access: StandaloneAccess;
   readonly #wanted: WantedPartitions;
-  /** Null if there is a `group.id` to store positions under. */
+  /** The in-memory replacement for the offset store. Null if there is a `group.id` to commit offsets under. */
   readonly #unstored: UnstoredPositions | null;
-  /** Aborted when the cluster of the current attempt is replaced. */
+  /** Aborted if the cluster is replaced during the current rebalance attempt. */
   #clusterEnds = new AbortController();
 
   constructor({ config }: Context, parts: DriverParts) {

@@ -7,26 +7,27 @@ import type { OffsetStore, StoredPositions } from '../../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../../stream/partition/PartitionTopicInfo';
 
 /**
- * Takes the place of the offset store if there is no `group.id`. It only remembers where released partitions were: a
- * topic may only seem deleted, for example to a filter while the permission to describe it is missing.
+ * Replaces the offset store if there is no `group.id`. It only remembers the positions of released partitions, in case
+ * they come back. A topic may merely seem deleted, for example to a filter while the Describe permission is missing.
  */
 export class UnstoredPositions implements OffsetStore {
   readonly forgets = false;
-  /** By {@link keyOf}. */
+  /** The positions of released partitions, by {@link keyOf}. */
   readonly #positions = new Map<string, StoredPosition>();
 
   keep(released: readonly PartitionTopicInfo[]): void {
     for (const [key, { topic }] of this.#positions) if (topic?.isGone === true) this.#positions.delete(key);
     for (const partition of released) {
       const { processedOffset: nextOffset, history } = partition.reader;
-      // Only its id tells a topic that returns from a new one, whose first messages would be skipped.
+      // Keep the position only if the topic has an id. Otherwise a recreated topic could not be recognised, and its
+      // first messages would be skipped.
       if (nextOffset === null || history.topic?.id == null) continue;
       const leaderEpoch = history.epochBefore(nextOffset);
       this.#positions.set(keyOf(partition), { nextOffset, leaderEpoch, topic: history.topic });
     }
   }
 
-  /** These partitions are being read again. */
+  /** Drops the remembered positions of partitions that are being consumed again. */
   forget(partitions: readonly TopicPartition[]): void {
     for (const at of partitions) this.#positions.delete(keyOf(at));
   }
@@ -42,7 +43,7 @@ export class UnstoredPositions implements OffsetStore {
   }
 
   close(): void {
-    // It has no connections.
+    // There are no connections to close.
   }
 }
 

@@ -18,7 +18,10 @@ export interface WantedPartitionsOptions {
 
 /** Finds the existing partitions that a connector without a group wants to read. */
 export class WantedPartitions {
-  /** Both as of the last call of `find`. The partitions are selected ones of topics that exist. */
+  /**
+   * The requested topics that did not exist at the last call of `find`. `absentPartitions` lists the requested
+   * partitions that were missing from existing topics.
+   */
   absentTopics: readonly string[] = [];
   absentPartitions: readonly TopicPartition[] = [];
   readonly #context: Context;
@@ -30,7 +33,11 @@ export class WantedPartitions {
     this.#options = options;
   }
 
-  /** @param held - the partitions that are being read. They stay if the brokers refuse to describe their topic. */
+  /**
+   * Returns the existing partitions that the connector should consume.
+   *
+   * @param held - the partitions being consumed now. They are kept if the brokers refuse to describe their topic.
+   */
   async find(held: readonly TopicPartition[]): Promise<TopicPartition[]> {
     const { logger, signal } = this.#context;
     const { current, selected: listed } = this.#options.subscription;

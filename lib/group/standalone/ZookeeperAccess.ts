@@ -17,14 +17,14 @@ export interface ZookeeperAccessOptions {
   readonly trigger: (trigger: RebalanceTrigger) => void;
 }
 
-/** A session that is ready for use. */
+/** A ZooKeeper session that is ready for use, with its offset store. */
 interface Connected extends SessionOffsets {
   readonly session: ZookeeperSession;
 }
 
 /**
- * Through `zookeeper.connect`. The sessions own no nodes, so the loss of one does not stop delivery: the next one takes
- * over the look-ups and the commits.
+ * Accesses the cluster through `zookeeper.connect`. The session owns no znodes, so losing it does not stop delivery. A
+ * new session takes over the look-ups and commits.
  */
 export class ZookeeperAccess implements StandaloneAccess {
   readonly connectLimitMs: number;
@@ -32,9 +32,9 @@ export class ZookeeperAccess implements StandaloneAccess {
   readonly #context: Context;
   readonly #options: ZookeeperAccessOptions;
   #connected: Connected | null = null;
-  /** The last opened session, until the next one or `close` ends it. */
+  /** The most recently opened session. It is kept until a new session or `close` ends it. */
   #session: ZookeeperSession | null = null;
-  /** The last session whose loss was reported. */
+  /** The last session for which `session:lost` was emitted, so that the event is not emitted twice. */
   #lostSession: ZookeeperSession | null = null;
 
   constructor(context: Context, options: ZookeeperAccessOptions) {
@@ -106,7 +106,7 @@ export class ZookeeperAccess implements StandaloneAccess {
   #disconnect(): void {
     const connected = this.#connected;
     this.#connected = null;
-    // If the process was stopped, this may come before the session's own timer has fired.
+    // Report the loss here too. If the process was suspended, this code may run before the session's own timer fires.
     if (connected?.session.state === 'lost') this.#report('lost', connected.session);
     connected?.store.close();
   }
@@ -123,7 +123,10 @@ export class ZookeeperAccess implements StandaloneAccess {
   }
 }
 
-/** A coordinator protects the offsets of a running group from outsiders. In ZooKeeper, only the writer can. */
+/**
+ * Throws if the group has members in ZooKeeper. A coordinator protects a running group's offsets from outside commits,
+ * but ZooKeeper does not, so the writer has to check.
+ */
 async function assertNoMembers(session: ZookeeperSession, group: string): Promise<void> {
   const path = new GroupPaths(group).ids;
   const members = (await session.children(path)) ?? [];

@@ -8,10 +8,10 @@ import type { TopicFilter } from '../../topicFilter/TopicFilter';
 import { isLegalTopicName } from '../../zookeeper/paths';
 
 /**
- * Checks the option `partitions`. Returns each partition once, or null if the option is not given.
+ * Validates the option `partitions`. Returns the partitions without duplicates, or null if the option is not given.
  *
- * @param topics - those that have streams: by name, or by a filter
- * @throws ConnectorError CONFIG_INVALID with all problems
+ * @param topics - the topic names or the topic filter that the streams are created for
+ * @throws ConnectorError CONFIG_INVALID, listing all problems
  */
 export function selectedPartitions(
   given: Iterable<TopicPartition> | undefined,

@@ -8,31 +8,31 @@ import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { Registration, Subscription } from '../subscription';
 import { decodeRegistration, encodeRegistration } from './registration';
 
-/** How often to check whether the node of an earlier session is gone. */
+/** How often to retry the registration while its znode still belongs to an earlier session. */
 const ID_RETRY_MS = 200;
 
 /**
- * ZooKeeper may keep a session for this long after its timeout, or for another timeout if that is longer: it expires
- * sessions once a tick (3 s unless `tickTime` is set), and a follower may report activity up to half a tick late.
+ * The minimum time to wait for an old session to expire, beyond its timeout. ZooKeeper expires sessions only once per
+ * tick (3 s unless `tickTime` is set), and a follower may report activity up to half a tick late.
  */
 const MIN_DELAY_MS = 5_000;
 
 /** The `ephemeralOwner` of a persistent node. */
 export const NO_SESSION = '0x0';
 
-/** A registered member. */
+/** A member's registration in ZooKeeper, with the time and zxid of its creation. */
 export interface RegisteredMember extends Registration, Creation {
-  /** False for a persistent node, which belongs to no process. */
+  /** False if the registration is a persistent znode, which belongs to no running process. */
   readonly isLive: boolean;
 }
 
-/** The members of the group: `/consumers/[group]/ids`. */
+/** Reads and writes the registrations of the group's members, below `/consumers/[group]/ids`. */
 export class ConsumerRegistry {
   readonly #session: ZookeeperSession;
   readonly #paths: GroupPaths;
   readonly #consumerId: string;
   readonly #logger: Logger;
-  /** What the registration of this member says. */
+  /** The subscription in this member's registration, or null if it is unknown or not written yet. */
   #registered: Subscription | null = null;
 
   constructor(session: ZookeeperSession, paths: GroupPaths, consumerId: string, logger: Logger) {
@@ -43,9 +43,9 @@ export class ConsumerRegistry {
   }
 
   /**
-   * Registers this member. The node is created with all its data in one request, because an empty registration would
-   * fail the rebalance of every member. After a crash the node of the previous session remains until ZooKeeper expires
-   * that session, so this waits for that long.
+   * Registers this member. The znode is created with its data in one request, because an empty registration would fail
+   * every member's rebalance. After a crash, the previous session's znode remains until ZooKeeper expires that session,
+   * so this method waits for that.
    */
   async register(subscription: Subscription, signal: AbortSignal): Promise<void> {
     const path = this.#paths.id(this.#consumerId);
@@ -60,7 +60,7 @@ export class ConsumerRegistry {
       }
       return sessionId;
     };
-    // With one more pause, the last attempt comes after the limit.
+    // Add one retry interval, so that the last attempt happens after the limit has passed.
     const owner = await retry(new Deadline(limitMs + ID_RETRY_MS, signal), attempt, {
       pauseMs: (sessionId) => (sessionId === id ? null : ID_RETRY_MS),
     }).catch((error: unknown) => {
@@ -81,7 +81,7 @@ export class ConsumerRegistry {
     this.#session.setHeartbeatPath(path);
   }
 
-  /** Returns the session that has the node afterwards, if any. */
+  /** Tries to create the registration. Returns the id of the session that owns the znode afterwards, if it exists. */
   async #create(path: string, subscription: Subscription): Promise<string | undefined> {
     const data = encodeRegistration({ ...subscription, timestampMs: Date.now() });
     if ((await this.#session.createWithParents(path, data, 'ephemeral')) !== 'created')
@@ -91,18 +91,22 @@ export class ConsumerRegistry {
   }
 
   /**
-   * Changes the registration, unless it is up to date or missing. Members watch only the list of ids, so the node is deleted
-   * and created again. That is one transaction, or they would assign this member's partitions without it.
+   * Updates the subscription in this member's registration, unless it is up to date or the znode is missing. Members
+   * watch only the list of ids, so the znode is deleted and recreated. Both happen in one transaction, so that no
+   * member computes an assignment without this one.
    */
   async update(subscription: Subscription): Promise<void> {
     if (subscription === this.#registered) return;
-    this.#registered = null; // unknown if the request fails
+    // If the request fails, the content of the registration is unknown.
+    this.#registered = null;
     const data = encodeRegistration({ ...subscription, timestampMs: Date.now() });
     if ((await this.#session.recreate(this.#paths.id(this.#consumerId), data)) === 'recreated')
       this.#registered = subscription;
   }
 
-  /** The registrations of all members. Sets a watch for changes. A member that has just left is not included. */
+  /**
+   * Returns the registrations of all members, and sets a watch for changes. A member that leaves meanwhile is omitted.
+   */
   async members(): Promise<Map<string, RegisteredMember>> {
     const ids = (await this.#session.children(this.#paths.ids, { watch: true })) ?? [];
     const registrations = await inParallel(ids, async (id) => {

@@ -22,15 +22,18 @@ import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
 import { PartitionOwnership, type AssignedPartition } from './PartitionOwnership';
 import { tooManyOwnerNodes } from './tooManyOwnerNodes';
 
-/** Callbacks of a member. */
+/** The callbacks through which a `GroupMember` reports changes in ZooKeeper. */
 export interface GroupMemberEvents {
   membersChanged(): void;
   topicChanged(): void;
-  /** A conflicting owner node is gone. */
+  /** Called when another member's owner znode, which blocked our claim, has been deleted. */
   conflictGone(): void;
-  /** The owner node of a cooperative member was deleted or changed by somebody else. */
+  /**
+   * Called when someone else has deleted or changed an owner znode of this member. Only cooperative members watch for
+   * this.
+   */
   ownerNodeLost(at: TopicPartition): void;
-  /** The session has been opened (`connected`), or its state has changed. */
+  /** Called when the session has been opened (`connected`), and whenever its state changes. */
   stateChanged(state: SessionState, session: ZookeeperSession): void;
 }
 
@@ -43,49 +46,56 @@ export interface GroupMemberOptions {
   /** How many owner nodes this member has created in all its sessions, by topic. */
   readonly ownerNodesCreated: Map<string, number>;
   readonly onChange: GroupMemberEvents;
-  /** Called in each session. If it rejects, the member does not register. */
+  /** Called in each new session before the member registers. If it rejects, the member does not register. */
   readonly beforeRegistering: (session: ZookeeperSession) => Promise<void>;
 }
 
-/** The assignment that results from one reading of ZooKeeper. */
+/** A partition assignment, computed from one snapshot of the group in ZooKeeper. */
 export interface Plan {
-  /** The partitions of this member, ordered by topic and partition. */
+  /** The partitions assigned to this member, ordered by topic and partition. */
   readonly mine: readonly AssignedPartition[];
-  /** Partitions of internal topics that this member claims, because the others expect that, but does not consume. */
+  /**
+   * Partitions of internal topics that this member claims but does not consume. The other members expect it to claim
+   * them.
+   */
   readonly unread: readonly AssignedPartition[];
-  /** The whole assignment, for the topics that were read, without those internal ones. */
+  /**
+   * The assignment of all members, for the topics that were evaluated. Internal topics that nobody consumes are left
+   * out.
+   */
   readonly assignment: Assignment;
-  /** The input of the assignment. */
+  /** The topics, partitions and subscribers from which the assignment was computed. */
   readonly topics: readonly TopicToAssign[];
   readonly members: ReadonlyMap<string, RegisteredMember>;
   /**
-   * The partitions and threads of this member's topics as a string, to detect changes. The rest of the group matters
-   * only if it changes `mine`: a member that restarts in a loop must not stop the readers of other topics.
+   * The partitions and subscribed threads of this member's topics, serialised to detect changes. Other topics are left
+   * out, so that a member that keeps restarting does not interrupt the consumers of other topics. They matter only if
+   * they change `mine`.
    */
   readonly inputs: string;
   /**
-   * This member's registration was missing, so it has registered again. The others have assigned its partitions without
-   * it.
+   * True if this member's registration was missing and had to be recreated. The other members have then divided the
+   * partitions without it.
    */
   readonly wasMissing: boolean;
 }
 
 /**
- * This member of the group within one ZooKeeper session: what it reads and what it claims. A new session needs a new
- * instance.
+ * This member of a ZooKeeper group during one session. It registers, computes assignments, and holds the owner znodes.
+ * Each new session needs a new instance.
  */
 export class GroupMember {
   readonly session: ZookeeperSession;
   readonly cluster: Cluster;
   readonly ownership: PartitionOwnership;
   readonly offsets: SessionOffsets;
-  /** As of the last plan. */
+  /** The topics subscribed to by name that did not exist at the last call of `plan`. */
   absentTopics: readonly string[] = [];
   readonly #context: Context;
   readonly #options: GroupMemberOptions;
   readonly #paths: GroupPaths;
   readonly #registry: ConsumerRegistry;
-  /** Topics that no filter selects. */
+  /** The internal topics that filters never select. */
   readonly #excluded: readonly string[];
   #lastPlan: Pick<Plan, 'assignment' | 'members'> | null = null;
   #hasWarnedOfOwnerNodes = false;
@@ -111,10 +121,10 @@ export class GroupMember {
   }
 
   /**
-   * Opens a session and registers in it. The caller must close the session, which `stateChanged` reports, even if this
-   * rejects.
+   * Opens a session and registers the member. The session is passed to `stateChanged`, and the caller must close it
+   * even if this method rejects.
    *
-   * @param last - the previous session of this member, whose nodes may still exist
+   * @param last - the previous session of this member, whose znodes may still exist
    */
   static async join(
     context: Context,
@@ -138,7 +148,8 @@ export class GroupMember {
     try {
       await member.cluster.useSession(session, signal);
       await member.cluster.watchForKraft();
-      // A member that no broker accepts would only take partitions away from the others.
+      // Check broker access before registering. A member that cannot fetch would only take partitions away from the
+      // others.
       await assertServed(member.cluster, context);
       await options.beforeRegistering(session);
       await member.#registry.register(options.subscription.current, signal);
@@ -196,7 +207,7 @@ export class GroupMember {
     };
   }
 
-  /** Whether each partition of this member's topics has an owner node, whoever it names. */
+  /** Returns true if every partition of this member's topics has an owner znode, no matter whose. */
   async areAllOwned({ topics }: Plan): Promise<boolean> {
     const results = await inParallel(
       topicsOf(this.#options.consumerId, topics),
@@ -208,7 +219,10 @@ export class GroupMember {
     return results.every(Boolean);
   }
 
-  /** The partitions that the last plan gives to others, but that no live member has claimed. One request per shared topic. */
+  /**
+   * Returns the partitions that the latest plan assigns to other members, but that no live member has claimed. Costs
+   * one request per topic that is shared with other members.
+   */
   async unowned(): Promise<TopicPartition[]> {
     if (this.#lastPlan === null) return [];
     const { assignment, members } = this.#lastPlan;
@@ -228,8 +242,8 @@ export class GroupMember {
   }
 
   /**
-   * With `range` each topic is assigned independently, so only this member's topics matter. With `roundrobin` all
-   * topics of the group do.
+   * Returns the topics that the assignor needs. `range` assigns each topic independently, so it needs only this
+   * member's topics. `roundrobin` needs all topics of the group.
    */
   async #topicsToAssign(group: GroupSubscriptions, subscription: Subscription): Promise<Set<string>> {
     const { config, signal } = this.#context;
@@ -243,15 +257,19 @@ export class GroupMember {
   }
 
   /**
-   * Older members do not know all internal topics, so the assignment has to include the others. If a member subscribes to
-   * one by name, it gets only a share of it, and the rest must be read, too.
+   * Returns true for an internal topic that is assigned but must not be consumed. Such topics are assigned because
+   * older members do not know that they are internal. If any member subscribes to the topic by name, it is consumed
+   * after all, because that member gets only some of its partitions.
    */
   #isUnread(topic: string, group: GroupSubscriptions): boolean {
     const isExcluding = this.#context.config['exclude.internal.topics'];
     return isExcluding && isInternalTopic(topic, this.cluster.metadata) && !group.isNamed(topic);
   }
 
-  /** A topic that the brokers refuse to describe is left out, so that it does not block the others. */
+  /**
+   * Returns the partition ids of each topic. A topic that the brokers refuse to describe is omitted, so that it does
+   * not block the other topics.
+   */
   async #partitionsOf(topics: Iterable<string>): Promise<Map<string, readonly number[]>> {
     const { logger, signal } = this.#context;
     const partitions = new Map<string, readonly number[]>();
@@ -289,7 +307,10 @@ function topicsOf(consumerId: string, topics: readonly TopicToAssign[]): TopicTo
   return topics.filter(({ subscribers }) => isAmong(subscribers));
 }
 
-/** Topics with the same subscribers share one list of threads. It may be long, so it is written only once. */
+/**
+ * Serialises the assignor's input for comparison. Topics with the same subscribers share one list of threads, which may
+ * be long and is written only once.
+ */
 function comparable(topics: readonly TopicToAssign[]): string {
   const byThreads = groupBy(topics.toSorted(byTopic), ({ subscribers }) => subscribers);
   const entries = Array.from(byThreads, ([subscribers, sharing]) => [

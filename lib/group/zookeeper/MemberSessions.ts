@@ -5,22 +5,23 @@ import { GroupMember, type GroupMemberEvents, type GroupMemberOptions } from './
 
 export interface MemberSessionsOptions extends Omit<GroupMemberOptions, 'onChange'> {
   readonly onChange: Omit<GroupMemberEvents, 'stateChanged'> & {
-    /** Other members may own our partitions by now. */
+    /** Called when the session is lost, so other members may own our partitions by now. */
     sessionLost(): void;
   };
 }
 
 /**
- * This member over all its ZooKeeper sessions. There is one session at a time, and `renew` replaces it when it is over.
+ * Manages this member's successive ZooKeeper sessions. There is one session at a time, and `renew` replaces it after it
+ * ends.
  */
 export class MemberSessions {
   readonly #context: Context;
   readonly #options: MemberSessionsOptions;
-  /** Null before the first session, and after the end of a session until the next one is registered. */
+  /** The member in the current session. Null until it has registered, and again while a new session is being opened. */
   #member: GroupMember | null = null;
-  /** The last opened session. It may outlive its member, until the next session or `close` ends it. */
+  /** The most recently opened session. It may outlive `#member`, and is kept until a new session or `close` ends it. */
   #session: ZookeeperSession | null = null;
-  /** The last session whose loss was reported. */
+  /** The last session for which `session:lost` was emitted, so that the event is not emitted twice. */
   #lostSession: ZookeeperSession | null = null;
 
   constructor(context: Context, options: MemberSessionsOptions) {
@@ -36,13 +37,13 @@ export class MemberSessions {
     return this.#session?.lease.renewedAtMs ?? null;
   }
 
-  /** The member, if its session may be alive. */
+  /** The member in the current session, or null if there is no session or it has ended. */
   get current(): GroupMember | null {
     const state = this.sessionState;
     return state === 'connected' || state === 'suspended' ? this.#member : null;
   }
 
-  /** Opens a new session, ends the previous one if necessary, and registers. There is no member if this rejects. */
+  /** Opens a new session, ends the previous one if necessary, and registers. If this rejects, `current` is null. */
   async renew(): Promise<GroupMember> {
     this.#giveUpMember();
     const { events } = this.#context;
@@ -59,7 +60,7 @@ export class MemberSessions {
     return (this.#member = await GroupMember.join(this.#context, options, this.#session));
   }
 
-  /** Never rejects. */
+  /** Closes the session. Never rejects. */
   async close(): Promise<void> {
     this.#giveUpMember();
     await this.#session?.close();
@@ -68,7 +69,7 @@ export class MemberSessions {
   #giveUpMember(): void {
     const member = this.#member;
     this.#member = null;
-    // If the process was stopped, this check may come before the session's own timer has fired.
+    // Report the loss here too. If the process was suspended, this code may run before the session's own timer fires.
     if (member?.session.state === 'lost') this.#lost(member.session);
     member?.offsets.store.close();
   }

@@ -11,25 +11,26 @@ import { oncePerList, type TopicToAssign } from '../Assignor';
 import { consumerOfThread } from '../consumerId';
 import type { GroupMember, Plan } from './GroupMember';
 
-/** The clocks of producers may be this far behind ZooKeeper's. */
+/** How far the clocks of producers are allowed to lag behind ZooKeeper's clock. */
 const CLOCK_MARGIN_MS = 300_000;
 
-/** The oldest registrations that this member has seen subscribe to a topic. */
+/** The oldest known registrations that subscribe to a topic: this member's (`own`), and any member's (`first`). */
 interface Readers {
   readonly own: Creation;
   readonly first: Creation;
 }
 
 /**
- * What ZooKeeper shows about the age of partitions. A group has read a topic since the oldest registration that subscribes to it, or
- * since it first stored an offset for it. Transaction ids show whether the node of a partition is newer. Brokers in KRaft mode
- * create no such nodes, so only the time is left to compare. One instance lasts for all sessions.
+ * Uses znode creation order to find out whether a partition was added after the group began to consume its topic. The
+ * group began with its oldest registration for the topic, or with its first committed offset. The zxids show whether
+ * the partition's znode is newer than that. In KRaft mode partitions have no znodes, so timestamps are compared
+ * instead. One instance serves all sessions.
  */
 export class NodeAges {
   readonly #context: Context;
   readonly #consumerId: string;
   readonly #paths: GroupPaths;
-  /** By topic. */
+  /** The oldest known registrations for each topic. */
   #readers: ReadonlyMap<string, Readers> = new Map();
 
   constructor(context: Context, consumerId: string) {
@@ -38,7 +39,7 @@ export class NodeAges {
     this.#paths = new GroupPaths(context.config['group.id']);
   }
 
-  /** By {@link keyOf}. */
+  /** Returns what ZooKeeper shows about the age of each partition, by {@link keyOf}. */
   async evidenceFor(
     partitions: readonly TopicPartition[],
     plan: Plan,
@@ -59,11 +60,12 @@ export class NodeAges {
       const stored = await this.#firstCommit(topic, first, member);
       const since = earlierOf(first, stored ?? first);
       const hasCommitted = isBefore(stored, own) || isBefore(anyOffsets, own);
-      // With a margin for registrations, the second member of a new group would read old messages.
+      // Apply the clock margin only to a commit's time. If it applied to a registration too, the second member of a new
+      // group would consume old messages.
       const readSinceMs = since.createdMs - (since === first ? 0 : CLOCK_MARGIN_MS);
       for (const key of asked.map(keyOf)) {
         const made = createdBy?.get(key);
-        // A partition that has never had a leader has no messages yet.
+        // A partition without a znode has never had a leader, so it has no messages yet and counts as added.
         const isAdded = made === null || (made !== undefined && made > since.createdBy);
         const needsTime = createdBy === null && isBefore(since, own);
         evidence.set(key, { isAdded, hasCommitted, ...(needsTime && { readSinceMs }) });
@@ -72,7 +74,10 @@ export class NodeAges {
     return evidence;
   }
 
-  /** The cluster was replaced, so earlier registrations say nothing about its topics. */
+  /**
+   * Forgets the known registrations. Called when the cluster was replaced, because they say nothing about the new
+   * topics.
+   */
   forget(): void {
     this.#readers = new Map();
   }
@@ -94,7 +99,10 @@ export class NodeAges {
     this.#readers = readers;
   }
 
-  /** Null if there has been none. Offsets that are only in Kafka count from the group's first claim of the topic. */
+  /**
+   * Returns when the group first committed an offset for the topic, or null if it never has. For offsets that are only
+   * in Kafka, the creation of the topic's `owners` znode stands in for that time.
+   */
   async #firstCommit(
     { topic, partitions }: TopicToAssign,
     firstReader: Creation,
@@ -104,7 +112,8 @@ export class NodeAges {
     const folder = await session.exists(this.#paths.offsetsOf(topic));
     if (folder !== null || config['offsets.storage'] !== 'kafka') return folder;
     const owners = await session.exists(this.#paths.ownersOf(topic));
-    // An earlier run has committed, even if Kafka has deleted those offsets since.
+    // With auto-commit, an `owners` znode older than all registrations shows that an earlier run has committed, even if
+    // Kafka has since deleted those offsets.
     if (config['auto.commit.enable'] && isBefore(owners, firstReader)) return owners;
     const all = partitions.map((partition) => ({ topic, partition }));
     return [...(await offsets.store.read(all, signal)).values()].some(isPosition) ? owners : null;

@@ -11,59 +11,68 @@ export interface AssignedPartition extends TopicPartition {
   readonly threadId: string;
 }
 
-/** An owner node of another member that prevented a claim. */
+/** Another member's owner znode, which has kept this member from claiming the partition. */
 export interface OwnershipConflict {
   readonly path: string;
-  /** The content of the node; null if it has disappeared in the meantime. */
+  /** The thread id stored in the znode, or null if the znode has disappeared in the meantime. */
   readonly owner: string | null;
 }
 
-/** An owner node of ours. */
+/** An owner znode that this session has created. */
 interface OwnNode extends AssignedPartition {
-  /** See {@link OwnershipToken}. */
+  /**
+   * Stays the same across claims if a watch shows that nobody else owned the partition in between; see
+   * {@link OwnershipToken}.
+   */
   readonly watched: symbol;
-  /** Whether nobody else has owned the partition since our earlier claim. */
+  /** True if no other member has owned the partition since our previous claim. */
   readonly isKept: boolean;
-  /** Whether a watch reports it if somebody else deletes or changes the node. */
+  /** True if we keep a watch on the znode, to notice if someone else deletes or changes it. */
   isGuarded: boolean;
-  /** The connection on which it was last checked while it was guarded. */
+  /** The number of the ZooKeeper connection on which the watched znode was last verified. */
   checkedOn?: number;
 }
 
-/** The part of a claim that has succeeded. */
+/** The result of a claim, which may have succeeded for only some of the partitions. */
 export interface ClaimResult {
-  /** By {@link keyOf}, for all partitions that are ours now. */
+  /** The ownership tokens of all partitions that this member now owns, by {@link keyOf}. */
   readonly tokens: ReadonlyMap<string, OwnershipToken>;
-  /** Why some are not. */
+  /** The error for the partitions that still have another owner, or null if all were claimed. */
   readonly conflict: ConnectorError | null;
 }
 
-/** An owner node that we have deleted, with a watch for the next owner. */
+/** An owner znode that we have deleted, and that we watch to see whether another member claims the partition. */
 interface FreeNode {
   readonly watched: symbol;
-  /** The connection on which the watch was set. A watch misses what happens while there is no connection. */
+  /** The number of the connection on which the watch was set. A watch misses changes that happen while disconnected. */
   readonly connection: number;
 }
 
-/** The content of the owner nodes with which a migration locks partitions. */
+/** The content of the owner znodes that a migration creates to lock partitions. */
 export const LOCK_OWNER = 'coordinator';
 
-/** The maximum number of conflicting nodes to watch. One that disappears is enough to try again. */
+/**
+ * The maximum number of conflicting owner znodes to watch. The deletion of any one of them is enough to trigger a
+ * retry.
+ */
 const MAX_WATCHED = 100;
 
 /**
- * The owner nodes of one session: `/consumers/[group]/owners/[topic]/[partition]`, ephemeral, with the thread id. A
- * node is ours only if its ephemeralOwner is this session. A node of an earlier session will disappear.
+ * Manages one session's owner znodes. Each is an ephemeral znode at `/consumers/[group]/owners/[topic]/[partition]`
+ * that contains the thread id. A znode is ours only if its ephemeralOwner is this session; those of an earlier session
+ * will disappear.
  *
- * A claim also reports whether others have owned a partition since an earlier claim (see {@link OwnershipToken}):
- * - A release leaves a watch on the deleted node, sent directly after the deletion. If the watch has not fired when we
- *   create the node again on the same connection, nobody has owned the partition. Our own create makes it fire, too, so
- *   events after that request was sent are ignored. A member that claims in this moment is gone again before our single
- *   request gets its response, so it cannot have read a message: it would have had to create the node, read the offset,
- *   fetch, and delete the node, each with a separate request.
- * - A watch is lost when the connection or session ends. Then we compare how many nodes others have ever created below
- *   the topic. If the number is unchanged, nobody else has claimed any of its partitions, for example because this
- *   member is alone in its group.
+ * A claim also reports whether another member has owned the partition since our previous claim (see
+ * {@link OwnershipToken}). There are two ways to tell:
+ *
+ * - A release sets a watch right after deleting the znode. If the watch has not fired when we recreate the znode on the
+ *   same connection, nobody else has owned the partition. Our own create fires the watch too, so events after that
+ *   request was sent are ignored. That is safe: another member that claims and releases within our one round trip
+ *   cannot have consumed a message, which takes separate requests to create the znode, read the offset, fetch, and
+ *   delete the znode.
+ * - If the watch was lost with its connection or session, we compare how many owner znodes other members have ever
+ *   created for the topic. If that number is unchanged, nobody else has claimed any of its partitions, for example
+ *   because this member is alone in its group.
  */
 export class PartitionOwnership {
   readonly #session: ZookeeperSession;
@@ -71,19 +80,22 @@ export class PartitionOwnership {
   /** How many owner nodes this member has created in all its sessions, by topic. */
   readonly #createdCounts: Map<string, number>;
   /**
-   * Nodes that are ours or may be, by path. If the response to a create was lost, the node counts as ours until it has
-   * been checked.
+   * The owner znodes that are or may be ours, by path. If the response to a create was lost, the znode counts as ours
+   * until it has been checked.
    */
   readonly #nodes = new Map<string, OwnNode>();
-  /** Deleted nodes whose watch has not fired yet, by path. */
+  /** The owner znodes that we have deleted and whose watch has not fired yet, by path. */
   readonly #free = new Map<string, FreeNode>();
-  /** Guarded nodes that we delete, with the connection on which their watches will report that. */
+  /**
+   * The paths of watched znodes that we are deleting ourselves, each with its connection number. The resulting watch
+   * event is ignored.
+   */
   readonly #deleting = new Map<string, number>();
   readonly #onLost: (at: TopicPartition) => void;
-  /** The conflicts of the last claim, until they are watched. */
+  /** The conflicts from the latest claim. `watchConflicts` clears them. */
   #conflicts: readonly OwnershipConflict[] = [];
 
-  /** @param onLost - called when a guarded node is no longer ours */
+  /** @param onLost - called when someone else has deleted or changed one of our watched owner znodes */
   constructor(
     session: ZookeeperSession,
     paths: GroupPaths,
@@ -97,10 +109,10 @@ export class PartitionOwnership {
   }
 
   /**
-   * Claims all partitions, each with a separate request, so that each conflict is found. If there is any conflict, the
-   * claim fails and everything it got is released again, so that it blocks no other member.
+   * Claims all the partitions or none. Each gets a separate request, so that every conflict is found. If there is a
+   * conflict, the claimed partitions are released again so that they block no other member, and this rejects.
    *
-   * @returns the tokens by {@link keyOf}
+   * @returns the ownership tokens, by {@link keyOf}
    */
   async claim(partitions: readonly AssignedPartition[]): Promise<ReadonlyMap<string, OwnershipToken>> {
     try {
@@ -108,17 +120,18 @@ export class PartitionOwnership {
       if (conflict !== null) throw conflict;
       return await this.#tokens();
     } catch (error) {
-      await this.release().catch(() => undefined); // what cannot be released now is released before the next claim
+      // If this release fails, the znodes are released before the next claim.
+      await this.release().catch(() => undefined);
       throw error;
     }
   }
 
   /**
-   * For a cooperative member: claims those of these partitions that are free, and keeps them. That blocks nobody, because
-   * each member releases what it should not have without waiting for others.
+   * Claims the partitions that have no owner, and keeps them even if others conflict. Cooperative members use this. It
+   * cannot deadlock, because each member releases partitions without waiting for other members.
    *
-   * The nodes are guarded, because they outlast rebalances: a Scala member whose session has expired deletes its former
-   * nodes by path, whoever has them by then.
+   * The znodes are watched, because they outlast rebalances, and a Scala consumer whose session has expired deletes its
+   * former znodes by path, no matter who owns them by then.
    */
   async claimFree(partitions: readonly AssignedPartition[]): Promise<ClaimResult> {
     const isHeld = ({ topic, partition }: TopicPartition): boolean =>
@@ -135,11 +148,11 @@ export class PartitionOwnership {
   }
 
   /**
-   * Deletes our owner nodes. Nodes that are gone, or belong to another session now, are left alone.
+   * Deletes our owner znodes. Znodes that no longer exist or now belong to another session are left alone.
    *
-   * @param matters - whether we need to know who owns the partition until our next claim; by default, only if we needed
-   *   to know it at the last release
-   * @param staying - their nodes are not deleted
+   * @param matters - returns true if we need to know whether another member owns the partition before our next claim.
+   *   Partitions that were watched for this after the previous release are watched again in any case.
+   * @param staying - the partitions whose znodes are kept
    */
   async release(
     matters: (at: TopicPartition) => boolean = () => false,
@@ -158,7 +171,7 @@ export class PartitionOwnership {
     });
   }
 
-  /** Whether exactly these partitions are claimed and all their nodes still exist as we created them. */
+  /** Returns true if we have claimed exactly these partitions, and all their znodes still exist as we created them. */
   async isIntact(partitions: readonly AssignedPartition[]): Promise<boolean> {
     if (partitions.length !== this.#nodes.size) return false;
     const checks = await inParallel(partitions, async ({ topic, partition, threadId }) => {
@@ -169,7 +182,10 @@ export class PartitionOwnership {
     return checks.every(Boolean);
   }
 
-  /** Rejects if a guarded node is lost. On a new connection, a commit would overtake the watch that reports it. */
+  /**
+   * Rejects if a watched owner znode is no longer ours. After a reconnect the znode is read again, because a commit
+   * could otherwise be sent before the watch reports the loss.
+   */
   async assertOwned({ topic, partition }: TopicPartition): Promise<void> {
     const path = this.#paths.owner(topic, partition);
     const node = this.#nodes.get(path);
@@ -180,15 +196,21 @@ export class PartitionOwnership {
     throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
   }
 
-  /** Watches the conflicting nodes of the last claim. Returns true if one of them is gone already. */
+  /**
+   * Sets watches on the conflicting owner znodes from the latest claim. Returns true if one of them is already deleted.
+   */
   async watchConflicts(): Promise<boolean> {
     const watched = this.#conflicts.slice(0, MAX_WATCHED);
-    this.#conflicts = []; // an attempt that fails before its claim has no conflicts
+    // Clear the conflicts, so that they are not reused if the next attempt fails before it claims.
+    this.#conflicts = [];
     const nodes = await inParallel(watched, ({ path }) => this.#session.exists(path, { watch: true }));
     return nodes.some((node) => node === null);
   }
 
-  /** Must be called for each watch on an owner node that fires. Returns true if the node was a conflicting one. */
+  /**
+   * Handles a watch event for an owner znode, and must be called for each one. Returns true if the znode was blocking
+   * our claim.
+   */
   watchFired(path: string): boolean {
     const isOwnDeletion = this.#deleting.get(path) === this.#session.connection;
     this.#deleting.delete(path);
@@ -196,12 +218,16 @@ export class PartitionOwnership {
     const wasFree = this.#free.delete(path);
     const node = this.#nodes.get(path);
     if (node?.isGuarded !== true) return !wasFree;
-    // Watches also fire for our own create, and when there are too many to move to a new connection.
+    // Check the znode instead of assuming that it is lost. Watches also fire for our own create, and when there are too
+    // many to restore on a new connection.
     this.#check(path, node).catch(() => this.#lose(node));
     return false;
   }
 
-  /** Whether the node still exists as we created it. A guarded one is watched again, or reported as lost. */
+  /**
+   * Returns true if the znode still exists as we created it. If it is a watched znode, this renews the watch or reports
+   * the loss.
+   */
   async #check(path: string, node: OwnNode): Promise<boolean> {
     const there = await this.#session.read(path, { watch: node.isGuarded });
     if (node.isGuarded) node.checkedOn = this.#session.connection;
@@ -213,7 +239,7 @@ export class PartitionOwnership {
   #lose(node: OwnNode): void {
     if (!node.isGuarded) return;
     node.isGuarded = false;
-    // The loss of the session is reported as a whole.
+    // Do not report single partitions if the whole session is lost, because that is reported separately.
     if (this.#session.error === null) this.#onLost({ topic: node.topic, partition: node.partition });
   }
 
@@ -228,7 +254,9 @@ export class PartitionOwnership {
       this.#free.set(path, { watched, connection });
   }
 
-  /** Returns the error if some have another owner. */
+  /**
+   * Tries to create the owner znode of each partition. Returns an error if any has another owner, and otherwise null.
+   */
   async #claimAll(partitions: readonly AssignedPartition[]): Promise<ConnectorError | null> {
     const results = await inParallel(partitions, async (at) => {
       const path = this.#paths.owner(at.topic, at.partition);
@@ -259,16 +287,15 @@ export class PartitionOwnership {
   }
 
   /**
-   * Creates one node. Returns `at-once` if it had no other owner just before, `later` if it is ours otherwise, or the
-   * conflict.
+   * Creates one owner znode. Returns `at-once` if the first create succeeded, `later` if the znode is ours after a
+   * retry or was ours already, or the conflict if another member owns it.
    */
   async #claimNode(
     path: string,
     { topic, threadId }: AssignedPartition,
   ): Promise<'at-once' | 'later' | OwnershipConflict> {
     const data = Buffer.from(threadId);
-    // If the node was released between our create and our read, try again at once. After the third try it is a
-    // conflict.
+    // Retry at once if the znode was deleted between our create and our read. After three tries, report a conflict.
     for (let attempt = 1; attempt <= 3; attempt += 1) {
       if ((await this.#session.createWithParents(path, data, 'ephemeral')) === 'created') {
         this.#createdCounts.set(topic, (this.#createdCounts.get(topic) ?? 0) + 1);
@@ -278,21 +305,22 @@ export class PartitionOwnership {
       if (node === null) continue;
       if (node.ephemeralOwner !== this.#session.id) return { path, owner: node.data.toString() };
       if (node.data.equals(data)) return 'later';
-      await this.#session.remove(path); // ours, but for another of our threads
+      // The znode is ours, but names a different thread, so recreate it.
+      await this.#session.remove(path);
     }
     return { path, owner: null };
   }
 
   /**
-   * The tokens of all our nodes. While these nodes exist, nobody else can own their partitions, so the result is
-   * complete.
+   * Returns the ownership tokens of all our znodes. The tokens cannot be outdated, because nobody else can own these
+   * partitions while the znodes exist.
    */
   async #tokens(): Promise<ReadonlyMap<string, OwnershipToken>> {
     const nodes = [...this.#nodes.values()];
     const others = await inParallel(new Set(nodes.map(({ topic }) => topic)), async (topic) => {
       const folder = await this.#session.exists(this.#paths.ownersOf(topic));
       if (folder === null) return [topic, null] as const;
-      // A parent node that was created again has another transaction id and another count.
+      // Include the parent znode's zxid, because its child count restarts if it is recreated.
       return [
         topic,
         `${folder.createdBy}: ${folder.childrenEver - (this.#createdCounts.get(topic) ?? 0)}`,

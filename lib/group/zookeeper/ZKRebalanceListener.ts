@@ -16,30 +16,32 @@ import type { GroupMember, Plan } from './GroupMember';
 import { MemberSessions } from './MemberSessions';
 import type { ClaimResult } from './PartitionOwnership';
 
-/** The pause if the conflicting owner node is already gone. */
+/** The backoff after a failed claim if a conflicting owner znode has already been deleted. */
 const MIN_BACKOFF_MS = 20;
 
-/** Where the driver's owner adds to its steps. */
+/** Hooks through which the migration code extends the steps of the ZooKeeper driver. */
 export interface ZookeeperHooks {
-  /** See `GroupMemberOptions`. */
+  /** Called in each new session before the member registers. If it rejects, the member does not register. */
   readonly beforeRegistering: (session: ZookeeperSession) => Promise<void>;
-  /** Which store is valid. Called after each claim, and rejects if the partitions must not start. */
+  /** Returns the offset store to use for the partitions that were just claimed. Rejects if they must not be started. */
   storeAfterClaim(session: ZookeeperSession, offsets: SessionOffsets): Promise<OffsetStore>;
 }
 
-/** What the steps of one attempt share. */
+/** The state that the steps of one rebalance attempt share. */
 interface Attempt {
   readonly member: GroupMember;
-  /** The plan whose partitions keep running during the rebalance. Null in an eager member, which stops all of them. */
+  /**
+   * The plan whose partitions keep running during the rebalance. Null for an eager member, which stops all partitions.
+   */
   readonly kept: Plan | null;
-  /** Aborted, with the reason, when the attempt has lost its session, its cluster or an owner node. */
+  /** Aborted, with an error as the reason, if the session or an owner znode is lost or the cluster is replaced. */
   readonly signal: AbortSignal;
 }
 
 /**
- * The driver for groups in ZooKeeper (Scala's ZKRebalancerListener).
+ * The driver for groups in ZooKeeper, the counterpart of Scala's ZKRebalancerListener.
  *
- * Watches, a new session and the periodic check trigger runs. If the session is lost, the next
+ * Rebalances are triggered by watches, by a new session, and by the periodic check. If the session is lost, the next
  * attempt opens a new one and registers again.
  */
 export class ZKRebalanceListener implements Driver {
@@ -48,12 +50,12 @@ export class ZKRebalanceListener implements Driver {
   readonly leaveLimitMs: number;
   readonly #context: Context;
   readonly #parts: DriverParts;
-  /** This member, over all its sessions. */
+  /** The member's ZooKeeper sessions. */
   readonly #sessions: MemberSessions;
   readonly #ages: NodeAges;
   readonly #move: PostponedMove;
   readonly #hooks: ZookeeperHooks;
-  /** The inputs of the current assignment. */
+  /** The `Plan.inputs` of the assignment in use, to detect changes. Null if the next attempt must not be skipped. */
   #inputs: string | null = null;
   /** Aborts the signal of the current attempt. */
   #claimEnds = new AbortController();
@@ -108,8 +110,8 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * One attempt. Each partition that moves goes through all five steps in this order, so nobody reads it without its owner
-   * node. In an eager member all partitions move.
+   * Makes one rebalance attempt. Each partition that moves goes through all five steps in order, so it is never
+   * consumed without its owner znode. For an eager member, all partitions move.
    */
   async rebalance(): Promise<AttemptResult> {
     const attempt = await this.#begin();
@@ -121,14 +123,19 @@ export class ZKRebalanceListener implements Driver {
     const claim = await this.#writeOwnerNodes(attempt, plan);
     await this.#startFetchers(attempt, plan, claim);
 
-    // A cooperative member now reads the partitions that were free. The next attempt claims the others.
+    // Fail the attempt if some partitions still have another owner. A cooperative member already consumes the free
+    // ones, and the retry claims the rest.
     if (claim.conflict !== null) throw claim.conflict;
-    // The group may have changed since the first step. Then the next run releases more.
+    // If the group has changed since step 1, we may still hold partitions that the plan gives away. Clear the inputs,
+    // so that the next rebalance releases them.
     this.#inputs = this.#parts.handover.isReading(plan.mine) ? plan.inputs : null;
     return 'changed';
   }
 
-  /** The next attempt can start soon if the conflicting owner nodes are gone already. */
+  /**
+   * Returns the backoff after a failed attempt: `ms`, or a much shorter time if a conflicting owner znode is already
+   * deleted.
+   */
   async pauseFor(ms: number): Promise<number> {
     try {
       const isFree = (await this.#sessions.current?.ownership.watchConflicts()) ?? false;
@@ -152,7 +159,7 @@ export class ZKRebalanceListener implements Driver {
     await this.#sessions.current?.ownership.release();
   }
 
-  /** The end of the session leaves nothing behind in ZooKeeper. */
+  /** Leaves the group by closing the session, which deletes all of this member's ephemeral znodes. */
   leave(): Promise<void> {
     this.#move.cancel();
     return this.#sessions.close();
@@ -162,7 +169,10 @@ export class ZKRebalanceListener implements Driver {
     void this.#sessions.close();
   }
 
-  /** Reads the group. Returns a result instead of an attempt if there is nothing to do. */
+  /**
+   * Reads the group's state and begins an attempt. Returns `unchanged` or `unfinished` instead if there is nothing to
+   * do.
+   */
   async #begin(): Promise<Attempt | 'unchanged' | 'unfinished'> {
     const member = await this.#currentMember();
     if (!this.#parts.handover.mayClaim) return 'unfinished';
@@ -175,24 +185,30 @@ export class ZKRebalanceListener implements Driver {
     return { member, kept: this.isCooperative ? before : null, signal };
   }
 
-  /** Step 1. Also lets the application finish its current messages, and commits. */
+  /** Step 1: stops the fetchers, lets the application finish its current messages, and commits. */
   #stopFetchers({ kept }: Attempt): Promise<StoppedPartitions> {
     const { handover } = this.#parts;
     return handover.stop(handover.allBut(kept?.mine ?? []), 'rebalance');
   }
 
-  /** Step 2. From here on, other members may claim the partitions. */
+  /** Step 2: deletes the owner znodes, after which other members may claim the partitions. */
   #deleteOwnerNodes(attempt: Attempt, stopped: StoppedPartitions): Promise<void> {
     return this.#parts.handover.release(stopped, () => this.#deleteUnusedNodes(attempt));
   }
 
-  /** Step 3. Reads ZooKeeper again unless nothing had to stop, because the first two steps may have taken a while. */
+  /**
+   * Step 3: computes the assignment. If any partition was stopped, it reads ZooKeeper again, because steps 1 and 2 may
+   * have taken a while.
+   */
   #assign({ member, kept }: Attempt, { partitions }: StoppedPartitions): Promise<Plan> {
     const fresh = partitions.size === 0 ? kept : null;
     return this.#parts.runs.step('assign', () => fresh ?? member.plan());
   }
 
-  /** Step 4. An eager member creates all its nodes or none. A cooperative one creates those that are free. */
+  /**
+   * Step 4: creates the owner znodes. An eager member creates all or none, and a cooperative member those that are
+   * free.
+   */
   #writeOwnerNodes({ member: { ownership } }: Attempt, { mine, unread }: Plan): Promise<ClaimResult> {
     const assigned = [...mine, ...unread];
     return this.#parts.runs.step('claim', async () => {
@@ -201,7 +217,7 @@ export class ZKRebalanceListener implements Driver {
     });
   }
 
-  /** Step 5. First reads the offsets, which no other member can change now. */
+  /** Step 5: reads the offsets, which no other member can change now, and starts the fetchers. */
   async #startFetchers(attempt: Attempt, plan: Plan, { tokens }: ClaimResult): Promise<void> {
     const { handover, runs, cluster } = this.#parts;
     const { member, signal } = attempt;
@@ -231,7 +247,7 @@ export class ZKRebalanceListener implements Driver {
     return member.ownership.release(handover.isAhead, [...handover.owned, ...(kept?.unread ?? [])]);
   }
 
-  /** Whether nothing has changed for this member's topics, and its owner nodes still exist. */
+  /** Returns true if nothing has changed for this member's topics, and its owner znodes still exist. */
   async #isUpToDate(member: GroupMember, plan: Plan): Promise<boolean> {
     const held = this.#parts.handover.owned;
     return (
@@ -244,9 +260,9 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * The plan, or null if this member cannot evaluate a topic filter of the group. Other members may be able to, and
-   * then need the partitions that this member owns. So it releases all of them before the attempt fails. If a
-   * registration is invalid for every member, the partitions are kept.
+   * Returns the plan, or null if this member cannot evaluate a topic filter in the group. Other members may be able to,
+   * and would then need this member's partitions, so null makes it release all of them before the attempt fails. A
+   * registration that is invalid for every member throws instead, and the partitions are kept.
    */
   async #planOrNull(member: GroupMember): Promise<Plan | null> {
     try {
@@ -257,18 +273,22 @@ export class ZKRebalanceListener implements Driver {
     }
   }
 
-  /** Whether the partitions are still those of the plan, or moving them can wait because all have an owner. */
+  /**
+   * Returns true if this member can keep its partitions for now: either they match the plan, or the move is being
+   * postponed and every partition has an owner.
+   */
   async #mayKeep(member: GroupMember, plan: Plan): Promise<boolean> {
     if (!this.#parts.handover.isReading(plan.mine)) return this.#move.postpone() && member.areAllOwned(plan);
     this.#move.cancel();
     return true;
   }
 
-  /** The current member. If its session is over, it joins again in a new one. */
+  /** Returns the current member. If its session has ended, opens a new session and registers again. */
   async #currentMember(): Promise<GroupMember> {
     const { current } = this.#sessions;
     if (current !== null) return current;
-    this.#parts.handover.abandon(); // drop a claim that was made after the loss of its session
+    // Drop any partitions that were started after their session had been lost.
+    this.#parts.handover.abandon();
     this.#inputs = null;
     return this.#sessions.renew();
   }
@@ -282,7 +302,7 @@ export class ZKRebalanceListener implements Driver {
     this.#parts.trigger('session-lost');
   }
 
-  /** Another member may own the partition by now. */
+  /** Drops a partition without a commit, because its owner znode is lost and another member may own it by now. */
   #ownerNodeLost(at: TopicPartition): void {
     const text = `somebody else has deleted or changed the owner node of ${keyOf(at)}`;
     this.#context.logger.warn(`${text}, so this member stops the partition without a commit, and rebalances`);
@@ -294,8 +314,9 @@ export class ZKRebalanceListener implements Driver {
 }
 
 /**
- * With `roundrobin`, a reader of other topics can shift the turn, and so this member's partitions. If that reader
- * restarts in a loop, following each shift would leave no time to read. So a shift counts only once it has lasted.
+ * Delays following an assignment change that only other topics have caused. With `roundrobin`, a consumer of other
+ * topics can shift this member's partitions. If that consumer keeps restarting, following every shift would leave no
+ * time to consume, so a shift is followed only once it has lasted for `waitMs`.
  */
 class PostponedMove {
   readonly #waitMs: number;
@@ -307,13 +328,13 @@ class PostponedMove {
     this.#onDue = onDue;
   }
 
-  /** Starts the wait, unless it has started. Returns false once it is over. */
+  /** Starts the delay if it is not running yet. Returns true while the move should still be postponed. */
   postpone(): boolean {
     if (this.#state === 'none') void this.#wait((this.#state = new AbortController()).signal);
     return this.#state !== 'due';
   }
 
-  /** The shift is undone, or the member has followed it. */
+  /** Resets the delay. Called when the assignment has changed back, or the member has followed it. */
   cancel(): void {
     if (typeof this.#state === 'object') this.#state.abort();
     this.#state = 'none';

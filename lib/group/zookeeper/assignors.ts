@@ -6,13 +6,15 @@ import { compareThreadIds } from '../consumerId';
 import { THREAD_RANGE } from '../rangeAssignor';
 import { roundRobinAssignor } from '../roundRobinAssignor';
 
-/** Which JVM members use this order: those from 0.8.2 to 0.11, or those from 1.0 on. */
+/**
+ * Selects the partition order for `roundrobin`: that of JVM consumers 0.8.2 to 0.11 (`0.8`), or 1.0 and later (`1.0`).
+ */
 export type RoundRobinTextOrder = '0.8' | '1.0';
 
 /**
- * The Scala connector orders partitions by the hash of TopicAndPartition.toString. If two hashes are equal, its order
- * depends on its own hash map, and so on its release and on the order in which it has read things. Not even two JVM
- * members agree there.
+ * The `roundrobin` assignors that match the Scala consumer, which orders partitions by the hash of
+ * TopicAndPartition.toString. If two hashes collide, its order depends on its internal hash map, and so on its release
+ * and read order. Even two JVM members can disagree in that case.
  */
 export const THREAD_ROUND_ROBIN: Readonly<Record<RoundRobinTextOrder, Assignor>> = {
   '0.8': roundRobinAssignor(compareThreadIds, (at) => javaHashCode(`[${at.topic},${at.partition}]`)),
@@ -25,11 +27,11 @@ export function assignorOf(config: ResolvedConfig): Assignor {
 }
 
 /**
- * Why JVM members from 0.8.2 to 0.10.1 fail on these topics of a group; null if they do not. They accept only groups in
- * which all topics have the same threads. Members of 0.8.2 also require at least one topic.
+ * Returns why JVM members from 0.8.2 to 0.10.1 would refuse to assign these topics with `roundrobin`, or null if they
+ * would not. They require that all topics have the same threads, and 0.8.2 also requires at least one topic.
  */
 export function refusedByOldMembers(topics: readonly TopicToAssign[]): string | null {
-  // Sorted, so that the text stays the same while members come and go, and is logged only once.
+  // Sort the topics, so that the message stays the same while members come and go, and is logged only once.
   const [first, ...others] = topics.filter(({ subscribers }) => subscribers.length > 0).sort(byTopic);
   if (first === undefined) return 'no member subscribes to any topic';
   const textOf = oncePerList(threadsText);
@@ -38,7 +40,10 @@ export function refusedByOldMembers(topics: readonly TopicToAssign[]): string | 
   return `the topics ${excerpt(first.topic)} and ${excerpt(other.topic)} do not have the same threads`;
 }
 
-/** Different for different sets, because a thread id contains no slash: it begins with a node name. */
+/**
+ * Returns a string that identifies a set of threads. The slash is a safe separator, because a thread id begins with a
+ * znode name and cannot contain one.
+ */
 function threadsText(subscribers: readonly string[]): string {
   return [...new Set(subscribers)].sort(compareThreadIds).join('/');
 }

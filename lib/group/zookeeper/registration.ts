@@ -15,8 +15,8 @@ import {
 } from '../subscription';
 
 /**
- * Encodes a registration exactly as a JVM member does. Keys are written in the order of the map, each escaped once.
- * `timestamp` is a string because members up to 0.10 fail on such a large number, and the whole group with them.
+ * Encodes a registration exactly as a JVM member does. Keys are written in map order, and escaped once. `timestamp` is
+ * a string because JVM members up to 0.10 cannot parse such a large number, which would block the whole group.
  */
 export function encodeRegistration(registration: Subscription & { readonly timestampMs: number }): Buffer {
   const { subscription, pattern, timestampMs } = registration;
@@ -24,14 +24,14 @@ export function encodeRegistration(registration: Subscription & { readonly times
   // A malformed registration blocks the rebalances of every member, so it must never be written.
   if (wrong !== undefined)
     throw new ConnectorError('REGISTRATION_INVALID', `The subscription of this member ${wrong}`);
-  // Built as a string, because an object would move topics like "7" to the front and lose "__proto__".
+  // Build the JSON by hand, because an object would move topics like "7" to the front and lose "__proto__".
   const counts = Array.from(subscription, ([topic, streams]) => `${jsonText(topic)}:${streams}`);
   return Buffer.from(
     `{"version":1,"subscription":{${counts.join(',')}},"pattern":"${pattern}","timestamp":"${timestampMs}"}`,
   );
 }
 
-/** Needs only `pattern` and `subscription`, and ignores everything else. */
+/** Decodes a registration. Only `pattern` and `subscription` are required, and all other fields are ignored. */
 export function decodeRegistration(data: ZnodeData, path: string): Registration {
   const subject: ZnodeSubject = { code: 'REGISTRATION_INVALID', what: 'consumer registration', path };
   const { text, fields } = parseZnodeObject(data, subject);
@@ -51,7 +51,7 @@ export function decodeRegistration(data: ZnodeData, path: string): Registration 
   return { path, pattern: isKnownPattern(pattern) ? pattern : 'static', subscription };
 }
 
-/** As JVM members write it: they escape more than JSON requires. */
+/** Encodes a JSON string as JVM members do, which escape more characters than JSON requires. */
 function jsonText(text: string): string {
   return JSON.stringify(text)
     .replaceAll('/', '\\/')

@@ -2,15 +2,18 @@ import type { TopicPartition } from '../../common/types';
 import type { GroupPaths } from '../../zookeeper/paths';
 
 const MIB = 1024 * 1024;
-/** Half of the longest transaction that servers read by default: `jute.maxbuffer`, and as much again. */
+/**
+ * The total size of owner znode paths at which to warn. It is half of the largest transaction that ZooKeeper servers
+ * can read by default, which is twice `jute.maxbuffer`.
+ */
 const WARN_AT_BYTES = MIB;
-/** Each path is preceded by its length. */
+/** The size of the length prefix before each path in a ZooKeeper transaction. */
 const LENGTH_BYTES = 4;
 
 /**
- * The warning for a session that is about to own these partitions; null if it is far from the limit. From ZooKeeper 3.6
- * on, the end of a session is one transaction with the paths of all its ephemeral nodes. Servers that cannot read it
- * drop out of the ensemble (ZOOKEEPER-4306).
+ * Returns a warning if a session that owns these partitions comes close to ZooKeeper's transaction size limit, and
+ * otherwise null. From ZooKeeper 3.6 on, closing a session is one transaction with the paths of all its ephemeral
+ * znodes. Servers that cannot read that transaction drop out of the ensemble (ZOOKEEPER-4306).
  */
 export function tooManyOwnerNodes(
   partitions: readonly TopicPartition[],

@@ -173,7 +173,8 @@ export class ClassicDriver extends CoordinatorDriver {
         break;
       }
 
-      this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
+      // Connect the offset store now, because after the join our new partitions are idle until their offsets are read.
+      this.store.prepare();
       await this.recordOldPartitions(wanted);
       let assigned: Assigned;
       // Join again if the assignment ends before the offsets are read, because other members may still commit offsets.
@@ -198,7 +199,8 @@ export class ClassicDriver extends CoordinatorDriver {
 
   async leave(): Promise<void> {
     this.#leaving.abort();
-    await this.#joinEnded; // it may still learn the id to leave with
+    // Wait for a pending join, whose response may contain the member id that LeaveGroup needs.
+    await this.#joinEnded;
     await this.session.leave();
     this.session.close();
     this.store.close();
@@ -221,7 +223,8 @@ export class ClassicDriver extends CoordinatorDriver {
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
     await this.#hooks?.beforeClaiming(assigned.memberId);
-    await this.recordOldPartitions(wanted); // it may have joined before it was allowed to claim
+    // Record again, because a migrating member skips the check of the commits if it joins before it may consume.
+    await this.recordOldPartitions(wanted);
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
     // Compare with the partitions that are actually being consumed, not with the previous assignment.
@@ -371,7 +374,8 @@ export class ClassicDriver extends CoordinatorDriver {
     const { config, signal } = this.context;
     const group = (await this.session.describe(new Deadline(config['session.timeout.ms'], signal)))?.response;
     if (group === undefined) return true;
-    if (group.state !== 'Stable') return group.state === 'Dead'; // converted groups are called dead
+    // DescribeGroups reports a group that was converted to KIP-848 as dead. That is no reason to join again.
+    if (group.state !== 'Stable') return group.state === 'Dead';
     this.#reports.adopt(group.members.map(({ metadata }) => reportIn(group.assignor, metadata)));
     return true;
   }

@@ -51,7 +51,8 @@ export class InheritedAssignment {
       const before = decodeSubscription(predecessor.metadata).topics;
       this.#hasOtherTopics = before.toSorted().join() !== topics.join() || !this.#areRead(topics, response);
     } catch {
-      this.#hasOtherTopics = true; // a rebalance replaces what cannot be decoded
+      // The old subscription or an assignment cannot be decoded, so force a rebalance to replace it.
+      this.#hasOtherTopics = true;
     }
   }
 

@@ -77,7 +77,8 @@ export interface JoinedGeneration {
  */
 export async function joinGroup(session: GroupSession, options: JoinOptions): Promise<JoinedGeneration> {
   const { protocols, hasPartitions, sessionTimeoutMs, rebalanceTimeoutMs, assign, signal } = options;
-  const limitMs = Math.min(rebalanceTimeoutMs + MARGIN_MS, MAX_INT); // a timer takes no more
+  // Cap the timeout at the longest delay that a timer accepts.
+  const limitMs = Math.min(rebalanceTimeoutMs + MARGIN_MS, MAX_INT);
   const pauseAfter = (joins: number): Promise<void> =>
     delay(joins === 1 ? 0 : backoff(joins - 2, BACKOFF), signal);
 

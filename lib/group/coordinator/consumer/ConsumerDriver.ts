@@ -17,12 +17,15 @@ import type { Grant } from './Grants';
 import { ProtocolRefusal } from './sendInOrder';
 import { TopicNames } from './TopicNames';
 
-/** Between look-ups of topics that the coordinator knows already, and the other brokers do not yet. */
+/**
+ * The backoff between metadata requests for assigned topic ids that the coordinator knows but the other brokers do not
+ * list yet.
+ */
 const NAME_BACKOFF = { firstMs: 100, maxMs: 1_000 };
 
 /**
- * The driver for `group.protocol=consumer` (KIP-848). The coordinator assigns the partitions, and tells each member in the
- * responses to its heartbeats. Members do not wait for each other, and only partitions that move are stopped.
+ * The driver for `group.protocol=consumer` (KIP-848). The coordinator assigns the partitions, and sends each member its
+ * assignment in heartbeat responses. Members do not wait for each other, and only partitions that move are stopped.
  */
 export class ConsumerDriver extends CoordinatorDriver {
   readonly isCooperative = true;
@@ -32,14 +35,20 @@ export class ConsumerDriver extends CoordinatorDriver {
   readonly #coordinator: GroupCoordinator;
   readonly #names: TopicNames;
   readonly #streamAssignor = new StreamAssignor(true);
-  /** Null if it has to be evaluated again. A release must not depend on a look-up of topics. */
+  /**
+   * The cached topics to subscribe to, or null if they must be evaluated again. They are cached so that releasing a
+   * partition never depends on a metadata request.
+   */
   #wanted: Promise<WantedTopics> | null = null;
-  /** The topics that the coordinator has been told. */
+  /** The topics that this member sends to the coordinator as its subscription. */
   #topics: readonly string[] = [];
-  /** The grants under which partitions were claimed, by {@link keyOf}. */
+  /** The coordinator's grant for each partition at the time this member started it, by {@link keyOf}. */
   #claimed: ReadonlyMap<string, Grant> = new Map();
   #expected: ExpectedAssignment | null = null;
-  /** Null between attempts. `news` wakes it. */
+  /**
+   * The running rebalance attempt, or null if there is none. `news` wakes the attempt when something changes, and
+   * `isRunWaiting` is true if another rebalance is queued behind it.
+   */
   #attempt: { readonly news: Wakeup; isRunWaiting: boolean } | null = null;
 
   constructor(context: Context, parts: CoordinatorParts, classicBecause: (why: string) => Driver) {
@@ -76,7 +85,10 @@ export class ConsumerDriver extends CoordinatorDriver {
     });
   }
 
-  /** The brokers may refuse this protocol at any join. A member that joins has no partitions. */
+  /**
+   * Makes one rebalance attempt, and falls back to the classic protocol if the brokers refuse KIP-848. A refusal only
+   * happens during a join, when the member has no partitions, so switching drivers is safe.
+   */
   override async rebalance(trigger: RebalanceTrigger): Promise<AttemptResult> {
     try {
       return await super.rebalance(trigger);
@@ -89,7 +101,10 @@ export class ConsumerDriver extends CoordinatorDriver {
     }
   }
 
-  /** It lasts until the member reads what it is assigned, and expects nothing more. */
+  /**
+   * Makes one rebalance attempt, which lasts until the member consumes its whole assignment and expects no more
+   * partitions.
+   */
   protected async attempt(): Promise<AttemptResult> {
     const { handover, runs, streams } = this.parts;
     const startedMs = performance.now();
@@ -99,18 +114,19 @@ export class ConsumerDriver extends CoordinatorDriver {
     try {
       for (let looks = 0; ;) {
         runs.throwIfClosing();
-        // 1. Without a session, or without a stream that is read, nothing stays.
+        // 1. Revoke all partitions if there is no session, or if the application reads none of its streams.
         const isSilent = streams.areAllSilent;
         if (isSilent || this.session.assignment === null)
           await handover.revoke(handover.allBut([]), { reason: 'rebalance' });
         let wanted = await (this.#wanted ??= this.#evaluate());
         if (isSilent) {
-          // Other members get the partitions until the application reads a stream again.
+          // Leave the group, so that other members get the partitions until the application reads a stream again.
           await this.session.leave({ forGood: true });
           break;
         }
 
-        // 2. Join, or change the topics. A session that was lost since step 1 may still have messages in progress.
+        // 2. Join, or update the subscription. Revoke again before a join, because a session that was lost since step 1
+        // may still have messages in progress.
         if (this.session.assignment === null) {
           await handover.revoke(handover.allBut([]), { reason: 'rebalance' });
           wanted = await runs.step('assign', () => this.#join(wanted));
@@ -119,16 +135,17 @@ export class ConsumerDriver extends CoordinatorDriver {
         const { assignment } = this.session;
         if (assignment === null) continue;
 
-        // 3. Give up what is no longer assigned, and start what is new.
+        // 3. Release the partitions that are no longer assigned, and start the new ones.
         const unnamed = await this.#follow(assignment, wanted);
 
-        // 4. Wait for what is still to come.
+        // 4. Wait for partitions that are planned for this member but have not been assigned yet.
         const expected = await this.#stillExpected();
         if (this.#hasChangedSince(assignment)) continue;
         if (expected === null && unnamed.length === 0) break;
         const leftMs = (expected?.sinceMs ?? startedMs) + this.session.noticeMs - performance.now();
         if (this.#mayProceed(unnamed, leftMs <= 0)) {
-          if (attempt.isRunWaiting) return 'unfinished'; // that run goes on waiting
+          // If another rebalance is queued, let it take over the wait.
+          if (attempt.isRunWaiting) return 'unfinished';
           runs.releaseCallers();
         }
         const pauseMs = Math.min(
@@ -154,7 +171,10 @@ export class ConsumerDriver extends CoordinatorDriver {
     this.#attempt.news.wake();
   }
 
-  /** The coordinator goes by topic ids, so it may have given the partitions of the new topic to others already. */
+  /**
+   * Drops the partitions of a recreated topic. The coordinator assigns by topic id, so it may already have given the
+   * new topic's partitions to other members.
+   */
   topicRecreated(topic: string): void {
     const { handover, cluster } = this.parts;
     const { id } = cluster.metadata.topic(topic).identity;
@@ -190,7 +210,10 @@ export class ConsumerDriver extends CoordinatorDriver {
     return this.session.assignment?.grants !== grants || this.#wanted === null;
   }
 
-  /** Without the topics that the client may not describe: one of them would fail all heartbeats. */
+  /**
+   * Returns the topics to subscribe to. Topics without Describe permission are left out, because a single one would
+   * make every heartbeat fail.
+   */
   async #evaluate(): Promise<WantedTopics> {
     const { cluster, subscription } = this.parts;
     const wanted = await subscription.wanted();
@@ -203,11 +226,13 @@ export class ConsumerDriver extends CoordinatorDriver {
     return { ...wanted, topics };
   }
 
-  /** Returns what it has joined with. */
+  /** Joins the group, and returns the topics that it actually subscribed to. */
   async #join(wanted: WantedTopics): Promise<WantedTopics> {
-    this.store.prepare(); // after the join, nobody reads our new partitions until the offsets are known
+    // Connect the offset store now, because after the join our new partitions are idle until their offsets are read.
+    this.store.prepare();
     if (this.parts.oldPartitions.isUnrecorded) {
-      // A broker that has just started lists no topics, so old ones would count as new. It knows them once it coordinates.
+      // Wait for the coordinator, and list the topics again if there were none. A starting broker lists no topics, so
+      // existing ones would later be mistaken for new ones. It knows them once it acts as coordinator.
       await this.#describe();
       if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
     }
@@ -228,7 +253,7 @@ export class ConsumerDriver extends CoordinatorDriver {
     this.#expectPartitionsOf(wanted.topics.filter((topic) => !before.has(topic)));
   }
 
-  /** Adds to the topics of which this member expects partitions. */
+  /** Adds topics to those for which this member is waiting to be assigned partitions. */
   #expectPartitionsOf(added: readonly string[]): void {
     const subscribed = new Set(this.#topics);
     const topics = [...(this.#expected?.topics ?? []), ...added].filter((topic) => subscribed.has(topic));
@@ -237,7 +262,10 @@ export class ConsumerDriver extends CoordinatorDriver {
     this.session.hurry(this.#expected !== null);
   }
 
-  /** Returns the ids of the assigned topics that cannot start, because their names are unknown. */
+  /**
+   * Releases and starts partitions to match the assignment. Returns the ids of assigned topics that cannot be started
+   * because their names are still unknown.
+   */
   async #follow({ grants, signal }: SessionAssignment, wanted: WantedTopics): Promise<string[]> {
     const { handover, cluster } = this.parts;
     const { named, unnamed } = this.#names.of(grants, wanted.topics);
@@ -246,10 +274,11 @@ export class ConsumerDriver extends CoordinatorDriver {
     const staying = mine.filter((at) => this.#claimed.get(keyOf(at)) === granted.get(keyOf(at)));
     const isUpToDate = staying.length === mine.length && handover.isReading(mine);
     if (!isUpToDate) await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
-    // Only now may others have the revoked ones.
+    // The revoked partitions are now stopped and committed, so the coordinator may give them to other members.
     if (!signal.aborted) this.session.keepOnly(grants);
     if (!isUpToDate) {
-      await this.recordOldPartitions(wanted); // the coordinator may not have known a topic at the join
+      // Record again, because a topic may have been unknown at the time of the join.
+      await this.recordOldPartitions(wanted);
       this.#claimed = granted;
       const partitions = without(mine, handover.owned);
       await handover.assign({
@@ -260,17 +289,21 @@ export class ConsumerDriver extends CoordinatorDriver {
         lease: this.session.lease,
         signal,
       });
-      // A topic may have been replaced while the offsets were read.
+      // Check whether a topic was recreated while the offsets were being read.
       for (const topic of new Set(partitions.map((at) => at.topic))) this.topicRecreated(topic);
     }
     if (unnamed.length > 0 && (await this.#names.lookUp(unnamed, wanted.topics))) {
-      this.#wanted = null; // it is no longer absent
+      // The topic exists now, so evaluate the subscription again.
+      this.#wanted = null;
       this.#attempt?.news.wake();
     }
     return unnamed;
   }
 
-  /** Null if this member has all that the coordinator has planned for it. */
+  /**
+   * Returns the assignment that this member is still waiting for, or null if it has received all partitions that the
+   * coordinator has planned for it.
+   */
   async #stillExpected(): Promise<ExpectedAssignment | null> {
     const expected = this.#expected;
     const memberId = this.session.generation?.memberId;
@@ -282,7 +315,9 @@ export class ConsumerDriver extends CoordinatorDriver {
     return (this.#expected = null);
   }
 
-  /** Null while the assignment is unknown. */
+  /**
+   * Returns the partitions that are planned for this member but not assigned yet, or null while the plan is unknown.
+   */
   #missing({ target, isHidden, topics, sinceMs }: ExpectedAssignment): TopicPartition[] | null {
     if (isHidden) {
       const started = new Set(this.parts.handover.owned.map(({ topic }) => topic));
@@ -295,8 +330,9 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /**
-   * Whether the application should get its streams now. Its first partitions must not lie unread while it waits for the others,
-   * which their owners still read. Explains a long wait.
+   * Returns true if the application should get its streams now, although some partitions are still missing. The
+   * partitions that have arrived should not sit idle while the rest are still with their previous owners. If the wait
+   * is overdue, logs the reason.
    */
   #mayProceed(unnamed: readonly string[], isOverdue: boolean): boolean {
     const { logger } = this.context;

@@ -29,58 +29,78 @@ import { isTemporary, ruleFor } from './reactions';
 import { ProtocolRefusal, sendInOrder } from './sendInOrder';
 import { SessionTimeout } from './SessionTimeout';
 
-/** In a member id, which each heartbeat and commit carries. */
+/**
+ * The maximum length of the name inside a member id. It is limited because every heartbeat and commit includes the id.
+ */
 const MAX_NAME_CHARS = 200;
 const RETRY_BACKOFF = { firstMs: 50, maxMs: 1_000 };
-/** A first rebalance of several members takes twice `group.initial.rebalance.delay.ms`, whose default is 3 s. */
+/**
+ * How long to allow for the first rebalance of a new classic group. With several members, that takes twice
+ * `group.initial.rebalance.delay.ms`, whose default is 3 s.
+ */
 const FIRST_REBALANCE_MS = 7_000;
-/** How long a join is repeated after temporary errors, before it is reported as failed. Two first rebalances fit into it. */
+/**
+ * How long a join is retried after temporary errors before it fails. This is enough for two waits of
+ * `FIRST_REBALANCE_MS`.
+ */
 const RETRY_LIMIT_MS = 15_000;
-/** A lost response costs this much. Each one in a row adds as much, so that a slow coordinator gets its time. */
+/**
+ * The response timeout. It grows by this amount with each consecutive timeout, so that a slow coordinator eventually
+ * gets enough time.
+ */
 const RESPONSE_LIMIT_MS = 5_000;
-/** How long `leave` may take in total. */
+/** The timeout for leaving the group, including retries. */
 const LEAVE_LIMIT_MS = 3_000;
-/** With fewer heartbeats per timeout, one that is lost could cost the lease. */
+/**
+ * The minimum number of heartbeats per session timeout. With fewer, one lost heartbeat could let the session expire.
+ */
 const MIN_HEARTBEATS = 3;
-/** A released partition is unread until the next heartbeat of its new owner. */
+/**
+ * The heartbeat interval while this member waits for partitions. It is short because a released partition sits idle
+ * until its new owner's next heartbeat.
+ */
 const HURRIED_PAUSE_MS = 100;
-/** Beyond a timeout or an interval of the coordinator, which needs a moment to act. */
+/**
+ * Added to the coordinator's timeouts and intervals when waiting for them, because the coordinator needs time to act.
+ */
 const MARGIN_MS = 2_000;
 
-/** This member from an accepted join until it leaves or is lost. */
+/** The session's state from a successful join until the member leaves or is removed. */
 interface MemberState {
   readonly name: 'member';
-  /** With the member epoch as its generation. A new object for each epoch. */
+  /** The member's identity, with the member epoch as `generationId`. Each epoch gets a new object. */
   identity: GenerationIdentity;
   readonly identities: WeakSet<GenerationIdentity>;
   readonly grants: Grants;
   readonly ending: AbortController;
-  /** Sends the next heartbeat at once. */
+  /** Wakes the heartbeat loop, so that the next heartbeat is sent at once. */
   readonly wakeup: Wakeup;
-  /** As the coordinator demands. */
+  /** The heartbeat interval that the coordinator has requested. */
   intervalMs: number;
-  /** The coordinator cannot have started to wait for a release before this. */
+  /** The earliest time at which the coordinator can have started the rebalance timeout for revoked partitions. */
   settledMs: MonotonicMs;
 }
 
 /**
- * - `outside`: the coordinator does not know the member id. `join` leads to `unknown`.
- * - `unknown`: it may. An accepted join leads to `member`.
- * - `member`: heartbeats renew the lease. The member is reconciling while it has revoked partitions to release, and
- *   otherwise stable. A loss leads to `unknown`.
- * - `leaving`: follows any of the last two. A response to the leave leads to `outside`, with a new member id: an earlier
- *   leave that got no response may still arrive, and must not remove a member that reads.
+ * The states of the session.
+ *
+ * - `outside`: the coordinator does not know the member id. Sending a join leads to `unknown`.
+ * - `unknown`: the coordinator may or may not know the member id. A successful join leads to `member`.
+ * - `member`: the member is in the group and sends heartbeats. It is reconciling while it has revoked partitions to
+ *   release, and otherwise stable. Losing the session leads to `unknown`.
+ * - `leaving`: entered from `unknown` or `member`. The response to the leave request leads to `outside` with a new
+ *   member id, so that an earlier, delayed leave request cannot remove the member after it has rejoined.
  */
 type State =
   | { readonly name: 'outside' | 'unknown' }
   | MemberState
   | { readonly name: 'leaving'; readonly epoch: number };
 
-/** What a member may read. */
+/** The partitions that the coordinator has assigned to this member. */
 export interface SessionAssignment {
-  /** A new array after each change. */
+  /** The assigned partitions. Each change replaces the array, so changes can be detected by identity. */
   readonly grants: readonly Grant[];
-  /** Aborted when all of them are lost. */
+  /** Aborted when the session ends, and the member thereby loses all these partitions. */
   readonly signal: AbortSignal;
 }
 
@@ -89,17 +109,18 @@ type Response = CoordinatorResponse<ConsumerGroupHeartbeatResult>;
 export interface ConsumerSessionOptions {
   readonly coordinator: GroupCoordinator;
   readonly onAssignment: () => void;
-  /** The client may not describe one of the topics. */
+  /** Called when a heartbeat fails because the client lacks Describe permission for a subscribed topic. */
   readonly onTopicRefused: () => void;
-  /** Other members may own the partitions by now. */
+  /** Called when the session is lost, so other members may own the partitions by now. */
   readonly onLost: () => void;
-  /** Another process has taken the place of this static member. */
+  /** Called when another process has joined with the same `group.instance.id`. */
   readonly onFenced: (error: ConnectorError) => void;
 }
 
 /**
- * This member as the coordinator knows it in the protocol of KIP-848: its id, its epoch, its partitions, and the lease on
- * them. One request does everything, ConsumerGroupHeartbeat. It always has all fields, so a lost response does no harm.
+ * Manages this member's session with the coordinator under KIP-848: its member id, its epoch, its partitions, and its
+ * lease (the time until which the session cannot have expired). Joining, heartbeats and leaving all use
+ * ConsumerGroupHeartbeat. Every request includes all fields, so a lost response does no harm.
  */
 export class ConsumerSession implements CommittingMember {
   readonly lease = new SessionLease({ over: () => this.#leaseIsOver(), clockJumped: () => this.#beatNow() });
@@ -110,9 +131,11 @@ export class ConsumerSession implements CommittingMember {
   #state: State = { name: 'outside' };
   #memberId: string;
   #topics: readonly string[] = [];
-  /** Since when this member has been waiting for partitions; null if it is not. */
+  /**
+   * When this member began to send faster heartbeats because it is waiting for partitions. Null if it is not waiting.
+   */
   #hurriesSinceMs: MonotonicMs | null = null;
-  /** Requests in a row that have used up their time, since the last loss. */
+  /** The number of consecutive request timeouts. It is reset when the session ends. */
   #timeouts = 0;
 
   constructor(context: Context, options: ConsumerSessionOptions) {
@@ -131,18 +154,18 @@ export class ConsumerSession implements CommittingMember {
     return this.#member?.identity ?? null;
   }
 
-  /** Null if this member has to join. */
+  /** The current assignment, or null if this member is not in the group and has to join. */
   get assignment(): SessionAssignment | null {
     const member = this.#member;
     return member && { grants: member.grants.assigned, signal: member.ending.signal };
   }
 
-  /** Within this time, all members have heard of a change of the group. */
+  /** The time within which all members learn of a change in the group: one heartbeat interval plus a margin. */
   get noticeMs(): number {
     return (this.#member?.intervalMs ?? 0) + MARGIN_MS;
   }
 
-  /** For the response to a request. */
+  /** Returns the deadline for the response to one request. */
   deadline(signal = this.#context.signal): Deadline {
     const maxMs =
       this.#member === null ? this.#context.config['socket.timeout.ms'] : this.#leaseMs / MIN_HEARTBEATS;
@@ -150,8 +173,9 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * Joins without partitions, so the last ones must have stopped. Rejects with a `ProtocolRefusal`, with BROKER_ERROR if a
-   * person must change something, and with BROKER_UNREACHABLE if another try may succeed.
+   * Joins the group with no partitions, so the caller must have stopped all previous ones. Rejects with a
+   * `ProtocolRefusal` if the brokers refuse KIP-848, with BROKER_ERROR if the error is permanent, or with
+   * BROKER_UNREACHABLE if a retry may succeed.
    */
   async join(topics: readonly string[]): Promise<void> {
     const { logger, signal } = this.#context;
@@ -166,7 +190,7 @@ export class ConsumerSession implements CommittingMember {
       },
       {
         pauseMs: (last, retries) => {
-          // The session timeout is known only after the first attempt.
+          // Compute the limit on each retry, because the session timeout is known only after the first attempt.
           const isLate = performance.now() - startedMs > this.#timeout.ms + MARGIN_MS;
           if (ruleFor(last.response).joining !== 'leave first' || isLate) return null;
           if (retries === 1) {
@@ -189,27 +213,30 @@ export class ConsumerSession implements CommittingMember {
     throw error;
   }
 
-  /** Changes the topics with the next heartbeat. */
+  /** Changes the subscribed topics, and sends a heartbeat to tell the coordinator. */
   subscribe(topics: readonly string[]): void {
     this.#topics = topics;
     this.#beatNow();
   }
 
-  /** Sends heartbeats more often while this member waits for partitions. */
+  /** Turns faster heartbeats on or off. They are used while this member waits for partitions. */
   hurry(isWaiting: boolean): void {
     this.#hurriesSinceMs = isWaiting ? performance.now() : null;
     if (isWaiting) this.#beatNow();
   }
 
-  /** Releases the revoked partitions other than these. They must be stopped and committed. */
+  /**
+   * Tells the coordinator that the revoked partitions are released, except those in `inUse`. The released partitions
+   * must already be stopped and committed.
+   */
   keepOnly(inUse: Iterable<Grant>): void {
     if (this.#member?.grants.keepOnly(inUse) === true) this.#beatNow();
   }
 
   /**
-   * Gives up all partitions, which must be stopped and committed. Never rejects.
+   * Leaves the group. All partitions must already be stopped and committed. Never rejects.
    *
-   * @param forGood - false lets the partitions of a static member wait for its successor
+   * @param forGood - if false, a static member's partitions stay reserved for the next process with its instance id
    */
   async leave(options: { readonly forGood: boolean }): Promise<void> {
     this.#end();
@@ -225,24 +252,27 @@ export class ConsumerSession implements CommittingMember {
     }
   }
 
-  /** The coordinator belonged to a cluster that was replaced. */
+  /** Drops the session. Called when the cluster was replaced. */
   forget(): void {
     this.#lose('the cluster was replaced');
   }
 
-  /** A release waits for the commits before it, so a commit that is repeated has only partitions that are still held. */
+  /**
+   * Returns true if `identity` belongs to the current session. That is enough to retry a commit safely, because a
+   * partition is released only after its pending commits have finished.
+   */
   hasOwnedSince(identity: GenerationIdentity): boolean {
     return this.#member?.identities.has(identity) === true;
   }
 
   mayRepeat(errorCode: number, identity: GenerationIdentity): boolean {
     if (errorCode !== codes.STALE_MEMBER_EPOCH || !this.hasOwnedSince(identity)) return false;
-    // The response with the new epoch may have been lost.
+    // Send a heartbeat to learn the new epoch, because the response that contained it may have been lost.
     if (identity === this.generation) this.#beatNow();
     return true;
   }
 
-  /** A heartbeat tells what that means for this member. */
+  /** Called when a commit is refused. Sends a heartbeat to find out whether this member is still in the group. */
   commitRefused(): void {
     this.#beatNow();
   }
@@ -260,7 +290,10 @@ export class ConsumerSession implements CommittingMember {
     return performance.now() - (this.lease.renewedAtMs ?? 0);
   }
 
-  /** Whether the event loop may be blocked for so long that other requests before the next heartbeat would cost the lease. */
+  /**
+   * True if the last accepted heartbeat is unusually old, which suggests a blocked event loop. Sending other requests
+   * before the next heartbeat could then let the session expire.
+   */
   get #isShortOfTime(): boolean {
     return this.state === 'connected' && this.#leaseAgeMs > this.#leaseMs / MIN_HEARTBEATS;
   }
@@ -281,11 +314,14 @@ export class ConsumerSession implements CommittingMember {
     void this.#beat(member);
   }
 
-  /** The heartbeats of a member. The next one follows whatever became of the last. */
+  /** Sends heartbeats until the session ends, even after failures. */
   async #beat(member: MemberState): Promise<void> {
     const { logger } = this.#context;
     const { signal } = member.ending;
-    /** The first heartbeat since the last accepted one that was sent with nothing left to release. */
+    /**
+     * When the first heartbeat with no partitions left to release was sent. Reset to null after each accepted
+     * heartbeat.
+     */
     let releasedMs: number | null = null;
     for (let retries = 0; ;) {
       if (retries === 0) await this.#untilNextBeat(member);
@@ -342,8 +378,9 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * The coordinator removes a member that it has not heard from for the session timeout, and one that has not released a
-   * revoked partition within the rebalance timeout, whatever its heartbeats.
+   * Extends the lease up to the earliest time at which the coordinator could remove this member. That is either the
+   * session timeout after `sentAt`, or the rebalance timeout for releasing revoked partitions, regardless of
+   * heartbeats.
    */
   #extendLease({ settledMs }: MemberState, sentAt: Moment): void {
     const releaseByMs = settledMs + rebalanceTimeoutOf(this.#context.config);
@@ -351,8 +388,9 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * The interval counts from when the last heartbeat was sent, because a blocked event loop may have delayed its response. If
-   * the next one is overdue, it waits for no timer: even the shortest may fire only after the next block.
+   * Waits until the next heartbeat is due. The interval counts from when the last heartbeat was sent, because a blocked
+   * event loop may have delayed its response. An overdue heartbeat is sent without a timer, because even the shortest
+   * timer may not fire until after the next block.
    */
   async #untilNextBeat(member: MemberState): Promise<void> {
     const dueInMs = this.#intervalMs(member) - this.#leaseAgeMs;
@@ -364,7 +402,10 @@ export class ConsumerSession implements CommittingMember {
     return Math.min(intervalMs, this.#leaseMs / MIN_HEARTBEATS);
   }
 
-  /** The owners of the awaited partitions hear of this member within one interval. After that, the pauses grow. */
+  /**
+   * Returns the time between heartbeats. While this member waits for partitions, the time is short for one regular
+   * interval, within which their owners learn of the change. After that, it grows back to the regular interval.
+   */
   #pauseMs(member: MemberState): number {
     const waitedMs = performance.now() - (this.#hurriesSinceMs ?? -Infinity);
     const hurriedMs = Math.max(HURRIED_PAUSE_MS, (waitedMs - this.noticeMs) / 4);
@@ -375,7 +416,11 @@ export class ConsumerSession implements CommittingMember {
     this.#member?.wakeup.wake();
   }
 
-  /** @param member - null to join */
+  /**
+   * Sends one ConsumerGroupHeartbeat.
+   *
+   * @param member - the current session, or null to join
+   */
   async #heartbeat(member: MemberState | null): Promise<Response> {
     const deadline = this.deadline(member?.ending.signal);
     const request = (): KafkaRequest<ConsumerGroupHeartbeatResult> => {
@@ -394,13 +439,13 @@ export class ConsumerSession implements CommittingMember {
       this.#timeouts = 0;
       return result;
     } catch (error) {
-      // A connection that is refused says nothing about how slow the coordinator is.
+      // Count only slow failures as timeouts. A refused connection says nothing about how slow the coordinator is.
       if (!deadline.signal.aborted && deadline.leftMs < deadline.limitMs / 2) this.#timeouts += 1;
       throw error;
     }
   }
 
-  /** Returns the epoch to leave with. */
+  /** Enters the state `leaving`, and returns the special member epoch to send in the leave request. */
   #beginToLeave({ forGood }: { readonly forGood: boolean }): number {
     const isStatic = this.#context.config['group.instance.id'] !== undefined;
     const epoch = isStatic && !forGood ? STATIC_LEAVE_EPOCH : LEAVE_EPOCH;
@@ -408,9 +453,12 @@ export class ConsumerSession implements CommittingMember {
     return epoch;
   }
 
-  /** Rejects unless the coordinator has taken note, or has said that it does not know this member. */
+  /**
+   * Sends the leave request. Rejects unless the coordinator acknowledges it, or responds that it does not know this
+   * member.
+   */
   async #sendLeave(memberEpoch: number, signal: AbortSignal): Promise<void> {
-    // A topic or an assignor that the coordinator refuses would fail the leave, too.
+    // Send no topics and no assignor, because the request would fail if the coordinator refused one of them.
     const request = this.#request({ memberEpoch, topics: [], assignor: null });
     const send = (): Promise<Response> =>
       sendInOrder(this.#options.coordinator, () => request, this.deadline(signal));
@@ -492,13 +540,16 @@ export class ConsumerSession implements CommittingMember {
   }
 }
 
-/** Of the same form as those that coordinators make for classic members, so that tools show whose it is. */
+/**
+ * Generates a member id in the format that coordinators use for classic members, so that admin tools show which client
+ * it belongs to.
+ */
 function newMemberId(config: Context['config']): string {
   const name = config['group.instance.id'] ?? config['client.id'];
   return `${Array.from(name).slice(0, MAX_NAME_CHARS).join('')}-${randomUUID()}`;
 }
 
-/** Repeats a request for a while, as long as its error is temporary. Returns the last response. */
+/** Retries a request for up to `RETRY_LIMIT_MS` while its error is temporary. Returns the last response. */
 function whileTemporary(
   send: () => Promise<Response>,
   role: 'joining' | 'member',

@@ -12,10 +12,10 @@ import { NONE } from '../../../kafka/protocol/errorCodes';
 import { isElection } from '../../attemptFailures';
 import { sendInOrder } from './sendInOrder';
 
-/** The description of a large group is large. */
+/** The backoff between ConsumerGroupDescribe requests. It grows because the response is expensive for a large group. */
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
 
-/** The group as its coordinator describes it; null if that refuses to. */
+/** Sends ConsumerGroupDescribe. Returns null if the coordinator refuses the request. */
 export async function describeGroup(
   coordinator: GroupCoordinator,
   group: string,
@@ -31,22 +31,26 @@ export async function describeGroup(
 }
 
 /**
- * The partitions that a member will get after it has joined, or has added topics. A heartbeat does not tell an empty assignment
- * from one that the coordinator has not computed yet, or that others still own. The description of the group does.
+ * Tracks the partitions that a member is going to get after it has joined or added topics. An empty assignment in a
+ * heartbeat response is ambiguous: it may be final, not computed yet, or waiting for other members to release
+ * partitions. ConsumerGroupDescribe shows the target assignment, which settles this.
  */
 export class ExpectedAssignment {
-  /** The topics that are new to the member. */
+  /** The topics that the member has newly subscribed to. */
   readonly topics: ReadonlySet<string>;
-  /** When the member began to wait for the last of them. */
+  /** When the most recent of the new topics was added. */
   readonly sinceMs: MonotonicMs;
-  /** Whether the coordinator refuses to describe the group, as it does if the client may not describe one of its topics. */
+  /**
+   * True if the coordinator refuses to describe the group, for example because the client lacks Describe permission for
+   * one of the group's topics.
+   */
   isHidden = false;
-  /** Null until the coordinator has computed it. */
+  /** The member's target assignment. Null until the coordinator has computed it. */
   target: readonly PlannedPartition[] | null = null;
-  /** When to look again. */
+  /** When the group should be described again. */
   dueMs: MonotonicMs = 0;
   #looks = 0;
-  /** The first epoch of the group that was seen with these topics. */
+  /** The first group epoch in which the member was seen to subscribe to all of `topics`. */
   #groupEpoch: number | null = null;
 
   constructor(topics: Iterable<string>, sinceMs = performance.now()) {
@@ -55,13 +59,13 @@ export class ExpectedAssignment {
   }
 
   async update(describe: () => Promise<DescribedConsumerGroup | null>, memberId: string): Promise<void> {
-    // Brokers log each denial.
+    // Do not ask again after a refusal, because brokers log every denied request.
     const group = this.isHidden ? null : await describe();
     this.dueMs = performance.now() + backoff(this.#looks++, BACKOFF);
     this.isHidden = group === null;
     if (group === null) return;
     const { members, groupEpoch, assignmentEpoch } = group;
-    // If it is missing, the next heartbeat will show that it was removed.
+    // The member may be missing from the list. The next heartbeat then shows that it was removed.
     const member = members.find((one) => one.memberId === memberId);
     if (member?.topics.filter((topic) => this.topics.has(topic)).length === this.topics.size) {
       this.#groupEpoch ??= groupEpoch;

@@ -2,7 +2,9 @@ import { groupBy } from '../../../common/groupBy';
 import type { OwnershipToken } from '../../../consumption/Claim';
 import type { PartitionsOfTopic } from '../../../kafka/protocol/consumerGroupHeartbeat';
 
-/** A partition that the coordinator has given to this member. It is the same object until the member releases it. */
+/**
+ * A partition that the coordinator has assigned to this member. The object stays the same until the member releases it.
+ */
 export interface Grant {
   readonly topicId: string;
   readonly partition: number;
@@ -10,20 +12,21 @@ export interface Grant {
 }
 
 /**
- * The partitions that the coordinator keeps from other members. It gives a revoked partition away as soon as a heartbeat
- * does not list it. So a partition is listed from its assignment on, also before it starts, until the driver has let go of it.
+ * Tracks the partitions that this member reports as owned in its heartbeats. The coordinator reassigns a revoked
+ * partition as soon as a heartbeat omits it. So a partition is reported from the moment it is assigned, even before it
+ * starts, until the driver has released it.
  */
 export class Grants {
-  /** The last assignment. A new array after each change. */
+  /** The partitions of the latest assignment. Each change replaces the array. */
   assigned: readonly Grant[] = [];
-  /** Those, and the revoked ones that are not released yet. */
+  /** The assigned partitions, plus the revoked ones that have not been released yet. */
   #held = new Map<string, Grant>();
 
   get mustRelease(): boolean {
     return this.#held.size > this.assigned.length;
   }
 
-  /** For the next heartbeat. */
+  /** The partitions to report as owned in the next heartbeat. */
   get owned(): PartitionsOfTopic[] {
     const byTopic = groupBy([...this.#held.values()], ({ topicId }) => topicId);
     return Array.from(byTopic, ([topicId, grants]) => ({
@@ -32,7 +35,7 @@ export class Grants {
     }));
   }
 
-  /** Returns whether the assignment differs from the last one. */
+  /** Stores a new assignment. Returns true if it differs from the previous one. */
   accept(assignment: readonly PartitionsOfTopic[]): boolean {
     const grants = new Set(
       assignment.flatMap(({ topicId, partitions }) =>
@@ -44,7 +47,7 @@ export class Grants {
     return true;
   }
 
-  /** Releases what is neither assigned nor in use. Returns whether there was any. */
+  /** Releases the partitions that are neither assigned nor in `inUse`. Returns true if any partition was released. */
   keepOnly(inUse: Iterable<Grant>): boolean {
     const before = this.#held.size;
     const kept = new Set([...this.assigned, ...inUse]);

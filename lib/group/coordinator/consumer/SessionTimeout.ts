@@ -15,16 +15,22 @@ import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import { sendInOrder } from './sendInOrder';
 
 const OF_GROUP = 'consumer.session.timeout.ms';
-/** Kafka 4.4 applies this limit to the value of a group, but still reports that value. */
+/**
+ * The broker setting that caps a group's session timeout. Kafka 4.4 applies the cap, but still reports the group's
+ * uncapped value.
+ */
 const OF_BROKER = 'group.consumer.max.session.timeout.ms';
 const OF_MEMBER = 'session.timeout.ms';
-/** The default of the brokers, and by default also the least that a group may have. */
+/** The brokers' default session timeout, which by default is also the minimum that a group may configure. */
 const USUAL_MS = 45_000;
-/** Likewise for the interval of heartbeats. A shorter one is a sign of shorter sessions. */
+/** The brokers' default heartbeat interval. A shorter interval suggests that the session timeout is shorter too. */
 const USUAL_INTERVAL_MS = 5_000;
-/** Operators can change the settings while the group runs. */
+/** How often the settings are read again, because operators can change them while the group runs. */
 const MAX_AGE_MS = 30_000;
-/** Brokers write each denial to their audit log. */
+/**
+ * How long to wait before requesting a setting again after access was denied. It is long because brokers write each
+ * denial to their audit log.
+ */
 const DENIED_PAUSE_MS = 3_600_000;
 
 type ServerSetting = typeof OF_GROUP | typeof OF_BROKER;
@@ -33,21 +39,24 @@ type Send = (
 ) => Promise<DescribedConfig | null>;
 
 /**
- * After how long without a heartbeat the coordinator removes a member. Responses to heartbeats do not contain it, so this is
- * the smallest value that is known.
+ * Determines the session timeout of a KIP-848 group. Heartbeat responses do not include it, so this class reads the
+ * relevant settings with DescribeConfigs, and uses the smallest known value.
  */
 export class SessionTimeout {
   readonly #context: Pick<Context, 'config' | 'logger'>;
   readonly #coordinator: GroupCoordinator;
-  /** By the name of their setting. */
+  /** The known timeouts in ms, by setting name. */
   readonly #values = new Map<ServerSetting | typeof OF_MEMBER, number>([[OF_GROUP, USUAL_MS]]);
-  /** When the settings were last denied. */
+  /** When access to each setting was last denied. */
   readonly #deniedMs = new Map<ServerSetting, MonotonicMs>();
-  /** When they were last read; null before the first time. */
+  /** When the settings were last requested. Null before the first request. */
   #askedMs: MonotonicMs | null = null;
-  /** The coordinator that has responded last. */
+  /** The address of the coordinator that responded last. */
   #broker: string | null = null;
-  /** Why the value of the group is only assumed; null if it is not, or the user knows. */
+  /**
+   * Why the group's timeout could not be read and is only assumed. Null if it was read, or if the user has set
+   * `session.timeout.ms`.
+   */
   #doubt: string | null = null;
   #hasWarned = false;
 
@@ -62,7 +71,7 @@ export class SessionTimeout {
     return Math.min(...this.#values.values());
   }
 
-  /** The name of the setting that it comes from. */
+  /** The name of the setting that determines the timeout. */
   get setting(): string {
     return [...this.#values].find(([, ms]) => ms === this.ms)?.[0] ?? OF_GROUP;
   }
@@ -71,7 +80,10 @@ export class SessionTimeout {
     return this.#askedMs === null || performance.now() - this.#askedMs >= MAX_AGE_MS;
   }
 
-  /** Asks the coordinator. If that refuses to tell, the last values stay. Rejects if there is no response. */
+  /**
+   * Reads the settings from the coordinator. Keeps the previous values if the request is refused, and rejects if there
+   * is no response.
+   */
   update(deadline: Deadline): Promise<void> {
     return this.#update(async (request) => {
       const result = await sendInOrder(this.#coordinator, request, deadline).catch(nullIfRefused);
@@ -80,7 +92,10 @@ export class SessionTimeout {
     });
   }
 
-  /** Like `update`, but on another connection, so that no heartbeat waits for it. Without a response, the last values stay. */
+  /**
+   * Works like `update`, but in the background and on another connection, so that it delays no heartbeat. Keeps the
+   * previous values if there is no response.
+   */
   updateMeanwhile(signal: AbortSignal): void {
     this.#askedMs = performance.now();
     void this.#update((request) => this.#coordinator.sendMeanwhile(request, signal));
@@ -89,7 +104,7 @@ export class SessionTimeout {
   async #update(send: Send): Promise<void> {
     const { config, logger } = this.#context;
     const ofGroup = await this.#read(OF_GROUP, send);
-    // The default of the brokers never exceeds their maximum.
+    // Read the brokers' maximum only if the group overrides the timeout, because their default never exceeds it.
     if (ofGroup?.isOfGroup === true) await this.#read(OF_BROKER, send);
     else if (isTold(ofGroup)) this.#values.delete(OF_BROKER);
     const isFirst = this.#askedMs === null;
@@ -104,7 +119,10 @@ export class SessionTimeout {
     } else if (isFirst && !config.given.has(OF_MEMBER)) this.#doubt = whyUntold(ofGroup);
   }
 
-  /** This broker has accepted a heartbeat. A new coordinator may have other settings. */
+  /**
+   * Called after each accepted heartbeat. Schedules a new read of the settings if the coordinator has changed, and logs
+   * once if the timeout is only assumed.
+   */
   confirmedBy(broker: string, intervalMs: number): void {
     if (broker !== (this.#broker ?? broker)) this.#askedMs = -Infinity;
     this.#broker = broker;
@@ -116,7 +134,9 @@ export class SessionTimeout {
     );
   }
 
-  /** Null if the coordinator lacks the request, or has denied it recently. */
+  /**
+   * Reads one setting. Returns null if the coordinator does not support DescribeConfigs, or has recently denied access.
+   */
   async #read(setting: ServerSetting, send: Send): Promise<DescribedConfig | null> {
     if (performance.now() - (this.#deniedMs.get(setting) ?? -Infinity) < DENIED_PAUSE_MS) return null;
     const group = this.#context.config['group.id'];

@@ -5,15 +5,17 @@ import type { Grant } from './Grants';
 
 export interface NamedGrants {
   readonly named: readonly (TopicPartition & { readonly grant: Grant })[];
-  /** The ids of the other topics, without those that are about to be revoked. */
+  /** The ids of assigned topics whose names are not known yet. Topics that are about to be revoked are not included. */
   readonly unnamed: string[];
 }
 
-/** Assignments have only the ids of topics. The coordinator may know an id before the other brokers do. */
+/**
+ * Resolves the topic ids in KIP-848 assignments to topic names. The coordinator may know an id before other brokers do.
+ */
 export class TopicNames {
   readonly #context: Context;
   readonly #cluster: Cluster;
-  /** The ids that have had a name in the last assignment. */
+  /** The topic ids in the latest assignment that have been resolved to a name at some point. */
   #known: ReadonlySet<string> = new Set();
 
   constructor(context: Context, cluster: Cluster) {
@@ -21,7 +23,10 @@ export class TopicNames {
     this.#cluster = cluster;
   }
 
-  /** An id that has lost its name belongs to a topic that the member has given up, or that was replaced. */
+  /**
+   * Resolves the topic names of the assigned partitions. An id that had a name before but no longer has one is ignored,
+   * because its topic was unsubscribed or recreated.
+   */
   of(grants: readonly Grant[], topics: readonly string[]): NamedGrants {
     const names = this.#byId(topics);
     const ids = [...new Set(grants.map(({ topicId }) => topicId))];
@@ -36,7 +41,7 @@ export class TopicNames {
     };
   }
 
-  /** Asks the brokers for these topics. Returns whether that has given a name to any of the ids. Never rejects. */
+  /** Refreshes the metadata of `topics`. Returns true if any of `ids` can now be resolved to a name. Never rejects. */
   async lookUp(ids: readonly string[], topics: readonly string[]): Promise<boolean> {
     const { logger, signal } = this.#context;
     try {

@@ -2,16 +2,16 @@ import * as codes from '../../../kafka/protocol/errorCodes';
 import { UNKNOWN_SERVER_ERROR } from '../../../kafka/protocol/errorNames';
 
 /**
- * What a member does with the response to a heartbeat.
+ * What a member does in reaction to the error code in a heartbeat response.
  *
- * - `retry`: send the next one after a pause.
- * - `wait`: like `retry`, but give the classic members of the group time for their first rebalance.
- * - `check topics`: leave out the topics that it may not read, because one of them fails the whole heartbeat.
- * - `lose`: its partitions are lost. Join again.
- * - `leave first`: the coordinator may still know it from before. Leave, then join again.
- * - `use classic`: join with the other protocol.
- * - `stop`: another process has taken its `group.instance.id`.
- * - `fail`: a person must change something. A member goes on until its lease expires.
+ * - `retry`: send another heartbeat after a backoff.
+ * - `wait`: retry, but only after the group's classic members have had time for their first rebalance.
+ * - `check topics`: unsubscribe from topics without permission, because a single one fails the whole heartbeat.
+ * - `lose`: drop all partitions, and join again.
+ * - `leave first`: the coordinator may still have an old session of this member, so leave and then join again.
+ * - `use classic`: join with the classic protocol instead.
+ * - `stop`: another process has joined with the same `group.instance.id`.
+ * - `fail`: an operator has to fix the cause. A member that has joined keeps consuming until its session times out.
  */
 type Reaction =
   'accept' | 'retry' | 'wait' | 'check topics' | 'lose' | 'leave first' | 'use classic' | 'stop' | 'fail';
@@ -30,18 +30,23 @@ const always = (reaction: Reaction, advice?: string): Rule => ({
 
 const UNIQUE = 'another process uses the same group.instance.id, which must be unique in the group';
 
-/** All other errors, such as those of a coordinator that is loading or has moved, may be temporary. */
+/**
+ * The reactions to each error code. Unlisted codes, such as those of a coordinator that is loading or has moved, are
+ * retried.
+ */
 const RULES: Readonly<Record<number, Rule>> = {
   [codes.NONE]: always('accept'),
-  // Kafka cannot convert a classic group before its first generation. Each attempt cancels the joins of its members.
+  // Kafka returns this error for a classic group that has no generation yet, which it cannot convert to KIP-848. Wait
+  // before retrying, because each attempt cancels the pending joins of the classic members.
   [UNKNOWN_SERVER_ERROR]: { joining: 'wait', member: 'retry' },
   [codes.UNKNOWN_MEMBER_ID]: { joining: 'retry', member: 'lose' },
-  // Before Kafka 4.2, a member that the coordinator knows cannot join again.
+  // Before Kafka 4.2, a member that the coordinator still knows has to leave before it can join again.
   [codes.FENCED_MEMBER_EPOCH]: { joining: 'leave first', member: 'lose' },
-  // The other process may be this one, or a predecessor whose session has not ended yet.
+  // The instance id may be held by this process's own old session, or by a previous process whose session has not
+  // expired.
   [codes.UNRELEASED_INSTANCE_ID]: { joining: 'leave first', member: 'lose', advice: UNIQUE },
   [codes.FENCED_INSTANCE_ID]: always('stop', UNIQUE),
-  // When joining: a classic group that cannot be converted.
+  // On a join, this error means that the group is a classic group that cannot be converted.
   [codes.GROUP_ID_NOT_FOUND]: { joining: 'use classic', member: 'lose' },
   [codes.UNSUPPORTED_VERSION]: {
     joining: 'use classic',

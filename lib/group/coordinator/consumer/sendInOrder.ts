@@ -5,17 +5,23 @@ import type { BrokerEndpoint, BrokerVersions } from '../../../kafka/connection/b
 import { CONSUMER_GROUP_HEARTBEAT } from '../../../kafka/protocol/consumerGroupHeartbeat';
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 
-/** How long a request may go on when nobody waits for it any more. A leave should come after it, but must not miss its own time. */
+/**
+ * How long a request may stay in flight after its caller has aborted. A leave request should follow it in order, but
+ * must not be delayed beyond its own timeout.
+ */
 const GRACE_MS = 1_000;
 
-/** This member cannot join with `group.protocol=consumer`, for the reason in the message. It may with `classic`. */
+/**
+ * Thrown if this member cannot join with `group.protocol=consumer`. The message says why. The classic protocol may
+ * still work.
+ */
 export class ProtocolRefusal extends Error {}
 
 /**
- * Sends a request of a KIP-848 member after its earlier ones. Rejects like `CoordinatorTurn.send`, or with a
- * `ProtocolRefusal` if the coordinator is too old.
+ * Sends a KIP-848 member's request once its earlier requests have finished. Rejects with the errors of
+ * `CoordinatorTurn.send`, or with a `ProtocolRefusal` if the coordinator is too old.
  *
- * @param deadline - starts again when it is the request's turn
+ * @param deadline - restarts when the request reaches the front of the queue
  */
 export function sendInOrder<R extends { readonly errorCode: number }>(
   coordinator: GroupCoordinator,

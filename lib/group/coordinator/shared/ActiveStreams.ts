@@ -1,25 +1,28 @@
 import { delay } from '../../../common/delay';
 
-/** What a stream shows of the application's work with it. */
+/** The part of a stream that shows whether the application is still reading from it. */
 export interface PolledStream {
   readonly threadId: string;
-  /** Null for a stream of all topics that a filter selects. */
+  /** The stream's topic, or null if the stream delivers all topics that a filter selects. */
   readonly topic: string | null;
   /** How many times the application has asked for a message. */
   readonly pollCount: number;
-  /** Whether it is waiting for one now. */
+  /** True if the application is currently waiting for a message. */
   readonly isWaiting: boolean;
-  /** Whether the application cannot ask, because it does not have the stream yet. */
+  /** True if the stream has not been handed to the application yet, so the application cannot read from it. */
   readonly isWithheld: boolean;
-  /** Tells it whether it has to wait for a rebalance to get its share of the partitions. */
+  /**
+   * Tells the stream whether it was left out of the assignment for being idle, and so needs a rebalance to get
+   * partitions.
+   */
   setLeftOut(isLeftOut: boolean): void;
 }
 
 export interface ActiveStreamsOptions {
   readonly streams: () => Iterable<PolledStream>;
-  /** `max.poll.interval.ms` */
+  /** The value of `max.poll.interval.ms`. */
   readonly limitMs: number;
-  /** A stream has become silent, or active again. */
+  /** Called when a stream exceeds `max.poll.interval.ms` without being read, and when it is read again afterwards. */
   readonly onChange: () => void;
 }
 
@@ -28,14 +31,18 @@ const MAX_INTERVAL_MS = 1_000;
 
 interface Silence {
   pollCount: number;
-  /** A stream that was waiting at the last check may have received its message only just now. */
+  /**
+   * True if the application was waiting for a message at the last check. It may have received one only just now, so the
+   * interval does not count as idle.
+   */
   wasWaiting: boolean;
   ms: number;
 }
 
 /**
- * The streams that the application reads: all that have asked for a message within `max.poll.interval.ms`. The others must not keep
- * partitions, because nobody would process their messages.
+ * Tracks which streams are active, meaning that the application has asked them for a message within
+ * `max.poll.interval.ms`. The other streams are called silent. They must not keep partitions, because nobody would
+ * process the messages.
  */
 export class ActiveStreams {
   readonly #options: ActiveStreamsOptions;
@@ -45,7 +52,7 @@ export class ActiveStreams {
     this.#options = options;
   }
 
-  /** Whether this thread's stream for the topic is read. */
+  /** Returns true unless this thread's stream for the topic has exceeded `max.poll.interval.ms` without being read. */
   isActive(topic: string, threadId: string): boolean {
     for (const stream of this.#options.streams()) {
       if (stream.threadId === threadId && (stream.topic ?? topic) === topic) return !this.#isSilent(stream);
@@ -53,13 +60,16 @@ export class ActiveStreams {
     return true;
   }
 
-  /** Whether there are streams, and none of them is read. */
+  /** True if there is at least one stream, and all have exceeded `max.poll.interval.ms` without being read. */
   get areAllSilent(): boolean {
     const streams = [...this.#options.streams()];
     return streams.length > 0 && streams.every((stream) => this.#isSilent(stream));
   }
 
-  /** Runs a rebalance. The streams that are active before and after it then have their partitions. */
+  /**
+   * Runs a rebalance, and then tells the streams that were active both before and after it that they are no longer left
+   * out of the assignment.
+   */
   async include<T>(rebalance: () => Promise<T>): Promise<T> {
     const active = [...this.#options.streams()].filter((stream) => !this.#isSilent(stream));
     const result = await rebalance();
@@ -67,7 +77,7 @@ export class ActiveStreams {
     return result;
   }
 
-  /** Watches the streams until the signal is aborted. */
+  /** Checks periodically which streams are being read, until the signal is aborted. */
   async watch(signal: AbortSignal): Promise<void> {
     const { streams, limitMs, onChange } = this.#options;
     const intervalMs = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, limitMs / 10));
@@ -75,7 +85,8 @@ export class ActiveStreams {
       const watched = Array.from(streams(), (stream) => [stream, this.#silenceOf(stream)] as const);
       const startedMs = performance.now();
       await delay(intervalMs, signal);
-      // While the process was stopped or its event loop was blocked, the application could not ask.
+      // Cap the elapsed time, because the application could not read while the process was suspended or the event loop
+      // was blocked.
       const passedMs = Math.min(performance.now() - startedMs, 2 * intervalMs);
       let hasChanged = false;
       for (const [stream, silence] of watched) {
@@ -89,7 +100,8 @@ export class ActiveStreams {
       }
       if (hasChanged) onChange();
     }
-    // A migrating member may go on in ZooKeeper, which has no such limit.
+    // Reset the streams, because a migrating member may continue in a ZooKeeper group, where `max.poll.interval.ms`
+    // does not apply.
     for (const stream of streams()) stream.setLeftOut(false);
   }
 

@@ -9,22 +9,22 @@ import type { AttemptResult, Driver, DriverParts } from '../../Driver';
 import type { ActiveStreams } from './ActiveStreams';
 import type { MemberSubscription, WantedTopics } from './MemberSubscription';
 
-/** What a member of a coordinator group keeps when it changes its protocol. */
+/** The dependencies of a coordinator driver. They are reused if the member falls back to the classic protocol. */
 export interface CoordinatorParts extends Omit<DriverParts, 'streams' | 'subscription'> {
   readonly streams: ActiveStreams;
   readonly subscription: MemberSubscription;
 }
 
-/** What the drivers of both group protocols share. */
+/** The base class of the drivers for the classic protocol and the KIP-848 protocol. */
 export abstract class CoordinatorDriver implements Driver {
   abstract readonly isCooperative: boolean;
-  /** Each session limits its own leave. */
+  /** A shutdown needs no extra time for leaving, because the session applies its own timeout to the leave request. */
   readonly leaveLimitMs = 0;
-  /** For the work of attempts. */
+  /** The context for rebalance attempts. Its signal is aborted when the shutdown begins. */
   protected readonly context: Context;
   protected readonly parts: CoordinatorParts;
   protected abstract readonly session: {
-    /** Null while this member is not in the group. */
+    /** The state of the session. Null while this member is not in the group. */
     readonly state: SessionState | null;
     readonly generation: GenerationIdentity | null;
     readonly lease: SessionLease;
@@ -68,7 +68,10 @@ export abstract class CoordinatorDriver implements Driver {
     this.store.close();
   }
 
-  /** While a member may not claim, the valid offsets may be in another store. */
+  /**
+   * Records the topics' partition counts, and checks them against the group's commits. The check is skipped while a
+   * migration keeps this member from consuming, because the valid offsets may then be in another store.
+   */
   protected async recordOldPartitions(wanted: WantedTopics): Promise<void> {
     const { oldPartitions, handover } = this.parts;
     await oldPartitions.record(wanted, this.context.signal);

@@ -7,14 +7,14 @@ import { streamsOf, type AvailableStreams } from '../../spreadOverStreams';
 import { type Subscription, warnOfAbsentTopics, warnOfEmptyFilter } from '../../subscription';
 import type { ActiveStreams } from './ActiveStreams';
 
-/** What this member wants at the moment. */
+/** The topics that this member currently wants to consume, and the streams for them. */
 export interface WantedTopics {
-  /** Sorted. Without those whose streams the application does not read. */
+  /** The topics to subscribe to, sorted. Topics whose streams the application has stopped reading are left out. */
   readonly topics: readonly string[];
-  /** All that it subscribes to by name. */
+  /** All topics that the member subscribes to by name. Empty if it uses a filter. */
   readonly named: readonly string[];
   readonly streams: AvailableStreams;
-  /** Whether the application reads this thread's stream. */
+  /** Returns true if the application is still reading this thread's stream for the topic. */
   readonly isActive: (topic: string, threadId: string) => boolean;
 }
 
@@ -25,13 +25,13 @@ export interface MemberSubscriptionOptions {
   readonly streams: ActiveStreams;
 }
 
-/** The topics that this member subscribes to, by name or with a filter. */
+/** Works out which topics this member subscribes to, by name or with a filter. */
 export class MemberSubscription {
-  /** As of the last call of `wanted`. */
+  /** The topics subscribed to by name that did not exist at the last call of `wanted`. */
   absentTopics: readonly string[] = [];
   readonly #context: Context;
   readonly #options: MemberSubscriptionOptions;
-  /** Remembers which topics the filter selects. */
+  /** Caches which topics the current filter selects. */
   #evaluated: { readonly subscription: Subscription; readonly group: GroupSubscriptions } | null = null;
 
   constructor(context: Context, options: MemberSubscriptionOptions) {
@@ -40,8 +40,11 @@ export class MemberSubscription {
   }
 
   /**
-   * @param isAwaited - whether the group waits for this member. Topics that existed are then not looked up again.
-   * @throws ConnectorError REGISTRATION_INVALID for a filter that cannot be evaluated
+   * Returns the topics to subscribe to, and warns about missing topics and unread streams.
+   *
+   * @param isAwaited - true if the group is waiting for this member to rejoin. To save time, topics that existed before
+   *   are then not looked up again.
+   * @throws ConnectorError REGISTRATION_INVALID if the filter cannot be evaluated
    */
   async wanted(isAwaited = false): Promise<WantedTopics> {
     const { config, logger, signal } = this.#context;
@@ -71,7 +74,10 @@ export class MemberSubscription {
     return { topics, named: group.hasFilters ? [] : [...selected], streams, isActive };
   }
 
-  /** If the brokers are unavailable, there is more to report than this. */
+  /**
+   * Warns about topics that do not exist. A failed look-up is ignored, because unavailable brokers are reported
+   * elsewhere.
+   */
   async #warnOfAbsent(topics: readonly string[]): Promise<void> {
     const { logger, signal } = this.#context;
     const { cluster } = this.#options;

@@ -5,12 +5,12 @@ import type { SessionLease } from '../../../common/SessionLease';
 
 export const REMOVED = 'the coordinator has removed this member from the group';
 
-/** What the application learns of the session with the coordinator: its state, and an event for each change. */
+/** Tracks the state of the coordinator session for the application, and emits an event for each change. */
 export class SessionReport {
-  /** Null while this member is not in the group. */
+  /** The state of the session. Null while this member is not in the group. */
   state: Extract<SessionState, 'connected' | 'suspended'> | null = null;
   readonly #events: Events;
-  /** Of the last `session:connected`. */
+  /** The member id in the latest `session:connected` event. */
   #memberId = '';
 
   constructor(events: Events) {
@@ -41,10 +41,12 @@ export class SessionReport {
   }
 }
 
-/** Why a lease has expired that lasts for the value of this setting. */
+/**
+ * Returns the message that explains why the session expired. `setting` and `ms` are the name and value of the timeout.
+ */
 export function whyExpired(lease: SessionLease, setting: string, ms: number): string {
   const limit = `${setting} (${ms})`;
-  // While the event loop is blocked, no heartbeat can be sent.
+  // Name a blocked event loop as the cause if there was one, because it keeps heartbeats from being sent.
   return lease.blockedMs(ms / 2) > 0
     ? `the event loop of this process was blocked, so no heartbeat was sent within ${limit}: divide long synchronous work, move it to a worker thread with forEachInThread, or increase that setting`
     : `the coordinator has not confirmed this member within ${limit}, or it did not join a rebalance within max.poll.interval.ms`;

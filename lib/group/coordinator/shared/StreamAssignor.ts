@@ -10,14 +10,15 @@ import type { WantedTopics } from './MemberSubscription';
 type Divide = (partitions: readonly TopicPartition[], streams: AvailableStreams) => Claim['partitions'];
 
 /**
- * Divides the partitions of a member among its streams. Only the partitions of silent streams go elsewhere, and they
- * return when those are read again. A loop that reads to the end must not lose the partitions that it is reading.
+ * Divides a member's partitions among its streams. If the application stops reading a stream, only that stream's
+ * partitions move to other streams, and they move back when it is read again. All other partitions stay in place, so
+ * that a loop that reads to the end of its partitions does not lose them.
  */
 export class StreamAssignor {
   readonly #toAll: Divide;
   readonly #toActive: Divide;
 
-  /** @param isCooperative - whether a partition must keep its stream when others come and go */
+  /** @param isCooperative - if true, a partition stays on its stream when other partitions are added or removed */
   constructor(isCooperative: boolean) {
     this.#toAll = isCooperative ? sticky() : byRange;
     this.#toActive = isCooperative ? sticky() : byRange;
@@ -47,7 +48,9 @@ const byRange: Divide = (partitions, { threadsOf }) => {
   return entriesOf(THREAD_RANGE.assign(topics)).map(({ owner, ...at }) => ({ ...at, threadId: owner }));
 };
 
-/** Leaves each partition where the last call has put it, if that stream is still available. */
+/**
+ * Returns an assignment function that keeps each partition on its previous stream, if that stream is still available.
+ */
 function sticky(): Divide {
   let last = new Map<string, string>();
   return (partitions, streams) => {

@@ -1,9 +1,9 @@
 import type { ResolvedConfig } from '../../../config/configTable';
 
-/** A member could not learn of a rebalance and join it in less time. */
+/** The minimum rebalance timeout. A member needs at least this long to learn of a rebalance and rejoin. */
 const MIN_REBALANCE_TIMEOUT_MS = 1_000;
 
-/** How long the coordinator is asked to wait for this member in a rebalance. */
+/** Returns the rebalance timeout: how long the coordinator should wait for this member during a rebalance. */
 export function rebalanceTimeoutOf(config: ResolvedConfig): number {
   return Math.max(config['max.poll.interval.ms'], MIN_REBALANCE_TIMEOUT_MS);
 }
