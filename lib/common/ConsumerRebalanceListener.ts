@@ -6,39 +6,42 @@ import { unknownNameProblems, wrongArguments } from './wrongArguments';
 export interface PartitionOwner {
   /** The consumer id of the member. */
   readonly consumer: string;
-  /** `<consumer id>-<n>` */
+  /** The id of the consumer thread, in the form `<consumer id>-<n>`. */
   readonly threadId: string;
 }
 
 /**
- * Callbacks for each rebalance (kafka.javaapi.consumer.ConsumerRebalanceListener, KAFKA-1891).
+ * Callbacks for each rebalance. This corresponds to kafka.javaapi.consumer.ConsumerRebalanceListener (KAFKA-1891).
  *
- * The rebalance waits for each callback, but at most for `rebalance.drain.timeout.ms`, because all other members wait,
- * too. If a callback throws, the attempt fails, and the next attempt calls it again, as in Scala.
+ * The rebalance waits for each callback, but for at most `rebalance.drain.timeout.ms`, because the other members of the
+ * group are waiting too. If a callback throws, the rebalance attempt fails, and the next attempt calls the callback
+ * again, as in the Scala client.
  *
- * A cooperative member passes only the partitions that it gives up or gets, and calls neither method for none. Its other
- * partitions deliver messages meanwhile.
+ * In a cooperative rebalance, the callbacks receive only the partitions that this member gives up or gains, and a
+ * callback is skipped if there are none. The member's other partitions keep delivering messages.
  */
 export interface ConsumerRebalanceListener {
   /**
-   * Called before the partitions of this member are released. Fetching has stopped and, with `auto.commit.enable`, the
-   * positions are committed. No other member owns the partitions yet, so `commitOffsets` can still store positions.
+   * Called before this member releases its partitions. Fetching has stopped, and with `auto.commit.enable`, the offsets
+   * have been committed. No other member owns the partitions yet, so `commitOffsets` can still commit offsets.
    *
-   * Called in each rebalance that changes something; in a ZooKeeper group, changes to other topics count only if they
-   * move partitions of this member. The map is empty the first time and after a lost session. Not called by
-   * `shutdown()`, or by a rebalance that it interrupts.
+   * The callback runs in every rebalance that changes something. In a ZooKeeper group, a change to another topic counts
+   * only if it moves partitions of this member. The map is empty in the first rebalance and after a lost session. The
+   * callback is not called by `shutdown()`, or by a rebalance that `shutdown()` interrupts.
    *
-   * @param owned - the partitions of each topic; without a group, only those that are released
+   * @param owned - the member's partitions, by topic. A connector without a group gets only the partitions being
+   * released.
    */
   beforeReleasingPartitions?(owned: ReadonlyMap<string, ReadonlySet<number>>): void | Promise<void>;
   /**
-   * Called when the new partitions are claimed and their positions are read, but before anything is fetched. `seek` can
-   * still move the positions. These partitions deliver nothing until it has finished, even if the rebalance stops waiting.
+   * Called after this member has taken ownership of its new partitions and read their offsets, but before it fetches
+   * from them. The callback can call `seek` to change where reading starts. These partitions deliver no messages until
+   * the callback has finished, even if the rebalance has stopped waiting for it.
    *
-   * @param consumerId - this member
-   * @param all - topic to partition to owner, as assigned: with `range` for the topics of this member, with
-   *   `roundrobin` for all topics of the group. In a coordinator group, only the partitions of this member, because it
-   *   does not know the others. Without a group, only those that start
+   * @param consumerId - the consumer id of this member
+   * @param all - the assignment, as a map from topic to partition to owner. With `range`, it covers the topics of this
+   * member, and with `roundrobin` all topics of the group. In a coordinator group, it has only this member's
+   * partitions, because the member does not know the rest. Without a group, it has only the partitions being started.
    */
   beforeStartingFetchers?(
     consumerId: string,
@@ -48,7 +51,7 @@ export interface ConsumerRebalanceListener {
 
 const NAMES = ['beforeReleasingPartitions', 'beforeStartingFetchers'] as const;
 
-/** Rejects a listener that would fail every rebalance, or never be called. */
+/** Throws CONFIG_INVALID for a listener whose callbacks are not functions, are misspelt, or are both missing. */
 export function assertRebalanceListener(listener: ConsumerRebalanceListener): void {
   const given: unknown = listener;
   if (typeof given !== 'object' || given === null) {
@@ -62,7 +65,8 @@ export function assertRebalanceListener(listener: ConsumerRebalanceListener): vo
     problems.push(`${name} of the rebalance listener must be a function, not ${shownValue(method)}`);
   }
   const hasNone = NAMES.every((name) => methods[name] === undefined);
-  // The object may have other methods, but none with a name that looks like a misspelt callback.
+  // The listener may have unrelated methods. Report a name only if it looks like a misspelt callback, or if the
+  // listener has no valid callback at all.
   const meant = Object.keys(methods).filter((name) => hasNone || nearestName(name, NAMES) !== undefined);
   const named = Object.fromEntries(meant.map((name) => [name, methods[name]]));
   problems.push(...unknownNameProblems(named, NAMES, 'the methods of a rebalance listener'));

@@ -3,16 +3,17 @@ import { ResponseTimer } from './ResponseTimer';
 import { untilAborted } from './signals';
 
 /**
- * A time limit that starts now, and a signal that ends the work earlier. The reason of the signal must be an Error.
+ * A time limit that starts when the object is created, with an optional signal that cancels the work earlier. The
+ * signal's abort reason must be an Error.
  *
- * While something waits under it (`run`, `during`, `watch` or `retry`), a `ResponseTimer` counts the time, so a blocked event
- * loop does not use it up. Otherwise it follows the clock.
+ * While `run`, `during`, `watch` or `retry` is in progress, the time is measured by a `ResponseTimer`, so most of the
+ * time in which the event loop is blocked does not count. At other times, the deadline follows the monotonic clock.
  */
 export class Deadline {
   readonly limitMs: number;
   #signal: AbortSignal | undefined;
   #endMs: MonotonicMs;
-  /** One for each wait. The oldest tells the time. */
+  /** One timer for each active `watch`. The oldest timer determines the remaining time. */
   readonly #timers = new Set<ResponseTimer>();
 
   constructor(limitMs: number, signal?: AbortSignal) {
@@ -21,12 +22,15 @@ export class Deadline {
     this.#endMs = performance.now() + limitMs;
   }
 
-  /** Created only when needed, because each ZooKeeper request has a deadline, and signals are expensive. */
+  /**
+   * The signal that cancels the work. If none was given, a signal is created on first use rather than in the
+   * constructor, because signals are expensive and every ZooKeeper request has a deadline.
+   */
   get signal(): AbortSignal {
     return (this.#signal ??= new AbortController().signal);
   }
 
-  /** 0 once the time is over. */
+  /** The remaining time, or 0 if the deadline has passed. */
   get leftMs(): number {
     const [oldest] = this.#timers;
     return oldest?.leftMs ?? Math.max(0, this.#endMs - performance.now());
@@ -36,17 +40,23 @@ export class Deadline {
     return this.leftMs === 0;
   }
 
-  /** This deadline, or an earlier one after `ms` from now. */
+  /** Returns a deadline that expires after `ms` or when this deadline does, whichever comes first. */
   atMost(ms: number): Deadline {
     return new Deadline(Math.min(ms, this.leftMs), this.signal);
   }
 
-  /** The same limit from now on, for work that has had to wait for its turn. */
+  /**
+   * Returns a new deadline with the same time limit, counted from now. It is useful for work that had to wait in a
+   * queue.
+   */
   restarted(signal = this.signal): Deadline {
     return new Deadline(this.limitMs, signal);
   }
 
-  /** Calls back when the time is over. Returns the function that ends the wait, which must be called in either case. */
+  /**
+   * Calls `onOver` when the deadline expires. Returns a function that stops watching, which the caller must call
+   * whether or not the deadline has expired.
+   */
   watch(onOver: () => void): () => void {
     const timer = new ResponseTimer(this.leftMs, onOver);
     this.#timers.add(timer);
@@ -57,7 +67,10 @@ export class Deadline {
     };
   }
 
-  /** Returns the result of work that keeps this deadline by itself, for example with shorter ones for its parts. */
+  /**
+   * Runs `work` without enforcing the deadline, for work that checks the deadline itself. Meanwhile, the remaining time
+   * is measured by a `ResponseTimer`, which discounts a blocked event loop.
+   */
   async during<T>(work: () => Promise<T>): Promise<T> {
     const endWait = this.watch(() => undefined);
     try {
@@ -68,8 +81,8 @@ export class Deadline {
   }
 
   /**
-   * Returns the result of the work. When the time is over, aborts its signal and rejects at once, whether the work reacts
-   * to the signal or not.
+   * Runs `work` and returns its result. If the deadline expires first, this method aborts the signal that it passed to
+   * `work` and rejects immediately with the error from `late`, even if `work` ignores the signal.
    */
   async run<T>(
     work: (signal: AbortSignal) => Promise<T>,
@@ -91,15 +104,16 @@ export class Deadline {
 }
 
 export interface RetryPolicy<T> {
-  /** The pause before the next attempt; null if this result is final. */
+  /** Returns the delay before the next attempt, or null if `result` is final and must not be retried. */
   readonly pauseMs: (result: T, retries: number) => number | null;
-  /** Called before each pause. */
+  /** Called before the delay that precedes each retry. */
   readonly onRetry?: (result: T, pauseMs: number) => void;
 }
 
 /**
- * Repeats an attempt until its result is final, or the pause would pass the deadline. Returns the last result. Rejects if
- * an attempt does, or with the reason of the signal if that is aborted during a pause.
+ * Calls `attempt` repeatedly until the policy considers its result final, or until the next delay would exceed the
+ * deadline. Returns the last result. Rejects if an attempt rejects, or if the deadline's signal is aborted during a
+ * delay.
  */
 export function retry<T>(
   deadline: Deadline,

@@ -1,10 +1,14 @@
-/** What a transactional producer sends with offsets, so that brokers refuse those of a member that was replaced (KIP-447). */
+/**
+ * The identity of a group member, which a transactional producer sends when it commits offsets for that member. Brokers
+ * use it to reject offsets from a member that has been replaced (KIP-447).
+ */
 export interface GroupMetadata {
+  /** The `group.id` of the connector. */
   readonly groupId: string;
-  /** The id by which the coordinator knows this member; not `consumerId`. */
+  /** The member id by which the group coordinator knows this member. It is not the same as `consumerId`. */
   readonly memberId: string;
-  /** With `group.protocol=consumer`, the member epoch. */
+  /** The generation of the group, or the member epoch if `group.protocol` is `consumer`. */
   readonly generationId: number;
-  /** `group.instance.id`, or null. */
+  /** The member's `group.instance.id`, or null if that setting is not used. */
   readonly groupInstanceId: string | null;
 }

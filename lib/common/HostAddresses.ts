@@ -7,19 +7,19 @@ import { silentLogger, type Logger } from './logger';
 import { NameLookUps } from './NameLookUps';
 import { untilAborted } from './signals';
 
-/** A look-up gets this much time before the last known addresses are used. */
+/** How long to wait for a DNS lookup before falling back to the cached addresses of the host. */
 const BRIEF_WAIT_MS = 200;
 /**
- * How long the last known addresses are used without a new answer. The time counts from the first look-up that did not renew
- * them, because a member with lasting connections has no reason to look anything up for days.
+ * How long cached addresses stay usable while DNS lookups fail or hang. The time counts from the first unsuccessful
+ * lookup, not from the last successful one, because a client with stable connections may make no lookup for days.
  */
 const EXPIRY_MS = 10 * 60_000;
 
 export interface Server {
-  /** The configured or advertised name, which TLS and Kerberos check. It may be an IP address. */
+  /** The configured or advertised host name, which TLS and Kerberos verify. It may also be an IP address. */
   readonly host: string;
   readonly port: number;
-  /** One of the IP addresses that a look-up of `host` has returned. */
+  /** One of the IP addresses that `host` resolves to. Undefined if no DNS lookup was made. */
   readonly address?: string | undefined;
 }
 
@@ -30,26 +30,26 @@ interface LookUp {
 
 interface Known {
   readonly addresses: readonly string[];
-  /** By port: the addresses that have failed since their last valid response, the latest last. */
+  /** For each port, the addresses that have failed and not responded since, with the most recent failure last. */
   readonly failed: Map<number, readonly string[]>;
   expiresMs: MonotonicMs;
   hasWarned: boolean;
 }
 
-/** The words to put after `host:port` in a message. */
+/** Returns ` at <IP address>` to append to `host:port` in a message, or an empty string if the address is unknown. */
 export function atAddress({ address }: Pick<Server, 'address'>): string {
   return address === undefined ? '' : ` at ${address}`;
 }
 
 /**
- * Looks up the host names of one client, and remembers which of their addresses have failed. The answer of a look-up is
- * kept even if all its callers have given up.
+ * Resolves and caches the host names of one client, and remembers which of their IP addresses have failed. The result
+ * of a DNS lookup is cached even if no caller is waiting for it any more.
  */
 export class HostAddresses {
   readonly #logger: Logger;
-  /** The look-ups that this client has started or joined, by name. */
+  /** The DNS lookups in progress for this client, by host name. */
   readonly #running = new Map<string, LookUp>();
-  /** The last answer for each name. */
+  /** The most recent DNS result for each host name. */
   readonly #known = new Map<string, Known>();
 
   constructor(logger: Logger = silentLogger) {
@@ -57,8 +57,9 @@ export class HostAddresses {
   }
 
   /**
-   * The server once for each of its addresses, in the order to try them. Starts or joins a look-up, and uses the last known
-   * addresses if that is slow or fails. Without any, it waits for the answer, and rejects with the error of the look-up.
+   * Resolves the server's host name, and returns one `Server` for each IP address, in the order in which to try them.
+   * If the DNS lookup is slow or fails, cached addresses are used. If there are none, this method waits for the lookup,
+   * and rejects if it fails.
    */
   async of(server: Server, signal: AbortSignal): Promise<Server[]> {
     const { host } = server;
@@ -72,13 +73,18 @@ export class HostAddresses {
     return this.#inOrder(server, this.#lastKnown(host) ?? (await untilAborted(answer, signal)));
   }
 
-  /** Like `of`, but with the answer of the look-up that is still running. Empty if there is none, or if it fails. */
+  /**
+   * Waits for the DNS lookup that is in progress for this host, and returns one `Server` for each address found.
+   * Returns an empty list if no lookup is in progress, or if it fails.
+   */
   async lateAnswer(server: Server): Promise<Server[]> {
     const addresses = await this.#running.get(server.host)?.answer.catch(() => []);
     return this.#inOrder(server, addresses ?? []);
   }
 
-  /** An attempt has got no valid response from this address, or its connection was lost. The others now come first. */
+  /**
+   * Records that an address did not respond or lost its connection, so that the host's other addresses are tried first.
+   */
   failed(server: Server): void {
     this.#record(server, true);
   }
@@ -94,7 +100,10 @@ export class HostAddresses {
     known.failed.set(port, [...(others ?? []), ...(hasFailed ? [address] : [])]);
   }
 
-  /** Those that have not failed keep the resolver's order, which may be meant to spread the clients. */
+  /**
+   * Sorts the addresses so that failed addresses come last. The rest keep the order from DNS, which may be meant to
+   * balance the load.
+   */
   #inOrder({ host, port }: Server, addresses: readonly string[]): Server[] {
     const failed = this.#known.get(host)?.failed.get(port) ?? [];
     return [...addresses]
@@ -113,7 +122,7 @@ export class HostAddresses {
     if (known) known.expiresMs = Math.min(known.expiresMs, startedMs + EXPIRY_MS);
     const lookUp = { startedMs, answer: NameLookUps.shared.addressesOf(host) };
     this.#running.set(host, lookUp);
-    // These run before the callers continue.
+    // These handlers are attached first, so they update the cache before any caller sees the result.
     lookUp.answer.then(
       (addresses) => {
         this.#running.delete(host);

@@ -2,15 +2,16 @@ import { ConnectorError } from './errors';
 import type { Logger } from './logger';
 
 /**
- * The log of something that is retried or checked in rounds. While each round reports the same warning or error, it is
- * logged only once. If a round succeeds without it, the problem is over, and is logged again when it comes back.
+ * Suppresses repeated warnings and errors of an operation that runs repeatedly. Each run, from `beginRound` to
+ * `endRound`, is called a round. A problem is logged only the first time it occurs. Once a round succeeds without that
+ * problem, it counts as resolved, and is logged again if it recurs.
  */
 export class LogDeduplicator {
-  /** Logged, and not over yet. */
+  /** The problems that have been logged and are not resolved yet. */
   readonly #current = new Set<string>();
-  /** Reported in the current round. */
+  /** The problems that have been reported since the last call of `beginRound`. */
   readonly #inRound = new Set<string>();
-  /** The logger to use. Repetitions are logged at the level `debug`. */
+  /** The logger that the operation should use. It logs repeated warnings and errors at the level `debug`. */
   readonly logger: Logger;
 
   constructor(logger: Logger) {
@@ -34,15 +35,18 @@ export class LogDeduplicator {
     this.#inRound.clear();
   }
 
-  /** Must be called after a successful round. Everything that it did not report is over. */
+  /**
+   * Call this after the operation has succeeded. Every problem that was not reported since `beginRound` counts as
+   * resolved.
+   */
   endRound(): void {
     for (const problem of this.#current) if (!this.#inRound.has(problem)) this.#current.delete(problem);
   }
 }
 
 /**
- * Identifies a problem by its message and fields. The text of an error is ignored if it has a code, because it may
- * contain times and numbers.
+ * Returns a key that identifies a problem by its log message and fields. For a ConnectorError, the code and path are
+ * used instead of the error's text, which may contain changing times and numbers.
  */
 function problemOf(message: string, fields: object = {}): string {
   const { error, ...others } = fields as { readonly error?: unknown };

@@ -1,17 +1,19 @@
 import dns from 'node:dns';
 
 /**
- * Runs at most one look-up per name at a time. Node cannot cancel a look-up, and by default runs only two at a time for the
- * whole process, so more would delay those of the application.
+ * Runs at most one DNS lookup per host name at a time. Node cannot cancel a lookup, and by default runs only two at a
+ * time in the whole process, so duplicate lookups would delay the application's own lookups.
  */
 export class NameLookUps {
-  /** All clients use this instance, because they share Node's threads. */
+  /** The instance that all clients use. It is shared because all DNS lookups in a process use the same thread pool. */
   static readonly shared = new NameLookUps();
 
-  /** By name. */
+  /** The DNS lookups in progress, by host name. */
   readonly #running = new Map<string, Promise<readonly string[]>>();
 
-  /** Starts or joins a look-up. */
+  /**
+   * Resolves with the IP addresses of a host. If a lookup of that host is already in progress, its result is shared.
+   */
   addressesOf(host: string): Promise<readonly string[]> {
     const answer = this.#running.get(host) ?? resolve(host).finally(() => this.#running.delete(host));
     this.#running.set(host, answer);

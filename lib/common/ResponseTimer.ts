@@ -1,17 +1,17 @@
 import { MAX_INT, type MonotonicMs } from './delay';
 
 /**
- * With more steps, an exchange could have more round trips while one block follows another. But it would then take as many
- * blocks to notice a dead connection.
+ * The number of steps into which a timeout is divided. One stall of the event loop uses up at most one step. With more
+ * steps, a request could survive more consecutive stalls, but a dead connection would take longer to detect.
  */
 const STEPS = 8;
 
 /**
- * The timer for every limit on how long a server may take. It does not count the time in which this process could not
- * listen, because its event loop was blocked or it was suspended.
+ * A timer for timeouts on a server's response. It discounts the time in which this process could not have read the
+ * response, because its event loop was blocked or the process was suspended.
  *
- * The time passes in steps, and a step that ends late counts only with its planned length. So a block uses up at most one
- * step, and the limit still ends if blocks follow each other.
+ * The timeout is divided into steps, and a step whose timer fires late counts only with its planned length. So one
+ * stall uses up at most one step, and the timeout still expires if the event loop is blocked again and again.
  */
 export class ResponseTimer {
   readonly #stepMs: number;
@@ -44,7 +44,8 @@ export class ResponseTimer {
     this.#stepEndMs = performance.now() + ms;
     this.#timer = setTimeout(() => {
       if (this.#restMs > 0) this.#step();
-      // Timers run before sockets are read, so a response may be waiting.
+      // Wait for one more poll phase. Node runs timers before it reads sockets, so the response may already have
+      // arrived.
       else this.#lastTurn = setImmediate(this.#onOver);
     }, Math.ceil(ms));
   }

@@ -1,43 +1,52 @@
 import type { MonotonicMs } from './delay';
 import type { Lease, Moment } from './lease';
 
-/** The two clocks may differ by less than this at the end of a lease without a clock change. */
+/**
+ * The wall clock counts as having jumped only if it says that the lease has expired while the monotonic clock leaves at
+ * least this much time. Smaller differences between the clocks are normal.
+ */
 const MIN_JUMP_MS = 50;
 
-/** How often per timeout the timer fires, to see whether the event loop is blocked. */
+/**
+ * How many times per session timeout the lease's timer fires. The frequent ticks reveal whether the event loop is
+ * blocked.
+ */
 const CHECKS_PER_TIMEOUT = 16;
 
 export interface SessionLeaseEvents {
-  /** The lease has expired. Called a little late, because timers are late when the event loop is busy. */
+  /** Called when the lease has expired. The call may be late if the event loop is busy. */
   over(): void;
   /**
-   * The lease has expired only by the wall clock: the clock was changed, or the machine was suspended. Called once
-   * per renewal.
+   * Called when the lease has expired by the wall clock but not by the monotonic clock, which means that the system
+   * time was changed or the machine was suspended. It is called at most once between two renewals.
    */
   clockJumped(): void;
 }
 
 /**
- * How long a session is certain to be alive, by two clocks. The lease expires when either of them says so. With only the
- * monotonic clock, the old session would continue after the machine wakes up. With only the wall clock, setting it back
- * would prolong the session.
+ * Tracks the lease of a session: the period in which the session cannot have expired on the server. The lease expires
+ * as soon as either the monotonic clock or the wall clock says so. Both are needed, because the monotonic clock stops
+ * while the machine is suspended, and the wall clock can be set back.
  */
 export class SessionLease implements Lease {
-  /** When it ends; 0 if it is over. */
+  /** The `performance.now()` time at which the lease expires. It is 0 before the first renewal and after `end`. */
   validUntilMs: MonotonicMs = 0;
-  /** When it ends, by Date.now(); 0 if it is over. */
+  /** The `Date.now()` time at which the lease expires. It is 0 before the first renewal and after `end`. */
   endsAtMs = 0;
-  /** When the last request that renewed it was sent; null before the first. */
+  /**
+   * The time from which the lease was last renewed, which is when the renewing request was sent. Null before any
+   * renewal.
+   */
   renewedAtMs: MonotonicMs | null = null;
   readonly #events: SessionLeaseEvents;
-  /** Since the last renewal. */
+  /** Measures how long the event loop has been blocked since the last renewal. */
   #blocks = new EventLoopBlocks();
-  /** Fires in steps up to `validUntilMs`. */
+  /** The timer that checks periodically whether the lease has expired. */
   #timer: NodeJS.Timeout | undefined;
   #hasReportedJump = false;
-  /** Called at the next renewal. */
+  /** The callbacks from `whenValid`, which are called when the lease is next renewed. */
   readonly #waiting = new Set<() => void>();
-  /** Called at the next renewal, or at the end. */
+  /** The resolve functions of pending `untilDecided` calls. They are called when the lease is renewed or ended. */
   readonly #undecided: (() => void)[] = [];
 
   constructor(events: SessionLeaseEvents) {
@@ -53,8 +62,8 @@ export class SessionLease implements Lease {
   }
 
   /**
-   * How long the event loop has been blocked since the last renewal, in blocks of at least `minMs`. While it is blocked,
-   * no response can renew the lease.
+   * Returns how long the event loop has been blocked since the last renewal, counting only stalls of at least `minMs`.
+   * A long stall explains an expired lease, because no response can be read during it.
    */
   blockedMs(minMs: number): number {
     return this.#blocks.totalMs(minMs);
@@ -66,14 +75,18 @@ export class SessionLease implements Lease {
   }
 
   /**
-   * After a blocked event loop, the lease may have expired although the response that renews it is waiting in the socket.
-   * Resolves when it has been renewed or ended, which takes at most a turn of the event loop; at once if it has not expired.
+   * If the lease has expired, waits until it is either renewed or ended, which takes at most one iteration of the event
+   * loop. Otherwise resolves immediately. A renewal is still possible because after the event loop was blocked, the
+   * response that renews the lease may be waiting in the socket.
    */
   async untilDecided(): Promise<void> {
     if (this.#isUndecided) await new Promise<void>((resolve) => this.#undecided.push(resolve));
   }
 
-  /** Extends the lease. The leader started the session's timeout at this moment or later. */
+  /**
+   * Renews the lease until `timeoutMs` after `from`. The server must have restarted the session timeout at `from` or
+   * later.
+   */
   extend(from: Moment, timeoutMs: number): void {
     this.renewedAtMs = from.ms;
     this.validUntilMs = from.ms + timeoutMs;
@@ -89,7 +102,7 @@ export class SessionLease implements Lease {
     for (const callback of waiting) callback();
   }
 
-  /** Reports it if only the wall clock says that the lease has expired. */
+  /** Calls `clockJumped` if the lease has expired by the wall clock but not by the monotonic clock. */
   check(): void {
     if (this.#hasReportedJump || this.isValid) return;
     if (this.validUntilMs - performance.now() < MIN_JUMP_MS) return;
@@ -122,7 +135,7 @@ export class SessionLease implements Lease {
         this.#watch(stepMs);
         return;
       }
-      // Wait one more turn: a response that is already in the socket may renew the lease.
+      // Wait for one more poll phase, because a response that is already in the socket may renew the lease.
       setImmediate(() => {
         if (this.#isUndecided) this.#events.over();
       });
@@ -131,11 +144,11 @@ export class SessionLease implements Lease {
 }
 
 /**
- * Tells a blocked event loop from one that is only busy. Its owner calls `note` from a timer: work in short turns lets
- * that timer fire, and so is split into many short stretches.
+ * Measures how long the event loop was blocked, as opposed to just busy. The owner calls `note` from a periodic timer.
+ * A busy event loop still runs that timer on time, so only a blocked loop produces long periods between two calls.
  */
 class EventLoopBlocks {
-  /** How long the event loop was active between two calls of `note`. */
+  /** For each period between two calls of `note`, how long the event loop was active. */
   readonly #stretchesMs: number[] = [];
   #noted = performance.eventLoopUtilization();
 
@@ -144,14 +157,14 @@ class EventLoopBlocks {
     this.#noted = performance.eventLoopUtilization();
   }
 
-  /** The sum of the stretches of at least this length, including the current one. */
+  /** Returns the total length of the active periods that lasted at least `minMs`, including the current period. */
   totalMs(minMs: number): number {
     const blocks = [...this.#stretchesMs, this.#currentMs()].filter((ms) => ms >= minMs);
     return blocks.reduce((sum, ms) => sum + ms, 0);
   }
 
   #currentMs(): number {
-    // Fake timers replace this function with one that returns nothing.
+    // The result can be undefined in tests, because fake timers replace `eventLoopUtilization` with a stub.
     const used = performance.eventLoopUtilization(this.#noted) as { active: number } | undefined;
     return used?.active ?? 0;
   }

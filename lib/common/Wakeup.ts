@@ -1,18 +1,22 @@
-/** Lets one loop sleep until there is work. A wake-up that comes while the loop is busy is remembered. */
+/**
+ * Lets a single async loop sleep until there is work. If `wake` is called while the loop is busy, its next `wait`
+ * returns immediately.
+ */
 export class Wakeup {
-  /** A wake-up that no wait has used yet. */
+  /** True if `wake` has been called since the last `wait` returned. */
   #pending = false;
-  /** Wakes the loop; null while it is awake. */
+  /** The function that resolves the pending `wait`, or null if the loop is not waiting. */
   #resolve: (() => void) | null = null;
 
-  /** Can be passed as a callback. */
+  /** Wakes the loop. This is an arrow function so that it can be passed as a callback. */
   readonly wake = (): void => {
     this.#pending = true;
     this.#resolve?.();
   };
 
   /**
-   * Resolves at the next wake-up (or at once if one is remembered), after `timeoutMs`, or when the signal is aborted.
+   * Resolves when `wake` is called, `timeoutMs` has passed, or the signal is aborted. Resolves immediately if `wake`
+   * has been called since the previous wait.
    */
   async wait(signal: AbortSignal, timeoutMs?: number): Promise<void> {
     if (!this.#pending && !signal.aborted) {

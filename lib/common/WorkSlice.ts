@@ -2,21 +2,21 @@ import { performance } from 'node:perf_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /**
- * How long a response may be processed before the event loop gets a turn. A response with many partitions takes 20 ms
- * and more.
+ * How long a response may be processed before yielding to the event loop. Without yielding, a response with many
+ * partitions would block the event loop for 20 ms or more.
  */
 const MAX_RUN_MS = 3;
 
-/** Divides long work into slices, with a turn of the event loop after each. */
+/** Divides long synchronous work into time slices, so that the caller can yield to the event loop between them. */
 export class WorkSlice {
-  /** performance.now() at the start of the slice. */
+  /** The `performance.now()` time at which the current slice started. */
   #sinceMs = performance.now();
 
   get isOver(): boolean {
     return performance.now() - this.#sinceMs > MAX_RUN_MS;
   }
 
-  /** Lets the event loop turn. */
+  /** Yields to the event loop, and then starts a new slice. */
   async next(): Promise<void> {
     await nextTurn();
     this.#sinceMs = performance.now();

@@ -6,8 +6,8 @@ import { silentLogger, type Logger } from './logger';
 import { printable } from './printable';
 
 /**
- * The default logger. Writes warnings and errors to the console, one line each, that can be understood without this
- * package's code.
+ * Returns the default logger. It writes each warning and error to the console as one self-contained line, and ignores
+ * the other levels.
  */
 export function consoleLogger(group: string): Logger {
   const lineOf = (message: string, fields?: object): string =>
@@ -19,14 +19,17 @@ export function consoleLogger(group: string): Logger {
   };
 }
 
-/** Appends the text of the error, and each other field with its name. */
+/**
+ * Formats a log entry as one line: the message, the fields with their names, and the text and code of the `error`
+ * field.
+ */
 export function messageLine(message: string, fields: object = {}): string {
   const { error, ...others } = fields as { readonly error?: unknown };
   const details = Object.entries(others).map(([name, value]) => `${name} ${inspect(value, INLINE)}`);
   const more = details.length === 0 ? '' : ` (${details.join(', ')})`;
   const why = error === undefined || error === null ? '' : errorText(error);
   const code = ConnectorError.is(error) ? ` [${error.code}]` : '';
-  // Some messages already contain the text of their error, for loggers that do not log the fields.
+  // Do not repeat the error's text. Some messages already include it, for the sake of loggers that ignore the fields.
   const text = why === '' || message.includes(why) ? '' : `: ${why}`;
   const line = `${message}${more}${text}${code}`;
   return line.replace(/\s*\n\s*/g, ' ');

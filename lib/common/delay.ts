@@ -10,10 +10,13 @@ export function delay(ms: number, signal: AbortSignal): Promise<void> {
       signal.removeEventListener('abort', done);
       resolve();
     };
-    const timer = setTimeout(done, Math.max(0, ms)); // Node warns of a negative time
+    const timer = setTimeout(done, Math.max(0, ms)); // Node warns about a negative delay.
     signal.addEventListener('abort', done, { once: true });
   });
 }
 
-/** The largest Java int. The JVM reads all numbers in its configuration as ints; it is also the limit of Node's timers. */
+/**
+ * The largest Java int. It is the upper limit for numeric settings, which the JVM client reads as ints, and it is also
+ * the longest delay that Node's timers support.
+ */
 export const MAX_INT = 2 ** 31 - 1;

@@ -1,9 +1,13 @@
-/** Finds the reason in OpenSSL's `thread:error:code:library:function:reason:file:line:more` with a line end. */
+/**
+ * Extracts the reason from an OpenSSL error message, which has the form
+ * `thread:error:code:library:function:reason:file:line:more`.
+ */
 const OPENSSL_REASON = /:error:[\dA-F]{8}:[^:]*:[^:]*:([^:]+):/;
 
 /**
- * The text of an error. Checks properties instead of the class, because Node's own errors belong to another realm under
- * some test runners. A failed attempt to connect to several addresses has no text itself, but a list of errors.
+ * Returns a readable text for any thrown value. It checks properties instead of using `instanceof`, because Node's own
+ * errors belong to another realm under some test runners. For an AggregateError, which Node throws with an empty
+ * message if all addresses of a host fail, it joins the texts of the inner errors.
  */
 export function errorText(error: unknown): string {
   if (typeof error !== 'object' || error === null) return String(error);
@@ -15,12 +19,12 @@ export function errorText(error: unknown): string {
   return OPENSSL_REASON.exec(message)?.[1] ?? message;
 }
 
-/** Whether the other side has closed the connection. */
+/** Returns true if a socket error means that the peer has closed the connection. */
 export function isHangUp(error: unknown): boolean {
   return ['ECONNRESET', 'EPIPE'].includes(String(errorCode(error)));
 }
 
-/** The `code` of a Node error, such as `ECONNREFUSED`. */
+/** Returns the `code` of a Node error, such as `ECONNREFUSED`, or undefined if the value has no code. */
 export function errorCode(error: unknown): unknown {
   return typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
 }

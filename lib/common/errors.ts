@@ -39,36 +39,45 @@ const RETRIABLE: ReadonlySet<ConnectorErrorCode> = new Set([
   'BROKER_UNREACHABLE',
 ]);
 
-/** Details of an error. Only the known ones are set. */
+/** The details of a ConnectorError. Each field is present only if it applies to the error and is known. */
 export interface ErrorContext {
   /** The path in ZooKeeper, relative to the chroot. */
   readonly path?: string;
+  /** The topic that the error concerns. */
   readonly topic?: string;
+  /** The partition that the error concerns. */
   readonly partition?: number;
   /** The offset of the message that could not be delivered, or the position that is out of range. */
   readonly offset?: number;
-  /** Pass this to `seek` to skip the message that could not be delivered, or to continue at the nearest position in the log. */
+  /**
+   * The offset to pass to `seek` in order to skip the message that could not be delivered, or to continue at the
+   * nearest offset that is in the log.
+   */
   readonly nextOffset?: number;
-  /** `host:port` of the broker. */
+  /** The `host:port` of the broker that the error concerns. */
   readonly broker?: string;
   /** The error code in the broker's response, as listed in Kafka's protocol guide. */
   readonly brokerCode?: number;
-  /** All problems that were found, for CONFIG_INVALID. */
+  /** For CONFIG_INVALID, one message for each problem that was found. */
   readonly faults?: readonly string[];
 }
 
 const BRAND = Symbol.for('zookeeper-consumer-connector.ConnectorError');
 
-/** The only error class that this package throws on purpose. Check `code`, never `message`. */
+/** The class of all errors that this package throws deliberately. To tell errors apart, check `code`, not `message`. */
 export class ConnectorError extends Error {
+  /** The name of the error class, which is always `ConnectorError`. */
   override readonly name = 'ConnectorError';
+  /** Identifies the kind of error. */
   readonly code: ConnectorErrorCode;
-  /** Whether the same call can succeed later without a change of settings. */
+  /** True if the same call may succeed later without any change to the settings. */
   readonly retriable: boolean;
+  /** The details of the error, such as the topic, partition or broker that it concerns. */
   readonly context: ErrorContext;
   /** @internal */
   readonly [BRAND] = true;
 
+  /** Creates an error. `options.cause` becomes its `cause`, and the other options become its `context`. */
   constructor(
     code: ConnectorErrorCode,
     message: string,
@@ -81,7 +90,10 @@ export class ConnectorError extends Error {
     this.context = context;
   }
 
-  /** Whether the value is a ConnectorError. Works across realms and copies of the package, where `instanceof` fails. */
+  /**
+   * Returns true if the value is a ConnectorError. Unlike `instanceof`, this works across realms and copies of the
+   * package.
+   */
   static is(error: unknown): error is ConnectorError {
     return typeof error === 'object' && error !== null && BRAND in error;
   }

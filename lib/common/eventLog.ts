@@ -4,12 +4,12 @@ import type { Events } from './events';
 import type { Logger } from './logger';
 
 /**
- * A broker that stays unavailable is logged at most once in this time. `StalledPartitions` warns separately if
- * partitions cannot be read.
+ * The minimum interval between two log entries about failed fetches from the same broker. `StalledPartitions` logs its
+ * own warning if partitions cannot be read.
  */
 const FETCH_FAILURE_LOG_MS = 10_000;
 
-/** What the loss of a session means, by `group.membership`. */
+/** The warning to log when the session is lost, for each value of `group.membership`. */
 const AFTER_LOSS = {
   zookeeper: 'messages stop until there is a new ZooKeeper session',
   coordinator: 'messages stop until this member has rejoined its group',
@@ -17,21 +17,22 @@ const AFTER_LOSS = {
 };
 
 /**
- * Logs the events that matter to an operator. The rest is for event listeners.
+ * Logs the connector's events that matter to an operator. The remaining events are visible only to event listeners.
  *
- * @param membership - the one through which the connector reads at the moment
+ * @param membership - returns the kind of group membership that the connector currently uses
  */
 export function logEvents(events: Events, logger: Logger, membership: () => keyof typeof AFTER_LOSS): void {
   const server = (): string => (membership() === 'coordinator' ? 'the group coordinator' : 'ZooKeeper');
-  /** When a failure was last logged, by broker. */
+  /** For each broker, the time at which a failed fetch was last logged. */
   const writtenMs = new Map<string | null, number>();
   events.on('rebalance:finished', ({ changed, added, removed, kept, ...fields }) => {
     const message = changed ? 'rebalance finished' : 'rebalance finished, nothing changed';
-    // A periodic check that changes nothing is not worth an entry.
+    // A periodic check that changes nothing is logged only at the level `debug`.
     const level = changed || fields.trigger !== 'interval' ? 'info' : 'debug';
     logger[level](message, { ...fields, added: added.length, removed: removed.length, kept: kept.length });
   });
-  // Messages continue for as long as the lease is valid, so that a server can restart.
+  // This is not a warning, because messages are still delivered until the session may have expired, which leaves time
+  // for a server to restart.
   events.on('session:suspended', (fields) => logger.info(`no connection to ${server()}`, fields));
   events.on('session:lost', ({ error }) => {
     logger.warn(AFTER_LOSS[membership()], { error });

@@ -10,14 +10,14 @@ export type RebalanceStep =
 
 /** Why a rebalance runs. */
 export type RebalanceTrigger =
-  | 'created' // streams were created
-  | 'members-changed' // the children of /consumers/[group]/ids changed, or the coordinator has started a rebalance
-  | 'topic-changed' // the data of /brokers/topics/[topic] changed, or with a topic filter the list of topics
-  | 'session-lost' // the member must join the group again
-  | 'streams-changed' // in a coordinator group: the application stopped or started reading a stream
-  | 'subscription-changed' // the application added or removed streams
-  | 'migration' // the phase of a migration has changed
-  | 'interval'; // the periodic check whether this member still owns what it should
+  | 'created' // The application has created its streams.
+  | 'members-changed' // The children of /consumers/[group]/ids changed, or the coordinator has started a rebalance.
+  | 'topic-changed' // The data of /brokers/topics/[topic] changed, or a topic filter is used and the topic list changed.
+  | 'session-lost' // The session was lost, so the member must join the group again.
+  | 'streams-changed' // The application stopped or started reading a stream (coordinator groups only).
+  | 'subscription-changed' // The application added or removed streams.
+  | 'migration' // The phase of a migration changed.
+  | 'interval'; // The member checks periodically whether it still owns the right partitions.
 
 /** How far a group has moved from ZooKeeper to the coordinator. docs/reference/migrating.md explains each phase. */
 export type MigrationPhase =
@@ -32,41 +32,60 @@ export type MigrationPhase =
   | 'leaving'
   | 'restoring';
 
-/** What a rebalance has done with the partitions of a member. An eager one removes all, and adds many of them again. */
+/**
+ * How a rebalance has changed the partitions of this member. An eager rebalance releases all partitions first, so a
+ * partition can be in both `removed` and `added`.
+ */
 export interface MovedPartitions {
-  /** Started by this rebalance. */
+  /** The partitions that this rebalance has started. */
   readonly added: readonly TopicPartition[];
-  /** Released or lost since the last one. */
+  /** The partitions that were released or lost since the previous rebalance. */
   readonly removed: readonly TopicPartition[];
-  /** Read without a break since the last one. */
+  /** The partitions that have been read without interruption since the previous rebalance. */
   readonly kept: readonly TopicPartition[];
 }
 
-/** The events of a connector and their payloads. None is named `error`, so events without a listener do no harm. */
+/**
+ * The events of a connector and their payloads. No event is named `error`, so it is safe to leave any event unhandled.
+ */
 export interface ConnectorEvents {
-  /** In a coordinator group, the `session:…` events report the membership, and `sessionId` is the member id. */
+  /**
+   * A session has been opened or has reconnected. `timeoutMs` is the granted session timeout. In a coordinator group,
+   * the `session:…` events refer to the group membership, and `sessionId` is the member id.
+   */
   'session:connected': { readonly sessionId: string; readonly timeoutMs: number };
   /** ZooKeeper or the group coordinator does not respond. The session may still be alive. */
   'session:suspended': { readonly sessionId: string };
+  /** The session has ended or may have expired. `error` gives the reason, if it is known. */
   'session:lost': { readonly sessionId: string; readonly error: ConnectorError | null };
+  /** A rebalance attempt has started. `attempt` counts from 1, and `trigger` is the reason for the rebalance. */
   'rebalance:started': { readonly attempt: number; readonly trigger: RebalanceTrigger };
+  /** A step of a rebalance has finished, after running for `durationMs`. */
   'rebalance:step': { readonly step: RebalanceStep; readonly durationMs: number };
-  /** `changed` is false if everything was already as it should be. */
+  /**
+   * A rebalance has succeeded, and `owned` lists the member's partitions. `changed` is false if the rebalance found
+   * nothing to change.
+   */
   'rebalance:finished': MovedPartitions & {
     readonly trigger: RebalanceTrigger;
     readonly durationMs: number;
     readonly owned: readonly TopicPartition[];
     readonly changed: boolean;
   };
+  /** A rebalance attempt has failed. The next attempt starts within `retryInMs`. */
   'rebalance:failed': {
     readonly attempt: number;
     readonly error: ConnectorError;
     readonly retryInMs: number;
   };
-  /** The partitions were released in order, during a rebalance or a shutdown. */
+  /** The member has released these partitions in an orderly way, during a rebalance or a shutdown. */
   'partitions:released': { readonly partitions: readonly TopicPartition[] };
-  /** The partitions were dropped without a commit, for example because the session is lost or the topic replaced. */
+  /**
+   * The member has dropped these partitions without committing, for example because its session was lost or the topic
+   * was recreated.
+   */
   'partitions:lost': { readonly partitions: readonly TopicPartition[] };
+  /** These offsets have been stored by an automatic or a manual commit. */
   'offsets:committed': { readonly offsets: readonly NextOffset[] };
   /**
    * A position was set by `auto.offset.reset`, because no offset was stored or the stored offset is no longer in the
@@ -78,17 +97,21 @@ export interface ConnectorEvents {
     readonly why: 'none' | 'out-of-range';
   };
   /**
-   * The log has lost the messages from `to` up to `from`, which this group has read, for example in an unclean leader
-   * election. Reading continues at `to`, where the old and the new log diverge.
+   * The partition's log was truncated, for example by an unclean leader election. Messages that this group has already
+   * read, from offset `to` up to offset `from`, no longer exist. Reading continues at `to`, where the old and the new
+   * log diverge.
    */
   'partition:truncated': TopicPartition & { readonly from: number; readonly to: number };
   /** The topic was deleted and created again. It is read from its first message, unless `auto.offset.reset` is `none`. */
   'topic:recreated': { readonly topic: string };
-  /** Another cluster has taken the place of this member's. It forgets its positions, and joins its group there. */
+  /**
+   * The configured addresses now lead to a different Kafka cluster. `from` and `to` are the cluster ids. The member
+   * discards its positions, and joins its group in the new cluster.
+   */
   'cluster:replaced': { readonly from: string; readonly to: string };
   /**
-   * Fetching from a broker failed, as a whole or for some partitions. Their leaders are looked up again. `broker` is
-   * null if no broker could be asked.
+   * A fetch has failed, either completely or for some partitions. The leaders of the affected partitions are looked up
+   * again. `broker` is null if there was no broker to send the fetch to.
    */
   'fetch:failed': {
     readonly broker: string | null;
@@ -96,22 +119,29 @@ export interface ConnectorEvents {
     readonly retryInMs: number;
   };
   /**
-   * A partition has stopped until `seek` or the next rebalance. Its stream rejects with the same error.
+   * A partition has stopped because of an error, and stays stopped until `seek` or the next rebalance. The loop over
+   * its stream rejects with the same error.
    *
-   * If the client is not authorized to read a topic, this event comes once for all its partitions, and reading
-   * continues by itself once the permission is granted.
+   * If the client is not authorized to read a topic, this event is emitted only once for the whole topic, and reading
+   * resumes automatically when the permission is granted.
    */
   'partition:failed': TopicPartition & { readonly error: ConnectorError };
   /**
-   * With `group.membership=migrating`: this member has learned the phase of its group, or that a switch in either
-   * direction was called off, for this reason.
+   * The member has learned the migration phase of its group, or that a migration step in either direction was
+   * cancelled. `calledOff` is the reason for the cancellation, or null. This event requires
+   * `group.membership=migrating`.
    */
   'migration:changed': { readonly phase: MigrationPhase; readonly calledOff: string | null };
-  /** `error` is null after `shutdown()`. Only one error ends a connector: another process uses its `group.instance.id`. */
+  /**
+   * The connector has closed. `error` is null after `shutdown()`. The only error that closes a connector is that
+   * another process uses the same `group.instance.id`.
+   */
   'connector:closed': { readonly error: ConnectorError | null };
 }
 
-/** Measurements for the metrics. Applications cannot listen to them. */
+/**
+ * The internal measurements from which the metrics are computed. Unlike events, they are not visible to applications.
+ */
 interface Measurements {
   fetch: { readonly durationMs: number; readonly bytes: number; readonly throttleMs: number };
   commit: { readonly durationMs: number; readonly hasFailed: boolean };
@@ -121,7 +151,7 @@ type Meters = { [Name in keyof Measurements]?: (measurement: Measurements[Name])
 
 type Listener = (payload: never) => void;
 
-/** All event names. A missing one does not compile. */
+/** The names of all events. The `satisfies` clause makes the compiler report a missing name. */
 export const EVENT_NAMES = Object.keys({
   'session:connected': true,
   'session:suspended': true,
@@ -143,12 +173,12 @@ export const EVENT_NAMES = Object.keys({
   'connector:closed': true,
 } satisfies Record<keyof ConnectorEvents, true>) as (keyof ConnectorEvents)[];
 
-/** Calls the listeners of events. If a listener throws or rejects, this is only logged. */
+/** The connector's event emitter. If a listener throws or rejects, the error is logged and has no other effect. */
 export class Events {
   /** The listeners of each event, in the order in which they were added. */
   readonly #listeners = new Map<keyof ConnectorEvents, Set<Listener>>();
   readonly #meters: Meters = {};
-  /** Receives the errors of listeners. */
+  /** The logger for errors that listeners throw. */
   readonly #logger: Logger;
 
   constructor(logger: Logger) {
@@ -177,7 +207,7 @@ export class Events {
 
   emit<E extends keyof ConnectorEvents>(event: E, payload: ConnectorEvents[E]): void {
     const failed = (error: unknown): void => this.#logger.error(`a listener of ${event} threw`, { error });
-    // Iterate over a copy: a listener that is added meanwhile gets only later events.
+    // Iterate over a copy, so that a listener that is added during this loop receives only later events.
     for (const listener of [...(this.#listeners.get(event) ?? [])]) {
       try {
         const result: unknown = (listener as (payload: ConnectorEvents[E]) => unknown)(payload);
@@ -189,7 +219,10 @@ export class Events {
   }
 }
 
-/** A listener for a misspelt event would never be called. */
+/**
+ * Throws CONFIG_INVALID if the listener is not a function, or if the event name is unknown. A listener for a misspelt
+ * event would otherwise silently never be called.
+ */
 function assertListening(event: unknown, listener: unknown): void {
   const problems: string[] = [];
   if (typeof event !== 'string' || !(EVENT_NAMES as readonly string[]).includes(event)) {

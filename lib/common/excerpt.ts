@@ -1,14 +1,14 @@
 const EXCERPT_CHARS = 80;
 
-/** A string of any origin for a message: quoted, escaped and shortened. */
+/** Quotes, escapes and shortens an untrusted string, so that it can be included in an error or log message. */
 export function excerpt(text: string): string {
   if (text.length <= EXCERPT_CHARS) return quoted(text);
   return `${quoted(text.slice(0, EXCERPT_CHARS))}... (${text.length} characters)`;
 }
 
 /**
- * JSON does not escape the upper control characters and Unicode's line separators, but terminals and logs interpret
- * them.
+ * Quotes a string as JSON. It also escapes U+007F to U+009F and the Unicode line separators, which JSON leaves as they
+ * are, but which terminals and log viewers interpret.
  */
 function quoted(text: string): string {
   return JSON.stringify(text).replace(

@@ -1,14 +1,14 @@
 import PQueue from 'p-queue';
 
 /**
- * Requests in flight at once: enough to hide the round trips, and few enough for the recursion of
- * node-zookeeper-client, which is one level per response.
+ * The maximum number of requests in flight. It is high enough to hide the network latency, and low enough to avoid a
+ * stack overflow in node-zookeeper-client, which recurses once per response.
  */
 export const MAX_IN_FLIGHT = 200;
 
 /**
- * Sends one request per item, pipelined. Returns the results in the order of the items. Waits until all requests have
- * settled, so that after a failure none is still running.
+ * Sends one request per item, up to `MAX_IN_FLIGHT` at a time, and returns the results in the order of the items. If a
+ * request fails, the promise rejects only after all requests have settled, so that none is left running.
  */
 export async function inParallel<T, R>(items: Iterable<T>, request: (item: T) => Promise<R>): Promise<R[]> {
   const queue = new PQueue({ concurrency: MAX_IN_FLIGHT });

@@ -1,33 +1,36 @@
-/** How long this member is certain to own its partitions. */
+/**
+ * The period during which this member is certain to own its partitions, because its session cannot have expired yet.
+ */
 export interface Lease {
-  /** Nothing is delivered after this time, compared with Date.now(). */
+  /** The `Date.now()` time at which the lease expires. No message may be delivered after this time. */
   readonly endsAtMs: number;
   /**
-   * Whether the monotonic clock agrees. Must be checked once per turn of the event loop, because the wall clock may be
-   * set back.
+   * True if the lease has not expired by the monotonic clock either. Callers must check this once per iteration of the
+   * event loop, because comparing `endsAtMs` is not enough if the wall clock is set back.
    */
   readonly isValid: boolean;
-  /** Calls back when the lease is renewed, which may never happen. */
+  /** Calls `callback` when the lease is next renewed, which may never happen. */
   whenValid(callback: () => void): void;
 }
 
 /**
+ * The state of a session:
+ *
  * - `connected`: requests are sent. Next states: `suspended`, `lost`, `closed`.
- * - `suspended`: there is no connection, but the session may be alive. Requests wait. Next states: all others.
- * - `lost`: final. The server has ended the session, or its lease has expired. Its ephemeral nodes may be
- *   gone.
- * - `closed`: final. `close` was called.
+ * - `suspended`: there is no connection, but the session may be alive. Requests wait. Any other state can follow.
+ * - `lost`: the server has ended the session, or it may have expired. Its ephemeral znodes may be gone. This is final.
+ * - `closed`: `close` was called. This is final.
  */
 export type SessionState = 'connected' | 'suspended' | 'lost' | 'closed';
 
 /**
- * A moment by two clocks. The monotonic clock cannot be changed, but on Linux it stops while the machine is suspended.
- * The wall clock continues then, but can be changed.
+ * A point in time, read from both the monotonic clock and the wall clock. The monotonic clock cannot be set, but on
+ * Linux it stops while the machine is suspended. The wall clock keeps running during a suspension, but can be set.
  */
 export interface Moment {
-  /** performance.now() */
+  /** The monotonic time, from `performance.now()`. */
   readonly ms: number;
-  /** Date.now() */
+  /** The wall clock time, from `Date.now()`. */
   readonly wallMs: number;
 }
 

@@ -1,18 +1,18 @@
 import { types } from 'node:util';
 
-/** Causes may form a cycle. */
+/** The maximum depth to which `cause` chains are copied. A limit is needed because causes may form a cycle. */
 const MAX_CAUSES = 5;
 
-/** Returns the function that arranges a message and its fields so that this logger writes both. */
+/** Returns a function that turns a message and its fields into the argument list that this kind of logger expects. */
 export function logArguments(logger: object): (message: string, fields: object) => unknown[] {
-  // Loggers are recognised by their members, so that none is a dependency.
+  // Logging libraries are recognized by their methods, so that this package need not depend on any of them.
   const has = (...names: readonly PropertyKey[]): boolean => names.every((name) => name in logger);
-  // pino and bunyan
+  // pino and bunyan expect the fields before the message.
   if (has(Symbol.for('pino.serializers')) || has('addSerializers', 'reopenFileStreams'))
     return (message, fields) => [forJson(fields), message];
-  // winston drops a second argument if the message contains a placeholder, such as %d.
+  // winston gets a single object, because it drops a second argument if the message contains a placeholder such as %d.
   if (has('configure', 'query', 'startTimer')) return (message, fields) => [{ ...forJson(fields), message }];
-  // A console would put the fields in the place of it.
+  // Escape % for a console, which would otherwise treat it as a placeholder and substitute the fields.
   if (has('dirxml', 'groupCollapsed')) return (message, fields) => [message.replaceAll('%', '%%'), fields];
   return (message, fields) => [message, fields];
 }
@@ -21,7 +21,11 @@ function forJson(fields: object): object {
   return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, visible(value)]));
 }
 
-/** JSON leaves out an error's message, stack and cause. The copy keeps the class, for the application's serializers. */
+/**
+ * Copies an Error so that its message, stack and cause are enumerable, because JSON would omit them otherwise. The copy
+ * keeps the error's prototype, so that the application's serializers still recognize it. Other values are returned
+ * unchanged.
+ */
 function visible(value: unknown, depth = 0): unknown {
   if (!(value instanceof Error || types.isNativeError(value))) return value;
   if (depth > MAX_CAUSES) return String(value);

@@ -1,25 +1,32 @@
 import { ConnectorError } from './errors';
 import { logArguments } from './logArguments';
 
-/** Receives the connector's log. Any logger with these four methods fits, and so do pino, winston and bunyan. */
+/**
+ * The logger to which the connector writes. Any object with these four methods works, including pino, winston and
+ * bunyan loggers.
+ */
 export interface Logger {
+  /** Logs a detail that is useful only for troubleshooting. */
   debug(message: string, fields?: object): void;
+  /** Logs a normal event, such as a rebalance or a new session. */
   info(message: string, fields?: object): void;
+  /** Logs a problem that may need attention, such as a lost session. */
   warn(message: string, fields?: object): void;
+  /** Logs a serious problem, such as a partition that has stopped. */
   error(message: string, fields?: object): void;
 }
 
 const ignore = (): void => undefined;
 
-/** For `logger: null`. */
+/** A logger that discards everything. It is used if the application passes `logger: null`. */
 export const silentLogger: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
 /**
- * Wraps the application's logger so that it never throws: a loop must not end because a message could not be logged.
+ * Wraps the application's logger so that it never throws, because a failure to log must not stop the consumer.
  *
- * @throws ConnectorError CONFIG_INVALID if a method is missing
+ * @throws ConnectorError CONFIG_INVALID if the logger lacks one of the four methods
  */
 export function guarded(logger: Logger): Logger {
   const missing = LEVELS.filter((level) => typeof (logger as Partial<Logger> | null)?.[level] !== 'function');
@@ -32,11 +39,11 @@ export function guarded(logger: Logger): Logger {
     (level: keyof Logger) =>
     (message: string, fields?: object): void => {
       try {
-        // Do not pass `undefined`: a console would print it.
+        // Omit the second argument instead of passing `undefined`, which a console would print.
         if (fields === undefined) logger[level](message);
         else (logger[level] as (...args: unknown[]) => void)(...argumentsOf(message, fields));
       } catch {
-        // There is nowhere left to report it.
+        // Ignore the error, because it cannot be reported when the logger itself has failed.
       }
     };
   return { debug: guard('debug'), info: guard('info'), warn: guard('warn'), error: guard('error') };

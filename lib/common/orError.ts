@@ -1,6 +1,9 @@
 import { ConnectorError } from './errors';
 
-/** One failed look-up must not hide the results of the others, so its error becomes a value. */
+/**
+ * Resolves with the result of `work`, or with its ConnectorError instead of rejecting. This keeps one failed lookup
+ * from hiding the results of other lookups. Errors of other classes are rethrown.
+ */
 export async function orError<T>(work: Promise<T>): Promise<T | ConnectorError> {
   try {
     return await work;
@@ -10,7 +13,7 @@ export async function orError<T>(work: Promise<T>): Promise<T | ConnectorError> 
   }
 }
 
-/** For results that a call cannot do without. */
+/** Unwraps a result from `orError`: throws it if it is a ConnectorError, and returns it otherwise. */
 export function orThrow<T>(result: T | ConnectorError): T {
   if (ConnectorError.is(result)) throw result;
   return result;
@@ -20,7 +23,7 @@ export function orNull<T>(result: T | ConnectorError | undefined): T | null {
   return ConnectorError.is(result) ? null : (result ?? null);
 }
 
-/** The messages of the errors among these results, each once. */
+/** Returns the distinct messages of the ConnectorErrors in `results`. */
 export function messagesOf(results: readonly unknown[]): string[] {
   return [...new Set(results.filter((result) => ConnectorError.is(result)).map(({ message }) => message))];
 }

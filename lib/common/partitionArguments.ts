@@ -8,32 +8,36 @@ import { wrongArguments } from './wrongArguments';
 
 const OFFSET_RANGE = 'a whole number from 0 to 2^53 - 1';
 
-/** A place in a log whose offset only its leader knows. A number is a time, in milliseconds since 1970. */
+/**
+ * A position in a partition's log whose offset must be looked up at the leader: the start, the end, or a timestamp in
+ * milliseconds since 1970.
+ */
 export type LogPlace = 'smallest' | 'largest' | number;
 
 /**
- * Checks that each entry of a list passed by the application is a partition.
+ * Validates that every entry in a list from the application has a topic and a partition, and returns the entries.
  *
- * @param list - the argument
- * @param wanted - what it should be, such as `commitOffsets takes a list of { topic, partition, nextOffset }`
- * @throws ConnectorError CONFIG_INVALID with all problems
+ * @param list - the application's argument
+ * @param wanted - the start of the error message, such as `commitOffsets takes a list of { topic, partition, nextOffset
+ * }`
+ * @throws ConnectorError CONFIG_INVALID, listing all problems
  */
 export function partitionsGiven<T extends TopicPartition>(list: Iterable<T>, wanted: string): T[] {
   return entriesGiven(list, wanted, problemOf);
 }
 
-/** The same for one partition. */
+/** Validates that an argument from the application has a topic and a partition, and returns it. */
 export function partitionGiven<T extends TopicPartition>(entry: T, wanted: string): T {
   return partitionsGiven([entry], wanted)[0] as T;
 }
 
-/** The same for a list that may also name whole topics. */
+/** Validates the argument of `pause` or `resume`, a list of partitions or whole topics, and returns its entries. */
 export function pauseTargetsGiven(call: 'pause' | 'resume', list: Iterable<PauseTarget>): PauseTarget[] {
   return entriesGiven(list, `${call} takes a list of { topic, partition } or { topic }`, pauseProblemOf);
 }
 
 /**
- * Returns the position with its offset as a number.
+ * Validates an offset from the application, and returns the position with `nextOffset` converted to a number.
  *
  * @throws ConnectorError OFFSET_INVALID
  */
@@ -44,7 +48,7 @@ export function nextOffsetGiven(call: 'commitOffsets' | 'importOffsets', at: Nex
 }
 
 /**
- * The offset to seek to, or the place to look up.
+ * Validates the argument of `seek`. Returns the offset, or the position in the log whose offset must be looked up.
  *
  * @throws ConnectorError OFFSET_INVALID
  */
@@ -59,7 +63,10 @@ export function seekTargetGiven(at: SeekTarget | NextOffsetLike): number | { rea
   throw invalidOffset('seek', at, `${wanted}, not ${types.isDate(to) ? 'an invalid Date' : shownValue(to)}`);
 }
 
-/** Converts a bigint or a string of digits. One that is too large gives an unsafe integer, which is no valid offset. */
+/**
+ * Converts a bigint or a string of digits to a number, and returns other values unchanged. A value that is too large
+ * becomes an unsafe integer, which `isOffset` rejects.
+ */
 function asNumber(value: unknown): unknown {
   return typeof value === 'bigint' || (typeof value === 'string' && /^\d+$/.test(value))
     ? Number(value)
@@ -99,7 +106,10 @@ function problemOf(entry: unknown, wanted: string): string[] {
   return [`${wanted}, but one is ${shownValue(entry)}`];
 }
 
-/** Only a topic with nothing beside it means all partitions. Any other field may be an attempt to name some of them. */
+/**
+ * Returns the problems of one entry passed to `pause` or `resume`. An entry means a whole topic only if `topic` is its
+ * only field, because any other field may be a mistaken attempt to select some partitions.
+ */
 function pauseProblemOf(entry: unknown, wanted: string): string[] {
   const problems = problemOf(entry, wanted);
   if (typeof entry !== 'object' || entry === null || !('topic' in entry)) return problems;

@@ -1,30 +1,30 @@
 import type { TopicPartition } from './types';
 
-/** The key of a partition in maps. Topic names contain no slash. */
+/** Returns `topic/partition` for use as a map key. The key is unique because topic names cannot contain a slash. */
 export function keyOf(at: TopicPartition): string {
   return `${at.topic}/${at.partition}`;
 }
 
-/** A copy with only the topic and the number, so that the application sees no internal state. */
+/** Returns a new object with only `topic` and `partition`, so that no internal state is exposed to the application. */
 export function barePartition({ topic, partition }: TopicPartition): TopicPartition {
   return { topic, partition };
 }
 
-/** The partitions of the first list that are not in the second. */
+/** Returns the partitions in `all` that are not in `some`. */
 export function without<P extends TopicPartition>(all: Iterable<P>, some: readonly TopicPartition[]): P[] {
   const keys = new Set(some.map(keyOf));
   return [...all].filter((at) => !keys.has(keyOf(at)));
 }
 
-/** More names would only make the message longer. */
+/** The maximum number of items that are listed in a log message. */
 const MAX_NAMED = 10;
 
-/** Partitions as they are listed in a log message. */
+/** Formats partitions for a log message, such as `orders/0, orders/1`. A long list is shortened. */
 export function namesOf(partitions: readonly TopicPartition[]): string {
   return shortList(partitions.map(keyOf));
 }
 
-/** The first of these items and the number of the others, for a log message. */
+/** Joins the first `MAX_NAMED` items with commas for a log message, and appends the number of omitted items. */
 export function shortList(items: readonly (string | number)[]): string {
   const others = items.length - MAX_NAMED;
   return items.slice(0, MAX_NAMED).join(', ') + (others > 0 ? ` and ${others} others` : '');

@@ -1,20 +1,27 @@
 import type { TopicPartition } from './types';
 
-/** Where `seek` continues. */
+/** The argument of `seek`: a partition, and the position at which to continue reading it. */
 export interface SeekTarget extends TopicPartition {
   /**
-   * An offset, the start of the log (`smallest` or `earliest`), its end (`largest` or `latest`), or a time. A time stands
-   * for the first message that is at least as new, or for the end if there is none.
+   * Where to continue: an offset, the start of the log (`smallest` or `earliest`), its end (`largest` or `latest`), or
+   * a Date. A Date means the first message with that timestamp or a later one, or the end of the log if there is no
+   * such message.
    */
   readonly nextOffset: number | 'smallest' | 'earliest' | 'largest' | 'latest' | Date;
 }
 
-/** A position as `seek` and `commitOffsets` accept it. Database drivers return 64-bit integers as bigints or as text. */
+/**
+ * A position as `seek` and `commitOffsets` accept it. The offset may be a bigint or a string, because database drivers
+ * return 64-bit integers in those forms.
+ */
 export interface NextOffsetLike extends TopicPartition {
   /** The offset of the next message to read: a number, a bigint or a string of digits, up to `Number.MAX_SAFE_INTEGER`. */
   readonly nextOffset: number | bigint | string;
 }
 
-/** What `pause` and `resume` take: one partition, or with `{ topic }` all partitions of a topic, including later ones. */
+/**
+ * An entry in the argument of `pause` and `resume`: either one partition, or `{ topic }` for all partitions of a topic,
+ * including partitions that are assigned later.
+ */
 export type PauseTarget =
   TopicPartition | { readonly topic: string; readonly partition?: never; readonly partitions?: never };

@@ -1,6 +1,9 @@
 import { excerpt } from './excerpt';
 
-/** A value of any type for a message, with its type: `"abc" (string)`, `NaN (number)`, `null`. Never throws. */
+/**
+ * Formats any value with its type for an error message, such as `"abc" (string)`, `NaN (number)` or `null`. Never
+ * throws.
+ */
 export function shownValue(value: unknown): string {
   switch (typeof value) {
     case 'string':
@@ -28,7 +31,7 @@ export function hiddenValue(value: unknown): string {
   return typeof value === 'object' ? 'an object (hidden)' : `a ${typeof value} (hidden)`;
 }
 
-/** The text of a value of any type, for a message that shows part of it. Never throws. */
+/** Converts any value to text without shortening it, using JSON for objects. Never throws. */
 export function wholeText(value: unknown): string {
   if (typeof value !== 'object' || value === null) return String(value);
   return jsonOf(value) ?? '';
@@ -46,7 +49,7 @@ function jsonOf(value: object): string | undefined {
     const json: unknown = JSON.stringify(value);
     return typeof json === 'string' ? json : undefined;
   } catch {
-    // It is circular, contains a bigint, or has a toJSON that throws.
+    // The value is circular, contains a bigint, or has a `toJSON` method that throws.
     return undefined;
   }
 }

@@ -1,6 +1,6 @@
 import { ResponseTimer } from './ResponseTimer';
 
-/** Waits for the result, but rejects with the reason of the signal as soon as that is aborted. */
+/** Waits for `result`, but rejects with the signal's reason as soon as the signal is aborted. */
 export function untilAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = (): void => reject(signal.reason as Error);
@@ -10,7 +10,7 @@ export function untilAborted<T>(result: Promise<T>, signal: AbortSignal): Promis
   });
 }
 
-/** Runs work with a signal that is aborted as soon as any of these signals is. */
+/** Runs `work` with a signal that is aborted as soon as any of the given signals is aborted. */
 export async function untilAnyAborted<T>(
   signals: readonly AbortSignal[],
   work: (signal: AbortSignal) => Promise<T>,
@@ -29,7 +29,10 @@ export async function untilAnyAborted<T>(
   }
 }
 
-/** Runs work whose signal is aborted only `graceMs` after the other one. */
+/**
+ * Runs `work` with a new signal that is aborted `graceMs` after `signal` is aborted, so that the work has time to
+ * finish.
+ */
 export async function withGracePeriod<T>(
   signal: AbortSignal,
   graceMs: number,

@@ -5,8 +5,9 @@ import { errorText } from './errorText';
 import type { HostAddresses } from './HostAddresses';
 
 /**
- * Opens a connection to a broker or a ZooKeeper server, without TLS. `host` is the configured or advertised name, which
- * has not been looked up. `signal` is aborted if the attempt is given up.
+ * A function that opens a plain TCP connection to a broker or a ZooKeeper server, for example through a proxy. The
+ * connector adds TLS itself if it is configured. `host` is the configured or advertised name, not a resolved address.
+ * `signal` is aborted if the connector abandons the attempt.
  */
 export type SocketFactory = (target: {
   readonly host: string;
@@ -14,15 +15,19 @@ export type SocketFactory = (target: {
   readonly signal: AbortSignal;
 }) => Socket | PromiseLike<Socket>;
 
-/** How a client reaches its servers: through the user's factory if there is one, and otherwise by their addresses. */
+/**
+ * How a client connects to servers: through the application's socket factory if there is one, and otherwise directly to
+ * the IP addresses that `addresses` resolves.
+ */
 export interface Network {
   readonly socketFactory?: SocketFactory | undefined;
   readonly addresses: HostAddresses;
 }
 
 /**
- * A connected socket from the user's factory. If the signal is aborted, the socket is destroyed, however late it comes.
- * The error has no code, so that a failure of the proxy gets no advice about the server's TLS.
+ * Calls the application's socket factory, and resolves with the socket once it is connected. If the signal is aborted,
+ * the socket is destroyed, even if the factory returns it only later. Errors are wrapped without their `code`, so that
+ * a proxy's failure is not mistaken for a TLS problem of the server.
  */
 export async function socketFrom(
   factory: SocketFactory,
@@ -30,7 +35,8 @@ export async function socketFrom(
   signal: AbortSignal,
 ): Promise<Socket> {
   try {
-    // Within a microtask, so that a socket that fails in the next tick already has its listener.
+    // Call the factory in a microtask, so that the 'error' listener below is added before the socket can fail in
+    // `process.nextTick`.
     const socket = await Promise.resolve({ host, port, signal }).then(factory);
     if (!(socket instanceof Socket)) throw new TypeError('it must return a net.Socket, or a promise of one');
     socket.on('error', () => undefined);
@@ -39,7 +45,7 @@ export async function socketFrom(
     if (socket.connecting) await once(socket, 'connect', { signal });
     if (socket.destroyed) throw socket.errored ?? new Error('its socket is closed');
     socket.allowHalfOpen = false;
-    // Proxy clients may leave it paused. Nothing is lost, because no server sends first.
+    // Resume the socket, which a proxy client may have left paused. No data is lost, because servers never send first.
     return socket.setNoDelay().resume();
   } catch (cause) {
     throw new Error(`socketFactory failed: ${errorText(cause)}`, { cause });

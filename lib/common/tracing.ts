@@ -4,36 +4,50 @@ import { tracingChannel, type TracingChannel } from 'node:diagnostics_channel';
 import type { RebalanceTrigger } from './events';
 import type { Message, MessageBatch, NextOffset } from './types';
 
-/** One call of the work of `forEach` or `forEachBatch`. Each retry is another one. */
+/**
+ * The trace context for one call of the function passed to `forEach` or `forEachBatch`. Each retry is traced
+ * separately.
+ */
 export interface WorkTrace {
+  /** The `group.id` of the connector. */
   readonly groupId: string;
-  /** Of the stream. */
+  /** The `threadId` of the stream that delivered the message. */
   readonly threadId: string;
-  /** What the work receives. */
+  /** The message or batch that is being processed. */
   readonly item: Message<unknown, unknown> | MessageBatch<unknown, unknown>;
-  /** From the event `error` on, if it has failed. */
+  /** The error of a failed call. It is set just before the tracing channel's `error` event. */
   readonly error?: unknown;
 }
 
-/** One write to the offset store, whether automatic or manual. It fails if any of the offsets is not stored. */
+/**
+ * The trace context for one automatic or manual offset commit. The commit counts as failed if any offset was not
+ * stored.
+ */
 export interface CommitTrace {
+  /** The `group.id` of the connector. */
   readonly groupId: string;
+  /** The offsets that are being committed. */
   readonly offsets: readonly NextOffset[];
-  /** From the event `error` on, if it has failed. */
+  /** The error of a failed commit. It is set just before the tracing channel's `error` event. */
   readonly error?: unknown;
 }
 
-/** One attempt of a rebalance. */
+/** The trace context for one rebalance attempt. */
 export interface RebalanceTrace {
+  /** The `group.id` of the connector. */
   readonly groupId: string;
+  /** The reason for the rebalance. */
   readonly trigger: RebalanceTrigger;
-  /** Starts at 1. */
+  /** The number of this attempt, starting at 1. */
   readonly attempt: number;
-  /** From the event `error` on, if it has failed. */
+  /** The error of a failed attempt. It is set just before the tracing channel's `error` event. */
   readonly error?: unknown;
 }
 
-/** A channel of `node:diagnostics_channel`. Without a subscriber, callers skip it altogether. */
+/**
+ * Wraps a tracing channel of `node:diagnostics_channel`. Callers check `isActive` first, and skip tracing if it is
+ * false.
+ */
 class Tracer<Trace extends object> {
   readonly #channel: TracingChannel<unknown, Trace>;
 
@@ -41,7 +55,7 @@ class Tracer<Trace extends object> {
     this.#channel = tracingChannel(`zookeeper-consumer-connector:${name}`);
   }
 
-  /** The channel's own `hasSubscribers` is missing before Node 20.13. */
+  /** True if any of the five events has a subscriber. `TracingChannel.hasSubscribers` exists only since Node 20.13. */
   get isActive(): boolean {
     const { start, end, asyncStart, asyncEnd, error } = this.#channel;
     return (
@@ -53,7 +67,10 @@ class Tracer<Trace extends object> {
     );
   }
 
-  /** Publishes all five events, also for an action that returns or throws at once. */
+  /**
+   * Runs `action` under the tracing channel. The `asyncStart` and `asyncEnd` events are published even if the action
+   * returns or throws synchronously.
+   */
   trace<T>(trace: Trace, action: () => T | Promise<T>): Promise<T> {
     return this.#channel.tracePromise<unknown, [], T>(async () => await action(), trace);
   }

@@ -2,7 +2,9 @@ import type { Readable } from 'node:stream';
 
 /** One partition of one topic. */
 export interface TopicPartition {
+  /** The name of the topic. */
   readonly topic: string;
+  /** The number of the partition, starting at 0. */
   readonly partition: number;
 }
 
@@ -11,244 +13,312 @@ export interface TopicPartition {
  * offset. The field is not named `offset`, so that a {@link Message} cannot be committed by mistake.
  */
 export interface NextOffset extends TopicPartition {
+  /** The offset of the next message to read. */
   readonly nextOffset: number;
 }
 
 /** A partition that this member currently owns. */
 export interface OwnedPartition extends NextOffset {
-  /** The consumer thread, and so the stream, that receives its messages: `<consumer id>-<n>`. */
+  /** The id of the consumer thread whose stream receives the partition's messages, in the form `<consumer id>-<n>`. */
   readonly threadId: string;
   /** The offset after the last message of the partition, as of the last fetch; -1 before the first fetch. */
   readonly highWatermark: number;
+  /** True if the partition has been paused with the connector's `pause` method. */
   readonly paused: boolean;
 }
 
 /**
- * A message as a stream delivers it (Scala's MessageAndMetadata).
+ * A message that a stream delivers. It corresponds to MessageAndMetadata in the Scala client.
  *
- * With the default decoder, `key` and `value` are views that keep the messages around them in memory. Copy
- * those that you keep for long into a `Buffer.allocUnsafeSlow`.
+ * With the default decoder, `key` and `value` are views of a larger buffer, so they also keep neighbouring messages in
+ * memory. To keep a key or value for a long time, copy it into a buffer from `Buffer.allocUnsafeSlow`.
  */
 export interface Message<K = Buffer, V = Buffer> extends TopicPartition {
-  /** Always a safe integer. Larger offsets are rejected. */
+  /** The offset of the message. It is always a safe integer; a message with a larger offset causes an error. */
   readonly offset: number;
-  /** `null` if the message has no key. */
+  /** The decoded key, or `null` if the message has no key. */
   readonly key: K | null;
-  /** `null` for a tombstone. */
+  /** The decoded value, or `null` for a tombstone. */
   readonly value: V | null;
+  /** The partition's high watermark, as of the most recent fetch before the message was delivered. */
   readonly highWatermark: number;
-  /** Milliseconds since 1970; `null` in message format 0 (brokers before 0.10). */
+  /**
+   * The timestamp in milliseconds since 1970. It is `null` if the producer set none, and in message format 0 (brokers
+   * before 0.10).
+   */
   readonly timestamp: number | null;
   /** Who set the timestamp: the producer (`create`) or the broker (`append`). `null` in message format 0. */
   readonly timestampType: 'create' | 'append' | null;
-  /** Empty before message format 2. */
+  /** The record headers. The array is empty for message formats 0 and 1, which have no headers. */
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[];
 }
 
-/** Consecutive messages of one partition. `nextOffset` is the position after them. */
+/** Consecutive messages of one partition. `nextOffset` is the offset after the last message. */
 export interface MessageBatch<K = Buffer, V = Buffer> extends NextOffset {
+  /** The messages, in the order of their offsets. */
   readonly messages: readonly Message<K, V>[];
+  /** The partition's high watermark, as of the most recent fetch before the batch was delivered. */
   readonly highWatermark: number;
 }
 
-/** The message and field that a decoder's bytes belong to. */
+/** The second argument of a decoder. It identifies the message and the field that are being decoded. */
 export interface DecodedField extends TopicPartition {
+  /** The offset of the message. */
   readonly offset: number;
+  /** Tells whether the bytes are the message's key or its value. */
   readonly field: 'key' | 'value';
-  /** The headers of the message. A stream always supplies them; they are optional so that you can call a decoder without any. */
+  /**
+   * The headers of the message. A stream always supplies them. The field is optional only so that you can omit it when
+   * you call a decoder yourself.
+   */
   readonly headers?: Message['headers'];
 }
 
-/** Converts the bytes of a key or value. Not called for `null`. If it throws, the loop rejects with DECODE_FAILED. */
+/**
+ * A function that decodes the bytes of a key or value. It is not called for a null key or value. If it throws, the loop
+ * over the stream rejects with DECODE_FAILED.
+ */
 export type Decoder<T> = (bytes: Buffer, at: DecodedField) => T;
 
-/** A decoder whose result is awaited. `decoders.awaited` creates one. */
+/**
+ * An asynchronous decoder, whose result is awaited before the message is delivered. Create it with `decoders.awaited`.
+ */
 export interface AwaitedDecoder<T> {
+  /** Decodes the bytes of a key or value. It may return a promise. */
   readonly awaited: (bytes: Buffer, at: DecodedField) => T | PromiseLike<T>;
 }
 
-/** Options of all streams that one call creates. */
+/** The options for creating streams. They apply to every stream that the call creates. */
 export interface StreamOptions<K, V> {
-  /** Default: `decoders.view`. */
+  /** The decoder for message keys. Default: `decoders.view`, which returns the bytes as a Buffer. */
   readonly keyDecoder?: Decoder<K> | AwaitedDecoder<K>;
-  /** Default: `decoders.view`. */
+  /** The decoder for message values. Default: `decoders.view`, which returns the bytes as a Buffer. */
   readonly valueDecoder?: Decoder<V> | AwaitedDecoder<V>;
   /** Aborting this signal ends every loop over these streams. */
   readonly signal?: AbortSignal;
-  /** With `group.membership=none`: the partitions to read. Default: all, also those that are added later. */
+  /**
+   * The partitions to read if `group.membership` is `none`. By default, all partitions are read, including those that
+   * are added later.
+   */
   readonly partitions?: Iterable<TopicPartition>;
 }
 
-/** When a loop over a stream ends, other than by `shutdown()`. */
+/** Options that end a loop over a stream before the connector is shut down. */
 export interface LoopOptions {
-  /** Aborting it ends the loop without an error. Work that is running may finish. */
+  /** Aborting this signal ends the loop without an error. Calls that are already running are allowed to finish. */
   signal?: AbortSignal;
   /**
-   * Ends the loop when each partition of the stream has reached the end that it had when the loop started, or when it
-   * was assigned. With `read_committed`, the end is the last stable offset. With a list, as from
-   * `GroupAdmin.listOffsets`, the listed partitions end before these offsets, if that is earlier.
+   * With `'end'`, the loop ends when every partition of the stream has been read up to its end offset. That offset is
+   * taken when the loop starts, or when the partition is assigned. With `read_committed`, it is the last stable offset.
+   *
+   * With a list of offsets, such as the result of `GroupAdmin.listOffsets`, the loop ends in the same way, but a listed
+   * partition stops before its given offset if that comes earlier than its end.
    */
   until?: 'end' | readonly NextOffset[];
 }
 
-/** The size of batches. */
+/** Options that control the size of batches. */
 export interface BatchOptions {
-  /** The largest size of a batch. Default: `max.poll.records` (1,000), or `minMessages` if that is more. */
+  /**
+   * The maximum number of messages in a batch. Default: `max.poll.records` (1,000), or `minMessages` if that is
+   * greater.
+   */
   maxMessages?: number;
   /**
-   * A batch waits until it has this many messages, or for `maxWaitMs`. The memory limit and `until: 'end'` end the wait
-   * earlier. A rebalance or shutdown leaves the waiting messages to the next owner. Default: batches do not wait.
+   * A batch is held back until it has this many messages or `maxWaitMs` has passed. It is delivered earlier if the
+   * memory limit or the end set by `until` is reached. On a rebalance or shutdown, held-back messages are not
+   * delivered, and the partition's next owner reads them. By default, batches are not held back.
    */
   minMessages?: number;
-  /** How long a batch waits for `minMessages`. Default: 1,000. */
+  /** The maximum time in milliseconds that a batch waits to reach `minMessages`. Default: 1,000. */
   maxWaitMs?: number;
 }
 
-/** The part of a context that work passes on to its requests. */
+/** The part of a handler's context with the abort signal, which the handler can pass on to its own requests. */
 export interface WorkContext {
-  /** Aborted when the partition is gone. The result of the call is then ignored, and the message is repeated. */
+  /**
+   * Aborted when this member loses the partition. The result of the call is then ignored, and the message is delivered
+   * again.
+   */
   readonly signal: AbortSignal;
 }
 
 /** The second argument of the function that `forEach` calls. */
 export interface AttemptContext extends WorkContext {
-  /** 1 for the first call, 2 for the first retry, and so on. Starts again after a mark, and with each new delivery. */
+  /**
+   * The number of this attempt: 1 for the first call, 2 for the first retry, and so on. Counting restarts after a call
+   * of `markProcessed`, and whenever the message is delivered anew, for example after a rebalance.
+   */
   readonly attempt: number;
 }
 
-/** Processes a message or a batch. It is done when the function has returned, and its promise has resolved. */
+/**
+ * A function that processes a message or a batch. The item counts as processed when the function has returned and its
+ * promise, if any, has resolved.
+ */
 export type Work<Item, Context = WorkContext> = (item: Item, context: Context) => unknown;
 
-/** The second argument of the function that `forEachBatch` calls, which is also an `AttemptContext`. */
+/**
+ * The second argument of the function that `forEachBatch` calls. That argument also has the fields of `AttemptContext`.
+ */
 export interface BatchContext extends WorkContext {
   /**
-   * Aborted when a rebalance, a shutdown or the loop's `signal` waits for this call. Marks still count, so a long batch can
-   * stop early.
+   * Aborted when a rebalance, a shutdown or an abort of the loop's `signal` is waiting for this call to finish.
+   * `markProcessed` still works then, so the function can record its progress and return early from a long batch.
    */
   readonly draining: AbortSignal;
   /**
-   * Counts this message and the earlier ones of its batch as processed, at once. If a call sets a mark, only marked
-   * messages count, and the rest is delivered again. Ignored after a seek, the loss of the partition, or the end of the call.
+   * Immediately counts this message and all earlier messages of its batch as processed. Once the handler has called
+   * this function, the messages after the last marked message do not count as processed, and are delivered again. The
+   * function has no effect after a seek, after the partition was lost, or after the handler has finished.
    *
-   * @throws ConnectorError CONFIG_INVALID if the message is not of this batch
+   * @throws ConnectorError CONFIG_INVALID if the message does not belong to this batch
    */
   readonly markProcessed: (message: Pick<Message, 'topic' | 'partition' | 'offset'>) => void;
 }
 
-/** Processes a batch, or the part of it that it marks. */
+/**
+ * A function that processes a batch. It can call `context.markProcessed` to report that it has processed only a part.
+ */
 export type BatchWork<K = Buffer, V = Buffer, Context = BatchContext> = (
   batch: MessageBatch<K, V>,
   context: Context,
 ) => unknown;
 
-/** The third argument of `onFailure`, which is also an `AttemptContext`. */
+/** The third argument of `onFailure`. That argument also has the fields of `AttemptContext`. */
 export interface FailureContext<Raw = Message> extends WorkContext {
-  /** The message or batch with its original bytes, for example for a dead-letter topic. */
+  /** The message or batch with undecoded keys and values, for example to send to a dead-letter topic. */
   readonly raw: Raw;
 }
 
-/** Options of `forEach`. `Item` is what the work receives, and `Raw` is the same without decoders. */
+/** The options of `forEach`. `Item` is the type that the handler receives, and `Raw` is that type before decoding. */
 export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptions {
-  /** How many calls may run at once. Default: 1. */
+  /** The maximum number of handler calls that run at the same time. Default: 1. */
   concurrency?: number;
   /**
-   * Which messages run one after the other: all of a partition (the default), those of a partition that have the same
-   * key, or none. Messages without a key count as having the same key.
+   * Which messages must be processed in order, one at a time. With `partition` (the default), this applies to all
+   * messages of a partition. With `key`, it applies to messages with the same partition and key, and messages without a
+   * key count as having the same key. With `none`, any messages may be processed concurrently.
    */
   order?: 'partition' | 'key' | 'none';
   /**
-   * A partition pauses when this many messages after its oldest unfinished one are done or wait for their key.
-   * Default: 1,000. `forEachBatch` counts batches, and its default is 100.
+   * Limits how far processing can run ahead of a slow message. A partition pauses when this many messages after its
+   * oldest unfinished message are either finished or waiting for an earlier message with the same key. Default: 1,000.
+   * `forEachBatch` counts batches instead of messages, with a default of 100.
    */
   maxAhead?: number;
-  /** How often failed work is tried again: after 100 ms, then about twice as long each time, up to 30 s. Default: 0. */
+  /**
+   * The maximum number of retries after the handler has thrown. The first retry comes after 100 ms, and the delay
+   * roughly doubles each time, up to 30 s. Default: 0.
+   */
   retries?: number;
   /**
-   * The delay after a failed attempt, in place of the default one; null makes that attempt the last. Needs `retries`, and
-   * is not called once they are used up. If it throws, the loop rejects with its error.
+   * Returns the delay in milliseconds before the next retry, replacing the default backoff, or null to stop retrying.
+   * It requires `retries`, and is called only while retries remain. If it throws, the loop rejects with that error.
    */
   retryDelayMs?: (error: unknown, attempt: number) => number | null;
   /**
-   * Called when the last attempt has failed, or with the raw message if a decoder throws. If it resolves, the message
-   * counts as done. If it throws, the loop rejects with its error.
+   * Called when the last attempt to process a message has failed. It is also called, with the undecoded message, if a
+   * decoder throws. If this function resolves, the message counts as processed. If it throws, the loop rejects with
+   * that error.
    */
   onFailure?: (item: Item | Raw, error: unknown, context: FailureContext<Raw> & AttemptContext) => unknown;
   /**
-   * Returns when a message may be processed, in milliseconds since 1970. Its partition waits until then, and the others go
-   * on. Gets the message before it is decoded. If it throws or returns no number, the loop rejects.
+   * Returns the earliest time at which a message may be processed, in milliseconds since 1970. The message's partition
+   * waits until then, while other partitions continue. The function receives the undecoded message. If it throws or
+   * does not return a number, the loop rejects.
    */
   notBefore?: (raw: Message) => number;
 }
 
-/** Options of `forEachBatch`. A batch has many keys, so `order: 'key'` runs one batch of a partition at a time. */
+/**
+ * The options of `forEachBatch`. Because a batch contains many keys, `order: 'key'` behaves like `order: 'partition'`.
+ */
 export interface ForEachBatchOptions<K = Buffer, V = Buffer>
   extends ForEachOptions<MessageBatch<K, V>, MessageBatch>, BatchOptions {
-  /** Whether a call that returns without a mark has processed its whole batch. Default: true. */
+  /**
+   * If true, the whole batch counts as processed when the handler returns without having called `markProcessed`. If
+   * false, that batch is delivered again. Default: true.
+   */
   autoMark?: boolean;
 }
 
-/** Options of `forEachInThread`. Its functions run on the main thread. */
+/** The options of `forEachInThread`. Callbacks in these options, such as `onFailure`, run on the main thread. */
 export interface ForEachInThreadOptions extends Omit<ForEachOptions, 'concurrency' | 'order' | 'maxAhead'> {
-  /** A value that is cloned for the thread. The module imports it as `workerData` from `node:worker_threads`. */
+  /**
+   * A value that is cloned and passed to the worker thread. Your module reads it as `workerData` from
+   * `node:worker_threads`.
+   */
   workerData?: unknown;
 }
 
 /**
- * The messages of one consumer thread (Scala's KafkaStream). Read it with `for await`, or concurrently with `forEach`.
+ * The messages of one consumer thread. It corresponds to KafkaStream in the Scala client. Read it with `for await`, or
+ * concurrently with `forEach`.
  *
- * In `for await`, a message counts as processed when the loop requests the next one. `break`, `return` and an exception in the loop
- * body leave the message unprocessed.
+ * In `for await`, a message counts as processed when the loop requests the next message. `break`, `return` or an
+ * exception in the loop body leaves the current message unprocessed.
  *
- * Only one loop can run at a time (STREAM_BUSY). After CONSUMER_TIMEOUT, or an error about one message, start a new
- * loop to continue. Loops end by themselves after `shutdown()`.
+ * Only one loop can read a stream at a time; a second loop fails with STREAM_BUSY. After CONSUMER_TIMEOUT, or an error
+ * about a single message, start a new loop to continue. All loops end when the connector is shut down.
  */
 export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Message<K, V>> {
-  /** `<consumer id>-<n>`: the content of the owner nodes of its partitions. */
+  /**
+   * The id of the stream's consumer thread, in the form `<consumer id>-<n>`. In a ZooKeeper group, the owner znodes of
+   * the stream's partitions contain this id.
+   */
   readonly threadId: string;
   /** The topic of the stream; `null` for a stream of several topics. */
   readonly topic: string | null;
-  /** The same as iterating over the stream itself, with options that end the loop. */
+  /** Iterates over the messages, like iterating over the stream itself, but accepts options that end the loop. */
   messages(options?: LoopOptions): AsyncIterableIterator<Message<K, V>>;
   /**
-   * Batches of consecutive messages of one partition. This is the fastest way to consume. A batch has at most
-   * `maxMessages` messages, and fewer if the work has blocked the event loop for too long. With `minMessages` it waits for
-   * more messages.
+   * Iterates over batches of consecutive messages of one partition. This is the fastest way to consume. A batch has at
+   * most `maxMessages` messages, and batches shrink if processing them blocks the event loop for too long. With
+   * `minMessages`, a batch waits until more messages have arrived.
    */
   batches(options?: LoopOptions & BatchOptions): AsyncIterableIterator<MessageBatch<K, V>>;
   /**
-   * Calls `work` for each message, up to `concurrency` calls at once. Commits never pass the oldest unfinished message of
-   * a partition, so a crash may repeat messages, but loses none.
+   * Calls `work` for each message, with up to `concurrency` calls at a time. Committed offsets never go beyond a
+   * partition's oldest unfinished message, so a crash may cause messages to be repeated, but never to be lost.
    *
-   * Resolves on `shutdown()`, and as `signal` and `until` say. If work fails for good and there is no `onFailure`, it
-   * rejects once running work has finished, and the next loop starts with the failed message.
+   * The promise resolves on `shutdown()`, when `signal` is aborted, or when the end set by `until` is reached. If the
+   * last attempt for a message fails and there is no `onFailure`, the promise rejects after the running calls have
+   * finished, and the next loop starts with the failed message.
    */
   forEach(work: Work<Message<K, V>, AttemptContext>, options?: ForEachOptions<Message<K, V>>): Promise<void>;
-  /** Like `forEach`, for batches of consecutive messages of one partition. */
+  /**
+   * Calls `work` for each batch of consecutive messages of one partition. In all other respects it works like
+   * `forEach`.
+   */
   forEachBatch(
     work: BatchWork<K, V, BatchContext & AttemptContext>,
     options?: ForEachBatchOptions<K, V>,
   ): Promise<void>;
   /**
-   * Commits the positions of this stream only. Inside `for await`, the current message or batch counts as done, so
-   * call it from the loop body, not from a timer. With `forEach`, it
-   * commits up to the oldest unfinished message of each partition.
+   * Commits the offsets of this stream's partitions only. During a `for await` loop, the commit includes the current
+   * message or batch, so call this method from the loop body, not from a timer. With `forEach`, it commits up to the
+   * oldest unfinished message of each partition.
    *
    * @throws ConnectorError COMMIT_FAILED, CONNECTOR_CLOSED
    */
   commitOffsets(): Promise<void>;
   /**
-   * The messages as a Node stream in object mode.
+   * Returns the messages as a Node Readable in object mode.
    *
-   * A message counts as processed when the reader requests the next one: in a `for await` loop after its body, in a
-   * pipeline when the Writable has called back. The Writable needs `highWaterMark: 1` for this. Writables that buffer,
-   * Transforms, and operators such as `map` request more messages while they are still working, so a message that fails
-   * there may count as processed. An async generator between the two does not do that.
+   * A message counts as processed when the reader requests the next message. In a `for await` loop, that happens after
+   * the loop body. In a pipeline, it happens when the Writable has called its callback, provided that the Writable has
+   * `highWaterMark: 1`. Buffering Writables, Transforms, and operators such as `map` request more messages while they
+   * are still working, so a message that fails in them may already count as processed. An async generator as a pipeline
+   * stage does not have this problem.
    *
-   * Nothing is read ahead, whatever `highWaterMark` is set here, because messages already wait in the stream's queue.
+   * The Readable never reads ahead, regardless of the `highWaterMark` option, because fetched messages are already
+   * queued.
    */
   toReadable(options?: { signal?: AbortSignal; highWaterMark?: number }): Readable;
-  /** Stops delivery until `resume`. Fetching stops when the queue is full. */
+  /** Stops delivering messages until `resume` is called. Fetching continues until the stream's queue is full. */
   pause(): void;
+  /** Continues delivering messages after `pause`. */
   resume(): void;
 }
 

@@ -1,21 +1,28 @@
-/** No known name is this long, and comparing a name of one megabyte would take long. */
+/**
+ * No suggestion is computed for a name longer than this. No valid name is that long, and comparing huge names is slow.
+ */
 const MAX_NAME = 100;
 
-/** `Did you mean "…"?` for an unknown name; undefined if no known name is similar. */
+/**
+ * Returns `Did you mean "…"?` with the known name that is closest to `name`, or undefined if no known name is similar.
+ */
 export function didYouMean(name: string, known: readonly string[]): string | undefined {
   const nearest = nearestName(name, known);
   return nearest === undefined ? undefined : `Did you mean "${nearest}"?`;
 }
 
 /**
- * The known name that is probably meant: one with the same words in another order or spelling, or with a few typing
- * errors.
+ * Returns the known name that the user probably meant, or undefined. A name matches if it has the same words in another
+ * order or style, or differs only by a few typos.
  */
 export function nearestName<N extends string>(name: string, known: readonly N[]): N | undefined {
   return nameMatcher(known)(name);
 }
 
-/** {@link nearestName} for many names: the known ones are prepared only once. */
+/**
+ * Returns a function that works like {@link nearestName}. It is faster for many names, because `known` is preprocessed
+ * once.
+ */
 export function nameMatcher<N extends string>(known: readonly N[]): (name: string) => N | undefined {
   const prepared = known.map((name) => ({
     name,
@@ -53,7 +60,10 @@ function lettersOf(name: string): string {
   return name.toLowerCase().replace(/[^a-z0-9]/g, '');
 }
 
-/** Whether this many insertions, deletions, replacements and swapped neighbours turn `a` from `i` on into `b` from `j` on. */
+/**
+ * Returns true if `a.slice(i)` can be turned into `b.slice(j)` with at most `errors` edits. An edit inserts, deletes or
+ * replaces a character, or swaps two adjacent characters.
+ */
 function isWithin(errors: number, a: string, b: string, i = 0, j = 0): boolean {
   if (Math.abs(a.length - i - (b.length - j)) > errors) return false;
   while (i < a.length && a[i] === b[j]) {

@@ -3,7 +3,9 @@ import { excerpt } from './excerpt';
 import { shownValue } from './shownValue';
 import { didYouMean } from './unknownNames';
 
-/** Options of kafkajs's `run` and `subscribe`, and what takes their place. */
+/**
+ * Maps options of kafkajs's `run` and `subscribe` to their equivalents in this package, for hints in error messages.
+ */
 const KAFKAJS_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['autoCommit', 'the setting auto.commit.enable'],
   ['autoCommitInterval', 'the setting auto.commit.interval.ms'],
@@ -12,15 +14,16 @@ const KAFKAJS_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['eachBatchAutoResolve', 'the option autoMark of forEachBatch'],
 ]);
 
-/** The error for wrong arguments of an application, with everything that is wrong. */
+/** Creates the CONFIG_INVALID error for invalid arguments from the application. It lists all problems. */
 export function wrongArguments(problems: readonly string[]): ConnectorError {
   return new ConnectorError('CONFIG_INVALID', problems.join('\n'), { faults: problems });
 }
 
 /**
- * Reports each unknown name in an object of options, because a misspelt option would silently have no effect.
+ * Returns one message for each unknown key in an options object, because a misspelt option would silently have no
+ * effect.
  *
- * @param subject - such as `the options of the streams`
+ * @param subject - describes the object in the messages, such as `the options of the streams`
  * @throws ConnectorError CONFIG_INVALID if the value is not an object
  */
 export function unknownNameProblems(given: unknown, known: readonly string[], subject: string): string[] {
@@ -31,7 +34,10 @@ export function unknownNameProblems(given: unknown, known: readonly string[], su
   return unknown.map((name) => `Unknown name ${excerpt(name)} in ${subject}${rightNames(name, known)}`);
 }
 
-/** The end of a message about an unknown name: a similar valid name, or else all valid names. */
+/**
+ * Returns the advice to append to a message about an unknown name: the equivalent of a kafkajs option, a similar valid
+ * name, or else the list of all valid names.
+ */
 export function rightNames(name: string, known: readonly string[]): string {
   const instead = KAFKAJS_OPTIONS.get(name);
   if (instead !== undefined) return `. Use ${instead}`;

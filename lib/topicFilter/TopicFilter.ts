@@ -68,11 +68,13 @@ export abstract class TopicFilter {
 
 /** A topic filter that selects the topics whose whole name matches the regex. */
 export class Whitelist extends TopicFilter {
+  /** Identifies the filter as a whitelist. */
   readonly pattern = 'white_list';
 }
 
 /** A topic filter that selects all topics except those whose whole name matches the regex. */
 export class Blacklist extends TopicFilter {
+  /** Identifies the filter as a blacklist. */
   readonly pattern = 'black_list';
 }
 

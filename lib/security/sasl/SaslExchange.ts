@@ -13,6 +13,7 @@ export interface SaslLogin {
 export interface SaslContext {
   /** The server's host name or address, as configured or advertised. */
   readonly host: string;
+  /** The server's port. */
   readonly port: number;
   /** A signal that is aborted when the connection closes, whether during the login or later. */
   readonly signal: AbortSignal;
