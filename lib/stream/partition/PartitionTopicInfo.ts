@@ -45,6 +45,20 @@ const ENTERED_FROM: Readonly<Record<PartitionState, readonly PartitionState[]>> 
 };
 
 /**
+ * The states in which a request to enter each state is expected, but has no effect. A request that is in neither table
+ * is a bug.
+ */
+const IGNORED_IN: Readonly<Partial<Record<PartitionState, readonly PartitionState[]>>> = {
+  // A new partition is already in this state when its first claim is recorded.
+  claimed: ['claimed'],
+  // A shutdown or rebalance stops every partition that the member remembers. That includes partitions that an earlier
+  // attempt has stopped, and partitions that the member has lost or given up.
+  draining: ['draining', 'stopped', 'releasing', 'lost', 'released'],
+  // The same partitions are reported as stopped afterwards. A partition can also be lost and released while it drains.
+  stopped: ['stopped', 'releasing', 'released'],
+};
+
+/**
  * A partition of this member (Scala's PartitionTopicInfo). It has three parts: the fetchers move `fetch`, the loops move
  * `reader`, and `OffsetCommits` moves `commits`. Everything that concerns more than one of them is in this class.
  *
@@ -116,9 +130,17 @@ export class PartitionTopicInfo implements TopicPartition {
     return this.#evidence;
   }
 
-  /** Changes the state. Does nothing if `next` cannot follow: a partition may be lost at any step of a rebalance. */
+  /**
+   * Changes the state, unless `next` cannot follow the current state. An unexpected request emits a process warning,
+   * which fails the specs and the fault schedules. It does not throw, because a rebalance would catch the error and retry.
+   */
   enter(next: PartitionState): void {
-    if (!this.#isIn(ENTERED_FROM[next])) return;
+    if (!this.#isIn(ENTERED_FROM[next])) {
+      if (this.#isIn(IGNORED_IN[next] ?? [])) return;
+      const text = `${keyOf(this)} cannot go from the state "${this.#state}" to "${next}". This is a bug in the connector`;
+      process.emitWarning(text, { code: 'ZKCONSUMER_ILLEGAL_TRANSITION' });
+      return;
+    }
     this.#state = next;
     if (this.isDraining) this.reader.discard();
     else if (!this.isRunning) {

@@ -24,7 +24,7 @@ function released({ hasFetched = true } = {}) {
       cluster,
       lease: VALID_LEASE,
     };
-    partitions.get(AT)?.enter('lost');
+    for (const owned of partitions.owned) owned.enter('lost');
     partitions.add(claimed, () => queue);
     return partitions.get(AT) as PartitionTopicInfo;
   };

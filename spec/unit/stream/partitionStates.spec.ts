@@ -35,23 +35,53 @@ async function statesWhere(holds: (state: PartitionState) => boolean | Promise<b
 }
 
 describe('the states of a partition', () => {
-  it.each<[PartitionState, string]>([
-    ['claimed', 'awaitingListener reading draining releasing lost'],
-    ['awaitingListener', 'listenerFailed reading draining releasing lost'],
-    ['listenerFailed', 'draining releasing lost'],
-    ['reading', 'draining releasing lost'],
-    ['draining', 'stopped releasing lost'],
-    ['stopped', 'awaitingListener reading releasing lost'],
-    ['releasing', 'released'],
-    ['lost', 'released'],
-    ['released', 'claimed'],
-  ])('go from %s only to: %s', async (from, expected) => {
-    const follows = (next: PartitionState): boolean => {
-      const partition = partitionIn(from);
-      partition.enter(next);
-      return partition.state !== from;
-    };
-    expect(await statesWhere(follows)).toBe(expected);
+  const watchWarnings = () => jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  afterEach(() => jest.restoreAllMocks());
+
+  it.each(STATES)('let a shutdown stop a partition that is %s, and never make it owned again', (state) => {
+    const warnings = watchWarnings();
+    const partition = partitionIn(state);
+    const wasOwned = partition.isOwned;
+    // Once when the shutdown begins, and once in its last rebalance step.
+    partition.enter('draining');
+    partition.enter('draining');
+    partition.enter(state === 'lost' ? 'released' : 'stopped');
+    expect(partition).toMatchObject({ isOwned: wasOwned, isRunning: false, isDraining: false });
+    expect(warnings).not.toHaveBeenCalled();
+  });
+
+  it.each<[PartitionState, PartitionState]>([
+    ['lost', 'reading'],
+    ['draining', 'reading'],
+    ['listenerFailed', 'reading'],
+    ['reading', 'stopped'],
+    ['stopped', 'released'],
+    ['releasing', 'claimed'],
+  ])('refuse to go from %s to %s, and report that as a bug', (from, next) => {
+    const warnings = watchWarnings();
+    const partition = partitionIn(from);
+    partition.enter(next);
+    expect(partition.state).toBe(from);
+    expect(warnings).toHaveBeenCalledWith(
+      expect.stringContaining(`orders/0 cannot go from the state "${from}" to "${next}"`),
+      { code: 'ZKCONSUMER_ILLEGAL_TRANSITION' },
+    );
+  });
+
+  it('let a released partition be claimed and read again, from where it has stopped', async () => {
+    const warnings = watchWarnings();
+    const { stream } = streamOf();
+    const partition = partitionIn('claimed', stream.queue);
+    partition.claim();
+    partition.start();
+    feed(partition, 5);
+    partition.reader.markProcessed(2);
+    for (const next of ['draining', 'stopped', 'releasing', 'released'] as const) partition.enter(next);
+    partition.claim();
+    partition.start();
+    feed(partition, 1);
+    expect(await new Puller(stream).message()).toMatchObject({ offset: 2 });
+    expect(warnings).not.toHaveBeenCalled();
   });
 
   it('allow a delivery only while it is reading', async () => {
