@@ -20,6 +20,9 @@ interface Position {
 
 export type FoundOffset = Position | ConnectorError;
 
+/** The error for a log that cannot be searched by time, because the timestamps of its messages are missing or unreadable. */
+export class TimestampsUnavailable extends ConnectorError {}
+
 /**
  * The offset at a place in a log. For a time, it is that of the first message that is at least as new, or the end of the
  * log if all are older. Messages without timestamps give an error, because they may be new.
@@ -147,6 +150,6 @@ class TimeSearch<P extends TopicPartition> {
     const text =
       `the brokers cannot find a message of ${keyOf(this.#at)} by its time: ${why}. Instead of a date or a ` +
       'duration (by_duration), use "earliest", "latest" or an offset';
-    return new ConnectorError('BROKER_ERROR', text, { topic, partition, ...(cause && { cause }) });
+    return new TimestampsUnavailable('BROKER_ERROR', text, { topic, partition, ...(cause && { cause }) });
   }
 }

@@ -12,7 +12,7 @@ import { startOf, type Start } from '../stream/partition/startOf';
 import type { BrokerLink } from './BrokerLink';
 import { offsetTooLarge, partitionFailure } from './fetchErrors';
 import type { AssignedPartition } from './FetcherPartitions';
-import { lookUpOffset, type FoundOffset } from './lookUpOffset';
+import { lookUpOffset, TimestampsUnavailable, type FoundOffset } from './lookUpOffset';
 import { askedTogether, type OffsetSource } from './offsetSource';
 import { offsetMissing, offsetOutOfRange } from './positionErrors';
 
@@ -78,14 +78,9 @@ async function findOlderMessages(
   const { readSinceMs } = partition.evidence;
   if (readSinceMs === undefined) return undefined;
   const since = await lookUpOffset(partition, readSinceMs, source);
-  if (ConnectorError.is(since)) return lacksTimestamps(since) ? 'no timestamps' : since;
+  if (ConnectorError.is(since)) return since instanceof TimestampsUnavailable ? 'no timestamps' : since;
   const first = await lookUpOffset(partition, 0, source);
   return ConnectorError.is(first) ? first : first.offset < since.offset;
-}
-
-/** The errors of a leader have its code. */
-function lacksTimestamps({ code, context }: ConnectorError): boolean {
-  return code === 'BROKER_ERROR' && context.brokerCode === undefined;
 }
 
 function offsetsAt(

@@ -5,25 +5,19 @@ import type { StoredPosition } from '../cluster/TopicIdentity';
 import { backoff } from '../common/backoff';
 import { Deadline, retry } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
-import { keyOf, namesOf } from '../common/partitionNames';
+import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { SessionLease } from '../common/SessionLease';
 import { untilAnyAborted } from '../common/signals';
 import type { Context } from '../config/Context';
-import {
-  NONE,
-  NOT_COORDINATOR,
-  STALE_MEMBER_EPOCH,
-  UNKNOWN_TOPIC_ID,
-  UNKNOWN_TOPIC_OR_PARTITION,
-  UNSTABLE_OFFSET_COMMIT,
-} from '../kafka/protocol/errorCodes';
+import { NONE } from '../kafka/protocol/errorCodes';
 import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { offsetCommitRequest } from '../kafka/protocol/offsetCommit';
 import { OFFSET_FETCH, offsetFetchRequest, type StoredPartition } from '../kafka/protocol/offsetFetch';
 import type { PartitionResponse } from '../kafka/protocol/topicGroups';
 import type { KafkaRequest } from '../kafka/protocol/wire';
+import { failureReason, PartitionsLost } from './failureReasons';
 import {
   identitiesOf,
   isPending,
@@ -241,9 +235,7 @@ export class KafkaOffsetStore implements OffsetStore {
     for (const [key, result] of results) {
       this.#isMigrated ||= !ConnectorError.is(result) && result.metadata === FINISHED_MARK;
       if (!ConnectorError.is(result)) positions.set(key, positionIn(result));
-      else if (isPending(result)) positions.set(key, result);
-      else if (result.code === 'BROKER_ERROR' && result.context.partition !== undefined)
-        positions.set(key, result);
+      else if (isPending(result) || failureReason(result) === 'partition refused') positions.set(key, result);
       else throw result;
     }
     return positions;
@@ -391,7 +383,7 @@ export class KafkaOffsetStore implements OffsetStore {
     exchange: Exchange<P, A>,
   ): Promise<PartitionResults<A>> {
     const results = await this.#request(pending, exchange);
-    const moved = pending.filter((at) => hasMoved(results.get(keyOf(at))));
+    const moved = pending.filter((at) => failureReason(results.get(keyOf(at))) === 'coordinator moved');
     if (moved.length === 0) return results;
     return new Map([...results, ...(await this.#request(moved, exchange))]);
   }
@@ -458,11 +450,7 @@ function isObsolete({ identity, isLost }: Wanted): boolean {
 /** The next try leaves them out. */
 function assertNoneLost(pending: readonly NewPosition[]): void {
   const lost = pending.filter(isObsolete);
-  if (lost.length > 0)
-    throw new ConnectorError(
-      'BROKER_UNREACHABLE',
-      `${namesOf(lost)} was lost before the coordinator was reached`,
-    );
+  if (lost.length > 0) throw new PartitionsLost(lost);
 }
 
 /** Nothing is committed for an earlier generation. */
@@ -476,19 +464,25 @@ type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;
 
 /** Whether another try may succeed soon. */
 function isRetriable(result: unknown, request: GroupRequest): boolean {
-  if (!ConnectorError.is(result) || result.code !== 'BROKER_UNREACHABLE') return false;
-  const { brokerCode } = result.context;
-  // A transaction can stay open for minutes, and must not hold up the other partitions. `write` waits for a new epoch.
-  return brokerCode !== (request === 'OffsetCommit' ? STALE_MEMBER_EPOCH : UNSTABLE_OFFSET_COMMIT);
+  switch (failureReason(result)) {
+    case 'partitions lost':
+    case 'coordinator moved':
+    case 'unknown partition':
+    case 'unavailable':
+      return true;
+    // `write` retries a commit itself, once the member has its new epoch.
+    case 'stale epoch':
+      return request !== 'OffsetCommit';
+    // A transaction can stay open for minutes, and must not delay the reading of the other partitions.
+    case 'open transaction':
+      return request === 'OffsetCommit';
+    case 'partition refused':
+    case 'request refused':
+    case null:
+      return false;
+  }
 }
 
-/** Whether the coordinator does not know the topic or partition. */
 function isUnknown(result: unknown): boolean {
-  const code = ConnectorError.is(result) ? result.context.brokerCode : undefined;
-  return code === UNKNOWN_TOPIC_OR_PARTITION || code === UNKNOWN_TOPIC_ID;
-}
-
-/** Whether another broker is the coordinator now. */
-function hasMoved(result: unknown): boolean {
-  return ConnectorError.is(result) && result.context.brokerCode === NOT_COORDINATOR;
+  return failureReason(result) === 'unknown partition';
 }

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 
 import { ConnectorError } from '../../../lib/common/errors';
 import type { TopicPartition } from '../../../lib/common/types';
-import { lookUpOffset } from '../../../lib/fetch/lookUpOffset';
+import { lookUpOffset, TimestampsUnavailable } from '../../../lib/fetch/lookUpOffset';
 import { askedTogether, offsetsOf } from '../../../lib/fetch/offsetSource';
 import { builtInCodecs } from '../../../lib/kafka/compression/codecs';
 import { clusterOf, values } from './support/parts';
@@ -53,7 +53,10 @@ describe.each([1, 7])('lookUpOffset, for the time 100, with ListOffsets v%d', (v
   });
 
   it('fails if the messages have no timestamps', async () => {
-    expect(String(await lookUp(new SegmentedLog([[-1, -1]], { version })))).toContain('have no timestamps');
+    const error = await lookUp(new SegmentedLog([[-1, -1]], { version }));
+    expect(error).toBeInstanceOf(TimestampsUnavailable);
+    expect(error).toMatchObject({ name: 'ConnectorError', code: 'BROKER_ERROR' });
+    expect(String(error)).toContain('have no timestamps');
   });
 
   it('needs few requests if all messages are older', async () => {
