@@ -26,7 +26,7 @@ export interface BlockingQueueSettings {
 interface Entry {
   /** Those that count towards the limit. */
   chunks: number;
-  hasTurn: boolean;
+  isQueued: boolean;
   /** Chunks received so far, raised if needed so that it is at most `MAX_MISSED_CHUNKS` behind the leading partition. */
   received: number;
   /** Whether it has run out of chunks in spite of a backlog, and has not caught up with the leading partition since. */
@@ -118,7 +118,7 @@ export class BlockingQueue {
     if (partition.isRunning && !this.#entries.has(partition))
       this.#entries.set(partition, {
         chunks: 0,
-        hasTurn: false,
+        isQueued: false,
         received: this.#mostReceived,
         isStarved: false,
         fedMs: 0,
@@ -145,15 +145,15 @@ export class BlockingQueue {
   nextTurn(next?: PartitionTopicInfo): PartitionTopicInfo | undefined {
     this.#current = next ?? this.#turns.shift();
     const entry = next === undefined && this.#current !== undefined && this.#entries.get(this.#current);
-    if (entry) entry.hasTurn = false;
+    if (entry) entry.isQueued = false;
     return this.#current;
   }
 
   /** Gives the partition a turn after the others, unless it has one coming. */
   lineUp(partition: PartitionTopicInfo): void {
     const entry = this.#entries.get(partition);
-    if (entry === undefined || entry.hasTurn) return;
-    entry.hasTurn = true;
+    if (entry === undefined || entry.isQueued) return;
+    entry.isQueued = true;
     this.#turns.push(partition);
   }
 
