@@ -93,7 +93,7 @@ export class ManualPositions {
     if (this.#consumption.claimed.claim === null) await this.#untilClaimed();
     const positions = new Map(checked.map((at) => [this.#owned(at), at.nextOffset]));
     const wanted = [...positions].flatMap(([partition, nextOffset]) => {
-      if (partition.commits.isLost(nextOffset)) {
+      if (partition.commits.isTruncated(nextOffset)) {
         const why =
           'the log has lost the message before it, and the one that is there now has not been delivered';
         this.#warnOfIgnored(partition, nextOffset, why);

@@ -151,7 +151,7 @@ export class OffsetCommits {
         topic,
         partition,
         identity: reader.history.topic,
-        isLost: () => isLost({ source, claims }),
+        isNoLongerOwned: () => isNoLongerOwned({ source, claims }),
         isDue: (found: FoundOffset) => isDue(source, found),
       };
     });
@@ -174,12 +174,12 @@ export class OffsetCommits {
     const outcomes = new Map<PartitionTopicInfo, unknown>();
     // A release waits for its commits, but an unavailable store must not hold up the group twice.
     const claimed = needed.filter(
-      (one) => !isLost(one) && (one.source.isOwned || batch.followsFailure !== true),
+      (one) => !isNoLongerOwned(one) && (one.source.isOwned || batch.followsFailure !== true),
     );
     // No fetch would have reported the deletion of these.
     for (const { source, identity } of claimed) if (source.isPaused) identity?.expireConfirmation();
     await cluster.confirmTopics(identitiesOf(claimed));
-    const owned = new Set(claimed.filter((one) => !isLost(one)));
+    const owned = new Set(claimed.filter((one) => !isNoLongerOwned(one)));
     for (const one of needed) {
       if (!owned.has(one) && one.source.commits.needs(one.nextOffset))
         outcomes.set(one.source, noLongerOwned(one.source));
@@ -196,7 +196,9 @@ export class OffsetCommits {
       owned.delete(one);
       if (source.commits.needs(nextOffset)) outcomes.set(source, contested(source));
     }
-    const due = [...owned].filter(isCurrent).map((one) => ({ ...one, isLost: () => isLost(one) }));
+    const due = [...owned]
+      .filter(isCurrent)
+      .map((one) => ({ ...one, isNoLongerOwned: () => isNoLongerOwned(one) }));
     const startedMs = performance.now();
     const options = { retryOnFailure, confirmTopics: confirmationOf(cluster, due) };
     const errors = await traced(this.#groupId, due, () => errorsOf(store, due, options));
@@ -274,7 +276,7 @@ function behind(offset: number | null): string {
 }
 
 /** A commit that has not been sent yet must not go out after the next claim of its partition either. */
-function isLost({ source, claims }: Pick<WantedCommit, 'source' | 'claims'>): boolean {
+function isNoLongerOwned({ source, claims }: Pick<WantedCommit, 'source' | 'claims'>): boolean {
   return claims !== source.claims || !(source.isOwned || source.state === 'releasing');
 }
 

@@ -158,7 +158,11 @@ export class KafkaOffsetStore implements OffsetStore {
         if (!ConnectorError.is(result)) return false;
         const code = result.context.brokerCode;
         if (code !== undefined && generation !== null) {
-          if (!deadline.isOver && at.isLost?.() !== true && member?.mayRepeat(code, generation) === true)
+          if (
+            !deadline.isOver &&
+            at.isNoLongerOwned?.() !== true &&
+            member?.mayRepeat(code, generation) === true
+          )
             return at.identity?.isGone !== true;
           refusals.add(code);
         }
@@ -443,8 +447,8 @@ function givenUp(name: string, cause: unknown): ConnectorError {
   return new ConnectorError('BROKER_UNREACHABLE', text, { cause });
 }
 
-function isObsolete({ identity, isLost }: Wanted): boolean {
-  return identity?.isGone === true || identity?.isContested === true || isLost?.() === true;
+function isObsolete({ identity, isNoLongerOwned }: Wanted): boolean {
+  return identity?.isGone === true || identity?.isContested === true || isNoLongerOwned?.() === true;
 }
 
 /** The next try leaves them out. */

@@ -19,7 +19,7 @@ export interface NewPosition extends NextOffset {
   /** The topic that it was read from. */
   readonly identity?: TopicIdentity | null;
   /** Whether its partition was lost since the write began. */
-  readonly isLost?: () => boolean;
+  readonly isNoLongerOwned?: () => boolean;
 }
 
 /** What a renewal has read. */

@@ -177,7 +177,7 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   async #write(
-    { topic, partition, nextOffset, identity, isLost }: NewPosition,
+    { topic, partition, nextOffset, identity, isNoLongerOwned }: NewPosition,
     confirmTopics: WriteOptions['confirmTopics'],
   ): Promise<void> {
     const path = this.#paths.offset(topic, partition);
@@ -195,7 +195,7 @@ export class ZookeeperOffsetStore implements OffsetStore {
       }
       if (identity?.isContested === true) throw contested({ topic, partition });
       // The lost owner node may have been forgotten, or claimed again.
-      if (isLost?.() !== true) return;
+      if (isNoLongerOwned?.() !== true) return;
       const text = `${topic}/${partition} was lost, so nothing is committed for it`;
       throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
     };

@@ -16,7 +16,7 @@ export class CommitState {
   /** The target of a new jump; null if there is none. */
   #jumpOffset: number | null = null;
   /** Delivered offsets that the log has lost in its last truncation, or with its topic. New messages now have them. */
-  #lost: { readonly from: number; readonly to: number; isStored: boolean } | null = null;
+  #truncation: { readonly from: number; readonly to: number; isStored: boolean } | null = null;
 
   constructor(reader: PartitionReader) {
     this.#reader = reader;
@@ -81,8 +81,8 @@ export class CommitState {
   }
 
   /** Whether the offset points into a truncated part of the log. */
-  isLost(nextOffset: number): boolean {
-    return nextOffset > (this.#reader.deliveredOffset ?? 0) && nextOffset <= (this.#lost?.to ?? -1);
+  isTruncated(nextOffset: number): boolean {
+    return nextOffset > (this.#reader.deliveredOffset ?? 0) && nextOffset <= (this.#truncation?.to ?? -1);
   }
 
   /**
@@ -91,7 +91,7 @@ export class CommitState {
    * @param mayChoose - false if only the application may say where a topic that was created again starts
    */
   correctedOffset(mayChoose: boolean): number | null {
-    if (this.#lost?.isStored === true) return mayChoose ? this.#lost.from : NO_OFFSET;
+    if (this.#truncation?.isStored === true) return mayChoose ? this.#truncation.from : NO_OFFSET;
     const stored = this.#storedOffset;
     return stored !== null && this.#reader.pastGap(stored) > stored ? this.#reader.pastGap(stored) : null;
   }
@@ -110,7 +110,7 @@ export class CommitState {
     if (jumps !== this.#reader.jumps) return;
     this.#committedOffset = nextOffset;
     this.#coverJump(nextOffset);
-    if (this.#lost !== null) this.#lost.isStored = false;
+    if (this.#truncation !== null) this.#truncation.isStored = false;
   }
 
   /** The commit of this position has not succeeded, though the position may have been stored. */
@@ -140,7 +140,7 @@ export class CommitState {
   continueFrom(before: CommitState): void {
     this.#committedOffset = before.#committedOffset;
     this.#isManual = before.#isManual;
-    this.#lost = before.#lost;
+    this.#truncation = before.#truncation;
   }
 
   jumped(nextOffset: number): void {
@@ -149,22 +149,22 @@ export class CommitState {
   }
 
   /** The log has lost the messages from this offset on. */
-  lose(from: number): void {
-    const isStored = this.#lost?.isStored === true || (this.#storedOffset ?? 0) > from;
-    this.#lost = { from, to: this.#reader.deliveredOffset ?? from, isStored };
+  truncated(from: number): void {
+    const isStored = this.#truncation?.isStored === true || (this.#storedOffset ?? 0) > from;
+    this.#truncation = { from, to: this.#reader.deliveredOffset ?? from, isStored };
   }
 
   /** The messages that `before` has delivered were in a cluster that ours has replaced. */
   replaces(before: CommitState): void {
-    this.#lost = { from: 0, to: before.#reader.deliveredOffset ?? 0, isStored: false };
+    this.#truncation = { from: 0, to: before.#reader.deliveredOffset ?? 0, isStored: false };
   }
 
-  forgetLoss(): void {
-    this.#lost = null;
+  forgetTruncation(): void {
+    this.#truncation = null;
   }
 
   topicGone(): void {
-    if (this.#reader.deliveredOffset !== null) this.lose(0);
+    if (this.#reader.deliveredOffset !== null) this.truncated(0);
     // If a rebalance still finds it in the store, nobody else has written it.
     if (this.#storedOffset !== null) this.#unconfirmed.add(this.#storedOffset);
     this.#storedOffset = this.#committedOffset = null;

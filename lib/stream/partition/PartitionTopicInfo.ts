@@ -300,7 +300,7 @@ export class PartitionTopicInfo implements TopicPartition {
     const { topic } = this.reader.history;
     this.#setFailure(null);
     this.#rewindTo = null;
-    this.commits.forgetLoss();
+    this.commits.forgetTruncation();
     this.#jump(nextOffset, new LogHistory(topic?.isGone === true ? null : topic));
     this.#fetchAgain();
   }
@@ -365,7 +365,7 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   #jump(nextOffset: number, history: LogHistory): void {
-    if (this.#rewindTo !== null) this.commits.lose(nextOffset);
+    if (this.#rewindTo !== null) this.commits.truncated(nextOffset);
     if (history === this.fetch.history) this.#rewindTo = null;
     this.#lookedUpOffset = null;
     this.commits.jumped(nextOffset);

@@ -44,8 +44,8 @@ it.each([
   ['between the write and the creation of its node', [`write ${path}`]],
 ])('stores nothing for a partition that is lost %s', async (_, requests) => {
   const { fake, store } = make();
-  const isLost = (): boolean => fake.asked.length >= requests.length;
-  const errors = await store.write([{ ...at, nextOffset: 17, isLost }]);
+  const isNoLongerOwned = (): boolean => fake.asked.length >= requests.length;
+  const errors = await store.write([{ ...at, nextOffset: 17, isNoLongerOwned }]);
   expect([...errors]).toMatchObject([['t/0', { code: 'NOT_OWNED', context: { path } }]]);
   expect(fake.asked).toEqual(requests);
 });
