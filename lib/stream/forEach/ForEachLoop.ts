@@ -199,15 +199,15 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   /** The short way to the next task of a partition, if nothing else has happened and its turn is not over. */
-  renew(task: Task, work: PartitionWork): Task | undefined {
-    if (this.#state !== 'running' || this.isWoken || !work.mayRenew(task) || !this.mayDeliver())
+  continueAfter(task: Task, work: PartitionWork): Task | undefined {
+    if (this.#state !== 'running' || this.isWoken || !work.mayContinueAfter(task) || !this.mayDeliver())
       return undefined;
     const { startedMs, callNumber } = task;
     // Other keys may be waiting among the messages that have not been read yet.
     const othersWait = this.#ready.length > 0 || this.#plan.order === 'key';
     if (othersWait && (callNumber >= MAX_RUN_CALLS || startedMs !== this.checkedMs)) return undefined;
     const makesRoom = this.#plan.order === 'key' && work.isFull;
-    const next = work.renew(task);
+    const next = work.continueAfter(task);
     if (next === undefined) return undefined;
     // The next task may be slow, and other keys must not wait for it.
     if (makesRoom) {

@@ -175,14 +175,14 @@ export class PartitionWork {
   }
 
   /** Whether the next task of the partition, or of this key, waits only for this one. */
-  mayRenew(task: Task): boolean {
+  mayContinueAfter(task: Task): boolean {
     if (task.isVoid || this.#partition.isHeld || this.#partition.reader.jumps !== this.#jumps) return false;
     if (this.#keys !== null) return this.#keys.isAwaited(task) && !this.#partition.isFetchPaused;
     return this.#schedule.order === 'partition' && task === this.#oldest;
   }
 
   /** `end` and `startNext` in one step, for such a task. Does nothing if there is no next message at hand. */
-  renew(task: Task): Task | undefined {
+  continueAfter(task: Task): Task | undefined {
     if (this.#keys !== null) {
       this.end(task, 'done');
       return this.startNext(false);
@@ -190,7 +190,7 @@ export class PartitionWork {
     const messages = this.#take();
     if (messages === undefined) return undefined;
     this.#partition.reader.markProcessed((messages[0] as Message).offset);
-    task.renew(messages, (this.#startedIndex = this.#nextIndex++));
+    task.reuseFor(messages, (this.#startedIndex = this.#nextIndex++));
     return task;
   }
 

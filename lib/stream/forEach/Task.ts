@@ -97,7 +97,7 @@ export class Task {
   }
 
   /** Becomes the next task of its partition. */
-  renew(messages: readonly Message[], index: number): void {
+  reuseFor(messages: readonly Message[], index: number): void {
     this.messages = messages;
     this.index = index;
     this.lastError = undefined;

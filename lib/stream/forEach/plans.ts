@@ -45,7 +45,7 @@ export interface TaskOwner {
   /** Called for a failed attempt and for a mark. Both show that the application is not stuck. */
   countAsPoll(): void;
   /** Called when the task is done. Returns the task that runs in its place, if there is one. Otherwise it must end. */
-  renew(task: Task, work: PartitionWork): Task | undefined;
+  continueAfter(task: Task, work: PartitionWork): Task | undefined;
   taskEnded(task: Task, work: PartitionWork, outcome: Outcome): void;
 }
 

@@ -101,7 +101,7 @@ export async function runTask<Item, Raw>(
       }
       const isDone = size === task.messages.length;
       retries = 0;
-      const next = isDone ? owner.renew(task, work) : undefined;
+      const next = isDone ? owner.continueAfter(task, work) : undefined;
       if (next !== undefined) {
         task = next;
         context = TaskContext.for(task, context);
