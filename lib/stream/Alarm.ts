@@ -1,6 +1,9 @@
 import type { MonotonicMs } from '../common/delay';
 
-/** One timer for several deadlines. It rings at the earliest; whoever still waits then must set it again. */
+/**
+ * A single timer that serves several deadlines. It fires at the earliest deadline and forgets the later ones, so a
+ * caller that is still waiting then must call `set` again.
+ */
 export class Alarm {
   readonly #ring: () => void;
   #timer: NodeJS.Timeout | undefined;

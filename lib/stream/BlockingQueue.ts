@@ -2,63 +2,89 @@ import type { MonotonicMs } from '../common/delay';
 import type { MemoryBudget } from './memory/MemoryBudget';
 import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
-/** With a limit for each partition: one chunk is read while the next one is fetched. */
+/**
+ * How many fetched chunks a partition may hold if each partition has its own limit. Two allow the application to read
+ * one chunk while the next is being fetched.
+ */
 const CHUNKS_PER_PARTITION = 2;
-/** A partition that has received fewer chunks than another one may make up for this many. */
+/**
+ * A partition that has received fewer chunks than the other partitions of its stream may catch up by at most this many
+ * chunks.
+ */
 const MAX_MISSED_CHUNKS = 4;
-/** A fetch is sent when the queued chunks will last no longer than this, and are no larger than this. */
+/**
+ * A stream with a full queue still fetches ahead if it will have read its queued data within `AHEAD_MS`, and if that
+ * data is no larger than `MAX_AHEAD_BYTES`.
+ */
 const AHEAD_MS = 50;
 const MAX_AHEAD_BYTES = 8 * 1024 * 1024;
-/** Only a backlog has such chunks. Smaller ones say little about the speed of the stream. */
+/**
+ * The smallest chunk from which the reading speed of a stream is measured. Chunks are this large only when there is a
+ * backlog, and smaller chunks give unreliable measurements.
+ */
 const MIN_CHUNK_BYTES = 256 * 1024;
 
 export interface BlockingQueueSettings {
-  /** `queued.max.message.chunks` */
+  /** How many fetched chunks may wait in the queue (the setting `queued.max.message.chunks`). */
   readonly maxChunks: number;
-  /** Whether a fast stream may exceed that. */
+  /** True if a stream that reads quickly may fetch ahead, and so exceed `maxChunks`. */
   readonly readsAhead: boolean;
   readonly budget: MemoryBudget;
-  /** Neither side does any work inside these calls. The fetchers learn of a change to a partition, or else of free space. */
+  /**
+   * Wakes the fetchers. `changed` is the partition whose state has changed; without it, the call means that the queue
+   * has free space. Like `wakeLoop`, this callback only schedules work, and does none synchronously.
+   */
   readonly wakeFetchers: (changed?: PartitionTopicInfo) => void;
   readonly wakeLoop: () => void;
 }
 
 interface Entry {
-  /** Those that count towards the limit. */
+  /** How many of the partition's waiting chunks count towards the limit of the queue. */
   chunks: number;
   isQueued: boolean;
-  /** Chunks received so far, raised if needed so that it is at most `MAX_MISSED_CHUNKS` behind the leading partition. */
+  /**
+   * How many chunks the partition has received. The count is raised if necessary, so that it is never more than
+   * `MAX_MISSED_CHUNKS` below the highest count in the stream.
+   */
   received: number;
-  /** Whether it has run out of chunks in spite of a backlog, and has not caught up with the leading partition since. */
+  /**
+   * True if the partition ran out of fetched chunks although the broker had more messages. Stays true until it has
+   * received as many chunks as every other partition of the stream.
+   */
   isStarved: boolean;
-  /** When it last received a chunk while it was starved. */
+  /** The last time at which the partition received a chunk while `isStarved` was true. */
   fedMs: MonotonicMs;
 }
 
 /**
- * The queue between the fetchers and one stream, and the only way in which they wake each other. The chunks are in the
- * readers of the partitions. The queue counts them, and lines up the partitions that may have something for the loop.
+ * The queue between the fetchers and one stream. The fetchers and the stream's loop wake each other only through it.
+ * The fetched data is not stored here: each partition's reader holds its own chunks (a chunk is what one fetch returned
+ * for one partition). The queue counts those chunks, and keeps the order in which the loop visits the partitions.
  *
- * A fetcher never blocks on the queue, because that would delay the other partitions of its broker. Instead it asks
+ * A fetcher never blocks on the queue, because that would delay the other partitions of its broker. Instead it calls
  * {@link accepts} before it fetches. One fetch may return more chunks than there is space for, so the queue can exceed
  * its limit by one chunk per partition.
  *
- * Free space goes to the fetcher that asks first, which is never one that is busy with a long poll for another stream.
- * So that its partitions do not starve, one that has missed chunks may be fetched although the queue is full. In a
- * stream that reads ahead, it may then have up to `MAX_MISSED_CHUNKS` waiting.
+ * Free space goes to the first fetcher that checks for it, so a fetcher that is in a long poll for another stream
+ * always comes too late. To keep its partitions from starving, a partition that has received fewer chunks than the
+ * others may be fetched even if the queue is full. If the stream fetches ahead, such a partition may have up to
+ * `MAX_MISSED_CHUNKS` chunks waiting.
  */
 export class BlockingQueue {
   readonly budget: MemoryBudget;
   readonly #settings: BlockingQueueSettings;
-  /** Null if the user has set the limit. */
+  /** Decides when to fetch although the queue is full. Null if the user has set the queue's limit explicitly. */
   readonly #readAhead: ReadAhead | null;
-  /** The running partitions of the stream. */
+  /** The bookkeeping for each partition that the stream currently reads. */
   readonly #entries = new Map<PartitionTopicInfo, Entry>();
   #turns: PartitionTopicInfo[] = [];
   #current: PartitionTopicInfo | undefined;
-  /** Without those of paused partitions, which may stay for a long time and must not block the others. */
+  /**
+   * The number of waiting chunks. Chunks of paused partitions are not counted, because they may stay for a long time
+   * and must not block the other partitions.
+   */
   #chunks = 0;
-  /** The largest `received` of any entry. */
+  /** The highest number of chunks that any partition of the stream has received (`Entry.received`). */
   #mostReceived = 0;
   #limitsEach = false;
   #recordsRead = 0;
@@ -74,38 +100,45 @@ export class BlockingQueue {
     return [...this.#entries.keys()];
   }
 
-  /** The number of chunks that wait, including those above the limit. */
+  /** The number of fetched chunks that wait to be read. It can exceed the limit of the queue. */
   get size(): number {
     return this.partitions.reduce((sum, { reader }) => sum + reader.waitingChunks, 0);
   }
 
-  /** The messages that loops have taken, and the bytes of their keys and values. */
+  /** How many messages the stream has read so far, and the total size of their keys and values. */
   get totals(): { readonly records: number; readonly bytes: number } {
     return { records: this.#recordsRead, bytes: this.#bytesRead };
   }
 
-  // --- the fetchers' side ---------------------------------------------------------------------------------------
+  // --- called by the fetchers --------------------------------------------------------------------------------------
 
-  /** Whether a partition without chunks has to wait for the network, and not for the chunks of others. */
+  /**
+   * True if the queue cannot be what holds up a fetch: it is empty, or each partition has its own limit. A partition
+   * without fetched data is then waiting only for the network.
+   */
   get isDry(): boolean {
     return this.#limitsEach || this.#chunks === 0;
   }
 
-  /** Whether another chunk of this partition may be fetched. */
+  /** Returns true if there is space for more data of this partition, so that it may be fetched. */
   accepts(partition: PartitionTopicInfo): boolean {
-    // A delay may last for months, in which further chunks would only take memory from other partitions.
+    // The next message is not due yet (`notBefore`). That may last for months, and fetching more would only take memory
+    // from other partitions.
     if (partition.reader.isDelayed) return false;
     if (partition.reader.waitingChunks > 0 && partition.isDeliveryPaused) return false;
     return this.#hasSpaceFor(partition);
   }
 
-  /** For a partition that late fetches have starved: how long ago it received its last chunk. Infinity for any other. */
+  /**
+   * Returns the milliseconds since a starved partition last received data. A partition is starved if it ran out of data
+   * because its fetches came too late. Returns Infinity if the partition is not starved.
+   */
   sinceStarvedChunkMs(partition: PartitionTopicInfo): number {
     const entry = this.#entries.get(partition);
     return entry?.isStarved === true ? performance.now() - entry.fedMs : Infinity;
   }
 
-  /** The partition has a new chunk or watermark. */
+  /** Called when the partition has received new data or a new high watermark. Wakes the loop. */
   added(partition: PartitionTopicInfo): void {
     this.#readAhead?.fetched();
     this.#recount(partition);
@@ -113,7 +146,7 @@ export class BlockingQueue {
     this.#settings.wakeLoop();
   }
 
-  /** Something has happened to the partition that may concern both sides, such as a seek or the end of a pause. */
+  /** Wakes both the loop and the fetchers after a change to the partition, such as a seek or the end of a pause. */
   changed(partition: PartitionTopicInfo): void {
     if (partition.isRunning && !this.#entries.has(partition))
       this.#entries.set(partition, {
@@ -127,21 +160,27 @@ export class BlockingQueue {
     this.#settings.wakeFetchers(partition);
   }
 
-  /** Forgets the partitions that have stopped. */
+  /** Removes the partitions that are no longer being read. */
   prune(): void {
     for (const partition of this.#entries.keys()) if (!partition.isRunning) this.#entries.delete(partition);
     this.#turns = this.#turns.filter(({ isRunning }) => isRunning);
     if (this.#current?.isRunning === false) this.#current = undefined;
   }
 
-  // --- the loop's side ------------------------------------------------------------------------------------------
+  // --- called by the loop ------------------------------------------------------------------------------------------
 
-  /** The partition whose turn it is. The next loop starts with it. */
+  /**
+   * The partition that the loop is reading from. If the application starts a new loop, that loop continues with this
+   * partition.
+   */
   get current(): PartitionTopicInfo | undefined {
     return this.#current;
   }
 
-  /** Ends the current turn, and gives the next one to `next`, or else to the partition that has waited longest. */
+  /**
+   * Switches the loop to another partition, and returns it: `next` if given, otherwise the partition that has waited
+   * longest. Returns undefined if no partition is waiting.
+   */
   nextTurn(next?: PartitionTopicInfo): PartitionTopicInfo | undefined {
     this.#current = next ?? this.#turns.shift();
     const entry = next === undefined && this.#current !== undefined && this.#entries.get(this.#current);
@@ -149,7 +188,7 @@ export class BlockingQueue {
     return this.#current;
   }
 
-  /** Gives the partition a turn after the others, unless it has one coming. */
+  /** Appends the partition to the list of partitions that the loop will visit, unless it is already in that list. */
   lineUp(partition: PartitionTopicInfo): void {
     const entry = this.#entries.get(partition);
     if (entry === undefined || entry.isQueued) return;
@@ -157,13 +196,16 @@ export class BlockingQueue {
     this.#turns.push(partition);
   }
 
-  /** Lets the loop look at all partitions again. */
+  /** Wakes the loop and makes it visit every partition again. */
   lineUpAll(): void {
     for (const partition of this.#entries.keys()) this.lineUp(partition);
     this.#settings.wakeLoop();
   }
 
-  /** A loop that reads several partitions at once gives each a limit of its own, so that a slow one does not block the others. */
+  /**
+   * Switches between one chunk limit for each partition (true) and one for the whole queue (false). A loop that reads
+   * several partitions concurrently uses separate limits, so that a slow partition does not block the others.
+   */
   limitEach(limitsEach: boolean): void {
     if (limitsEach === this.#limitsEach) return;
     this.#limitsEach = limitsEach;
@@ -171,7 +213,7 @@ export class BlockingQueue {
     this.#settings.wakeFetchers();
   }
 
-  /** A chunk of this size no longer waits. */
+  /** Called when the loop starts to read a chunk of `bytes` bytes, which frees the chunk's place in the queue. */
   opened(partition: PartitionTopicInfo, bytes: number): void {
     if (!this.#limitsEach)
       this.#readAhead?.opened(bytes, () =>
@@ -180,7 +222,7 @@ export class BlockingQueue {
     this.freed(partition);
   }
 
-  /** The partition may take up less space. */
+  /** Called when the partition may hold fewer chunks than before. Wakes the fetchers if there is space now. */
   freed(partition: PartitionTopicInfo): void {
     this.#recount(partition);
     if (this.#hasSpaceFor(partition)) this.#settings.wakeFetchers();
@@ -218,13 +260,16 @@ export class BlockingQueue {
   }
 }
 
-/** Lets a fast stream fetch before its queue runs out, so that it does not wait for the broker after each response. */
+/**
+ * Lets a fast stream fetch before its queue is empty, so that the stream does not have to wait for the broker after
+ * each response.
+ */
 class ReadAhead {
-  /** Whether the stream may fetch although its queue is full. */
+  /** True if the stream should fetch now, even though its queue is full. */
   isDue = false;
-  /** Whether the stream was fast enough to fetch ahead when it opened its last chunk. */
+  /** True if the most recent measurement found that the stream reads fast enough to fetch ahead. */
   isFast = false;
-  /** The size of the chunk that is being read, and when it was opened. */
+  /** The size of the chunk that the stream is reading. `#openedMs` is the time at which it began to read that chunk. */
   #readingBytes = 0;
   #openedMs: MonotonicMs = 0;
 
@@ -232,7 +277,10 @@ class ReadAhead {
     this.isDue = false;
   }
 
-  /** The stream has read its last chunk, and opens one of this size. */
+  /**
+   * Updates the measured speed. Called when the stream has finished one chunk and starts the next, which has `bytes`
+   * bytes.
+   */
   opened(bytes: number, waitingBytes: () => number): void {
     const nowMs = performance.now();
     const bytesPerMs = this.#readingBytes / (nowMs - this.#openedMs);

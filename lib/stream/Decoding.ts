@@ -11,11 +11,14 @@ type State<K, V> =
   | { readonly name: 'done'; readonly result: Decoded<K, V> }
   | { readonly name: 'cancelled' };
 
-/** Awaits the decoders for some messages, one after the other. Decoders cannot be stopped, but nobody has to wait for them. */
+/**
+ * Runs asynchronous decoders on a list of messages, one message at a time. A decoder call cannot be aborted, but
+ * `cancel` lets the caller stop waiting for it.
+ */
 export class Decoding<K, V> {
-  /** The message that is being decoded, or was last. */
+  /** The message that is being decoded. After the decoding has ended, the last message that it started on. */
   current: Message | undefined;
-  /** Resolves when it is done or cancelled. */
+  /** Resolves when the decoding has finished or has been cancelled. */
   readonly ended: Promise<void>;
   #state: State<K, V> = { name: 'running' };
   #onEnd: () => void = () => undefined;
@@ -28,12 +31,12 @@ export class Decoding<K, V> {
     void this.#run(decoder, raws);
   }
 
-  /** Null unless it is done. */
+  /** The decoded messages. Null while the decoding is running, and after it has been cancelled. */
   get result(): Decoded<K, V> | null {
     return this.#state.name === 'done' ? this.#state.result : null;
   }
 
-  /** No further message is decoded, and there is no result. */
+  /** Stops the decoding after the current decoder call, and discards the result. */
   cancel(): void {
     this.#end({ name: 'cancelled' });
   }
@@ -41,7 +44,8 @@ export class Decoding<K, V> {
   async #run(decoder: MessageDecoder<K, V>, raws: readonly Message[]): Promise<void> {
     const messages: Message<K, V>[] = [];
     let failure: Decoded<K, V>['failure'] = null;
-    // A decoder may call seek or shutdown, so its owner must have this object first.
+    // Let the constructor return first. A decoder may call seek or shutdown, and the loop must already have this object
+    // then, in order to cancel it.
     await Promise.resolve();
     for (const raw of raws) {
       if (this.#state.name !== 'running') return;

@@ -10,28 +10,33 @@ import type { NextOffset } from '../common/types';
 import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
-/** How often to check whether a log has become shorter. */
+/** The interval at which to check whether a partition's log has become shorter than its end offset. */
 const REVIEW_MS = 1_000;
 const BACKOFF = { firstMs: 100, maxMs: 2_000 };
-/** An election or the restart of a broker takes less time. */
+/**
+ * A warning is logged if the end offsets are still unknown after this time. It is longer than a leader election or a
+ * broker restart usually takes.
+ */
 const WARN_AFTER_MS = 5_000;
 
 type Leaders = Pick<Cluster, 'lookUpOffsets'>;
 
 /**
- * Where a loop with `until` stops. A partition delivers nothing while its end is looked up, so messages that the
- * loop itself causes are never part of it.
+ * Looks up and tracks the offsets at which a loop with the `until` option stops. A partition delivers nothing until its
+ * end offset is known, so the loop never reads messages that it has produced itself.
  */
 export class EndOffsets {
   readonly #settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel };
-  /** Whether the stream has the partitions of a finished rebalance. Otherwise more may be about to come. */
+  /**
+   * Returns true if no rebalance is in progress. During a rebalance, the stream may be about to get more partitions.
+   */
   readonly #isSettled: () => boolean;
   #partitions: readonly PartitionTopicInfo[] = [];
-  /** Null before the first claim. */
+  /** Used to look up end offsets. Null until the stream gets its first assignment. */
   #cluster: Leaders | null = null;
-  /** Ends the look-up; null unless a loop reads to the end. */
+  /** Cancels the look-up of the end offsets. Null unless a loop with `until` is running. */
   #lookUp: AbortController | null = null;
-  /** The offsets that the loop has listed, by key. */
+  /** The offsets that the application has listed in the `until` option, by partition key. */
   #limits: ReadonlyMap<string, number> = new Map();
 
   constructor(
@@ -42,7 +47,9 @@ export class EndOffsets {
     this.#isSettled = isSettled;
   }
 
-  /** Partitions that stay with the stream keep their ends. */
+  /**
+   * Sets the partitions of the stream after a rebalance. Partitions that the stream already had keep their end offsets.
+   */
   assign(partitions: readonly PartitionTopicInfo[], cluster: Leaders): void {
     const isSet = this.#lookUp !== null;
     const known = new Map(isSet ? this.#partitions.map((one) => [keyOf(one), one.endOffset]) : []);
@@ -52,16 +59,16 @@ export class EndOffsets {
     if (isSet) this.#start(known);
   }
 
-  /** Makes the partitions stop at their current ends, or at these offsets if they come first. */
+  /** Makes each partition stop at its current end offset, or at its offset in `limits` if that is lower. */
   set(limits: readonly NextOffset[]): void {
     this.#limits = new Map(limits.map((at) => [keyOf(at), at.nextOffset]));
     this.#start(new Map());
   }
 
   /**
-   * Whether all partitions are at their ends.
+   * Returns true if every partition has been read up to its end offset.
    *
-   * @throws ConnectorError if only partitions are left that have stopped with an error: they would never get there
+   * @throws ConnectorError if all unfinished partitions have failed, because they would never reach their end offsets
    */
   areReached(): boolean {
     if (this.#lookUp === null || !this.#isSettled()) return false;
@@ -71,7 +78,7 @@ export class EndOffsets {
     return true;
   }
 
-  /** Lets the partitions continue beyond their ends. */
+  /** Removes the end offsets, so that the partitions are read without a limit again. */
   clear(): void {
     if (this.#lookUp === null) return;
     this.#lookUp.abort();
@@ -79,15 +86,20 @@ export class EndOffsets {
     for (const partition of this.#partitions) partition.setEnd(NO_END);
   }
 
-  /** @param known - the ends that need no look-up */
+  /** Starts to look up the end offsets. `known` has those that need no look-up, by partition key. */
   #start(known: ReadonlyMap<string, number>): void {
     const { signal } = (this.#lookUp = new AbortController());
-    setMaxListeners(Infinity, signal); // asking many brokers at once is not a leak
+    // Each request to a broker adds an abort listener. Many listeners are not a leak here.
+    setMaxListeners(Infinity, signal);
     for (const partition of this.#partitions) partition.setEnd(known.get(keyOf(partition)) ?? END_UNKNOWN);
     if (this.#cluster !== null) void this.#keepEnds(this.#cluster, signal);
   }
 
-  /** Looks up the ends. A log may become shorter (a recreated topic, an unclean election), and then never reach its end. */
+  /**
+   * Looks up the end offsets, and keeps checking them until the signal is aborted. A log can become shorter (if its
+   * topic is recreated, or after an unclean leader election), and the loop would then never reach the original end
+   * offset.
+   */
   async #keepEnds(cluster: Leaders, signal: AbortSignal): Promise<void> {
     const { logger, isolationLevel } = this.#settings;
     let error: unknown;
@@ -105,7 +117,8 @@ export class EndOffsets {
     };
     const onError = (partition: PartitionTopicInfo, cause: unknown): void => {
       error = cause;
-      // The end is too large for a number. The fetcher stops the partition, and the loop must receive that error.
+      // The end offset is too large for a JavaScript number. Remove the limit, so that the loop receives the error with
+      // which the fetcher stops the partition.
       if (ConnectorError.is(cause) && cause.code === 'OFFSET_INVALID') onOffset(partition, NO_END);
     };
     for (let failures = 0; !signal.aborted;) {

@@ -1,8 +1,8 @@
-/** How long messages may be delivered before the event loop gets a turn. */
+/** How long streams may deliver messages before they must yield to the event loop. */
 const SLICE_MS = 3;
 /**
- * After a slice of this length, the event loop turns twice. A slice that began in an I/O callback is followed by
- * `setImmediate` directly, with no timers in between.
+ * If delivery has blocked the event loop for this long, the streams yield for two iterations instead of one. One is not
+ * always enough for timers to run: after an I/O callback, `setImmediate` callbacks run before any timer.
  */
 const LONG_SLICE_MS = 20;
 
@@ -12,36 +12,41 @@ interface Waiter {
 }
 
 /**
- * Lets timers and sockets run while messages are delivered. A loop over messages that are ready never leaves the
- * microtask queue by itself, which would starve pings, heartbeats and the application's own timers.
+ * Makes the streams yield to the event loop regularly. A loop over messages that are already fetched would otherwise
+ * never leave the microtask queue, and would starve pings, heartbeats and the application's own timers.
  *
- * All streams share one time slice per turn of the event loop, and only one of them, the holder, delivers at a time.
- * Otherwise each would take a message before the work on any has begun, and their times would add up. The holder
- * changes when the microtask queue is empty, which means that its work waits for something.
+ * All streams share one time slice per iteration of the event loop, and only one stream, the holder, delivers at a
+ * time. Otherwise every stream would take a message before the processing of any had begun, and their processing times
+ * would add up to one long block. Another stream becomes the holder when the microtask queue is empty, which means that
+ * the holder's processing is waiting for something.
  */
 export class EventLoopTurn {
-  /** All connectors use this instance, because they share the event loop. */
+  /** The instance that all connectors in the process use, because they share one event loop. */
   static readonly shared = new EventLoopTurn();
 
-  /** Date.now() at the start of the slice. */
+  /** The value of Date.now() at the start of the current time slice. */
   #sliceStartMs = 0;
-  /** The callback that ends the slice; null if nothing has been delivered since the last turn. */
+  /** The `setImmediate` callback that will end the current time slice. Null if no such callback is scheduled. */
   #pendingTurn: (() => void) | null = null;
   #isSecondTurn = false;
   #holder: object | null = null;
   #heldSinceMs = 0;
-  /** Whether the holder has just been resumed. It then delivers once, however little of the slice is left. */
+  /**
+   * True if the delivering stream has just been resumed after waiting. It may then deliver once, even if the time slice
+   * is used up.
+   */
   #isResumed = false;
-  /** The first has waited longest. */
+  /** The streams that wait for permission to deliver, in the order in which they began to wait. */
   readonly #waiting: Waiter[] = [];
-  /** How long streams have been the holder, in all and for each. */
+  /** The total time that all streams have spent delivering. `#heldMs` has the time of each stream. */
   #totalHeldMs = 0;
   readonly #heldMs = new WeakMap<object, number>();
 
   /**
-   * Whether the stream may deliver now. If not, it must `wait`.
+   * Returns true if the stream may deliver a message now. If the result is false, the stream must call `wait`.
    *
-   * @param wasIdle - whether the stream has just been waiting for messages. It may then start a slice without a turn.
+   * @param wasIdle - true if the stream has just been waiting for messages. It may then start a new time slice without
+   *   yielding first.
    */
   admits(stream: object, nowMs: number, wasIdle: boolean): boolean {
     if (this.#holder === stream) {
@@ -56,19 +61,26 @@ export class EventLoopTurn {
     return true;
   }
 
-  /** Calls back when the stream may deliver, after all streams that already wait. */
+  /** Calls `resume` when the stream may deliver. Streams that are already waiting come first. */
   wait(stream: object, resume: () => void): void {
     this.#waiting.push({ stream, resume });
-    // Even if a turn is pending: the fake timers of a test may have dropped it, which would stop all later connectors.
+    // Schedule a callback even if one is already pending. A test's fake timers may have dropped the pending callback,
+    // and all later connectors would then hang.
     this.#scheduleTurn();
   }
 
-  /** How long other streams have occupied the event loop so far. This leaves out what their work computes after waiting for I/O. */
+  /**
+   * Returns the total time for which other streams have occupied the event loop. Processing that they do after awaiting
+   * I/O is not included.
+   */
   heldByOthersMs(stream: object): number {
     return this.#totalHeldMs - (this.#heldMs.get(stream) ?? 0);
   }
 
-  /** If the clock was set back, the elapsed time is unknown, so the slice ends too. */
+  /**
+   * Returns true if the time slice is used up. It also counts as used up if the clock was set back, because the elapsed
+   * time is then unknown.
+   */
   #isSliceOver(nowMs: number): boolean {
     return nowMs - this.#sliceStartMs >= SLICE_MS || nowMs < this.#sliceStartMs;
   }
@@ -80,7 +92,10 @@ export class EventLoopTurn {
     afterMicrotasks(this.#onHolderWaits);
   }
 
-  /** Another stream waits one tick longer, because the reader of `toReadable` gets its message only then. */
+  /**
+   * Called when the delivering stream has no more microtasks. If another stream is waiting, it takes over one tick
+   * later, because the consumer of `toReadable` receives its message only in that tick.
+   */
   readonly #onHolderWaits = (): void => {
     if (this.#waiting.length > 0) afterMicrotasks(this.#passOn);
     else this.#passOn();
@@ -106,7 +121,10 @@ export class EventLoopTurn {
     next.resume();
   }
 
-  /** Replaces a turn that is pending. */
+  /**
+   * Schedules the start of the next time slice with `setImmediate`. A callback that was scheduled earlier becomes a
+   * no-op.
+   */
   #scheduleTurn(): void {
     const turn = (): void => {
       if (this.#pendingTurn !== turn) return;
@@ -125,7 +143,10 @@ export class EventLoopTurn {
   }
 }
 
-/** A callback that a microtask gives to `nextTick` runs only when there are no more microtasks. */
+/**
+ * Runs the callback once the microtask queue is empty. This works because a `nextTick` callback that is scheduled from
+ * a microtask runs only after all other microtasks.
+ */
 function afterMicrotasks(callback: () => void): void {
   void Promise.resolve().then(() => process.nextTick(callback));
 }

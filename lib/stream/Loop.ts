@@ -19,11 +19,13 @@ import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicIn
 
 export interface LoopSettings {
   readonly threadId: string;
-  /** Ends all loops of the stream. */
+  /** Aborting this signal ends all loops of the stream. */
   readonly signal?: AbortSignal;
-  /** `consumer.timeout.ms`; negative: wait forever. */
+  /**
+   * How long a loop waits for a message before it throws (`consumer.timeout.ms`). A negative value means no timeout.
+   */
   readonly timeoutMs: number;
-  /** `max.poll.records` */
+  /** The default for the maximum number of messages in a batch (`max.poll.records`). */
   readonly maxPollRecords: number;
   readonly batchLimits: BatchLimits;
   readonly workFailures: WorkFailures;
@@ -36,12 +38,13 @@ export interface LoopSettings {
 /**
  * What the application is doing with the messages of a partition.
  *
- * - `exclusive`: it is working, and would get no further message of the partition before it has finished.
- * - `concurrent`: it is working, and may get further messages meanwhile.
+ * - `idle`: it is not processing any message.
+ * - `exclusive`: it is processing messages, and gets no further message of the partition until it has finished.
+ * - `concurrent`: it is processing messages, and may get further messages of the partition in the meantime.
  */
 export type Activity = 'idle' | 'exclusive' | 'concurrent';
 
-/** What a loop needs from its stream. */
+/** The part of a stream that its loops use. */
 export interface LoopSource<K, V> {
   readonly settings: LoopSettings;
   readonly queue: BlockingQueue;
@@ -50,45 +53,63 @@ export interface LoopSource<K, V> {
   readonly interrupted: InterruptedWork;
   readonly lease: Lease;
   readonly isPaused: boolean;
-  /** Set when the connector has ended, with the error that has ended it. */
+  /** Null until the stream is closed. `failure` is the error that closed it, or null after a normal shutdown. */
   readonly closed: { readonly failure: ConnectorError | null } | null;
   readonly wake: () => void;
-  /** Makes this loop the running one. Throws STREAM_BUSY if there is another. */
+  /** Registers the loop as the stream's running loop. Throws STREAM_BUSY if another loop is already running. */
   enter(loop: Loop<K, V>): void;
   leave(): void;
-  /** The application asks for a message, so the one in progress is processed. */
+  /** Called when the application requests the next message. Marks the previously delivered message as processed. */
   poll(): void;
-  /** The application receives the messages before this position. They are in progress until the next `poll`. */
+  /**
+   * Called when the application receives the messages up to, but not including, `nextOffset`. They count as in progress
+   * until the next call of `poll`.
+   */
   delivered(partition: PartitionTopicInfo, nextOffset: number): void;
-  /** Called when work has ended that a rebalance may be waiting for. */
+  /**
+   * Called when the application has finished some processing. Lets a rebalance continue if it was waiting only for that
+   * processing.
+   */
   checkDrain(): void;
 }
 
-/** What all kinds of loops share: when they may deliver, how they wait, and when they end. */
+/** The base class of all loops over a stream. It decides when a loop may deliver, how it waits, and when it ends. */
 export abstract class Loop<K, V> {
-  /** Null unless the loop delivers batches whose work could cost the session. */
+  /**
+   * Measures how long each batch blocks the event loop. Null if the loop delivers single messages, or if there is no
+   * session that could expire.
+   */
   readonly batchTimer: BatchTimer | null;
   protected readonly source: LoopSource<K, V>;
-  /** For messages that wait for their time. */
+  /** Wakes the loop when a delayed message or a waiting batch becomes due. */
   protected readonly alarm = new Alarm(() => this.source.queue.lineUpAll());
-  /** Null if batches do not wait. */
+  /** Makes batches wait until they have `minMessages` messages. Null if that option is not set. */
   protected readonly filler: BatchFiller | null;
-  /** Whether anything has happened since the loop last looked at the queue. */
+  /** True if the loop has been woken since it last checked the queue for messages. */
   protected isWoken = true;
-  /** Whether the next delivery waits for the event loop or for other streams. */
+  /** True while the loop has yielded, and waits for the event loop or for other streams before it delivers again. */
   protected waitsForTurn = false;
-  /** Whether it has been waiting for messages since its last delivery. A live message then needs no turn of the event loop. */
+  /**
+   * True if the loop has had to wait for messages since its last delivery. A newly arrived message can then be
+   * delivered without yielding to the event loop first.
+   */
   protected wasIdle = false;
-  /** Date.now() in the last call of `mayDeliver`. */
+  /** The value of Date.now() during the last call of `mayDeliver`. */
   protected checkedMs = 0;
   readonly #signals: readonly AbortSignal[];
   readonly #until: LoopOptions['until'];
   readonly #minMessages: number;
-  /** Whether the lease is valid by the monotonic clock. That is read again after a wake-up, and when the wall clock has moved. */
+  /**
+   * Caches `lease.isValid`, which uses the monotonic clock to check that the group session cannot have expired. The
+   * cache is cleared whenever the loop is woken or Date.now() has changed.
+   */
   #wasValid = false;
-  /** Ends `sleep`. A `Wakeup` would add and remove an abort listener for each message. */
+  /**
+   * Resolves the promise that `sleep` has returned. The `Wakeup` class is not used here, because it would add and
+   * remove an abort listener for each message.
+   */
   #resume: (() => void) | null = null;
-  /** Runs while there is nothing to do, with `consumer.timeout.ms`. */
+  /** The timer for `consumer.timeout.ms`. It runs while the loop has nothing to deliver. */
   #idleTimer: NodeJS.Timeout | undefined;
   #hasTimedOut = false;
 
@@ -105,40 +126,57 @@ export abstract class Loop<K, V> {
     this.#until = options.until;
   }
 
-  /** Whether it waits for a message, and not only for the application. */
+  /**
+   * True if the loop is waiting for a message to arrive, as opposed to waiting for the application to finish
+   * processing.
+   */
   abstract get isWaiting(): boolean;
 
-  /** What holds it up, for the health check. */
+  /**
+   * The oldest unfinished processing or decoding of each partition. The health check uses this to report stuck work.
+   */
   abstract get oldestTasks(): TaskPlace[];
 
-  /** Counts awaited decoders and the calls of `forEach`, also those from before a seek or a rebalance. */
+  /**
+   * Returns whether an asynchronous decoder or a `forEach` callback is running for the partition. Calls that began
+   * before a seek or a rebalance count, too.
+   */
   abstract activityOf(at: TopicPartition): Activity;
 
-  /** Some partitions are no longer running. */
+  /** Called when a rebalance or shutdown has stopped some of the stream's partitions. */
   stop(): void {
     this.filler?.prune();
   }
 
-  /** Whether it has unfinished work of `forEach` on these partitions. */
+  /** Returns true if `forEach` has unfinished work on any of the selected partitions. */
   isWorkingOn?(which: Selection): boolean;
 
-  /** Aborts that work. */
+  /** Aborts the unfinished `forEach` work on the selected partitions. */
   interrupt?(which: Selection, why: string): void;
 
-  /** Lets it look again for messages, or for its end. That happens later, never inside the call of a fetcher or a rebalance. */
+  /**
+   * Makes the loop check again whether it has messages or should end. The check runs asynchronously, never inside the
+   * fetcher or rebalance that calls this method.
+   */
   wake(): void {
     this.isWoken = true;
     this.#wasValid = false;
     this.resume();
   }
 
-  /** Lowers the size of a batch if earlier ones have blocked the event loop for too long. */
+  /**
+   * Returns the size limit for the partition's next batch: `maxMessages`, or less if earlier batches have blocked the
+   * event loop for too long.
+   */
   safeSize(partition: TopicPartition, maxMessages: number): number {
     if (this.batchTimer === null) return maxMessages;
     return Math.min(maxMessages, Math.max(this.#minMessages, this.source.settings.batchLimits.of(partition)));
   }
 
-  /** The next messages of the partition's open chunk, or with `minMessages` its next batch, unless that must wait. */
+  /**
+   * Takes the next messages from the fetched chunk that the partition is reading. With `minMessages`, it collects them
+   * from several chunks. Returns undefined if there are no messages, or if the batch must wait for more.
+   */
   take<K2, V2>(
     partition: PartitionTopicInfo,
     decoder: MessageDecoder<K2, V2>,
@@ -151,14 +189,17 @@ export abstract class Loop<K, V> {
     const maxBytes = queue.budget.batchBytes / concurrency;
     const size = this.safeSize(partition, maxMessages);
     if (this.filler !== null) {
-      // A reset, an error and the end of the loop do not wait for the batch to fill up.
+      // An incomplete batch is delivered at once if an offset reset, an error or the loop's end offset follows it.
       if (reader.fill(decoder, size, maxBytes) && this.filler.mustWait(partition)) return undefined;
       this.filler.forget(partition);
     }
     return reader.take(decoder, size, maxBytes, isDue);
   }
 
-  /** See `PartitionTopicInfo.catchUp`. Also tells the connector of an error. */
+  /**
+   * Calls `PartitionTopicInfo.catchUp`, which applies pending offset resets and throws pending errors. Reports such an
+   * error to the connector before rethrowing it.
+   */
   catchUp(partition: PartitionTopicInfo): void {
     try {
       partition.catchUp();
@@ -169,19 +210,25 @@ export abstract class Loop<K, V> {
   }
 
   protected get isAborted(): boolean {
-    // Runs for each message, so it avoids a closure.
+    // This getter runs for each message, so it uses a plain loop instead of allocating a closure.
     for (const signal of this.#signals) if (signal.aborted) return true;
     return false;
   }
 
-  /** @throws ConnectorError STREAM_BUSY */
+  /**
+   * Registers this loop with its stream.
+   *
+   * @param readsSeveral - true if the loop reads several partitions at the same time
+   * @throws ConnectorError STREAM_BUSY if the stream already has a running loop
+   */
   protected begin(readsSeveral: boolean): void {
     const { source } = this;
     source.enter(this);
     source.queue.limitEach(readsSeveral);
     if (this.#until !== undefined) source.ends.set(this.#until === 'end' ? [] : this.#until);
     for (const signal of this.#signals) {
-      setMaxListeners(Infinity, signal); // all streams of a connector may share it, which is not a leak
+      // All streams of a connector may share the signal, so many listeners are not a leak.
+      setMaxListeners(Infinity, signal);
       signal.addEventListener('abort', source.wake);
     }
   }
@@ -197,11 +244,15 @@ export abstract class Loop<K, V> {
     source.queue.limitEach(false);
   }
 
-  /** If this is false, the loop is woken when that changes. */
+  /**
+   * Returns true if a message may be delivered now. If the result is false, the loop will be woken once delivery is
+   * possible.
+   */
   protected mayDeliver(): boolean {
     if (this.waitsForTurn) return false;
     const { lease, isPaused, settings, wake } = this.source;
-    // Check the clock at each delivery: when a stopped process resumes, no timer may have fired yet.
+    // Check the clock before each delivery. When a suspended process resumes, its session may have expired although no
+    // timer has fired yet.
     const nowMs = Date.now();
     if (nowMs !== this.checkedMs) this.#wasValid = false;
     this.checkedMs = nowMs;
@@ -216,16 +267,17 @@ export abstract class Loop<K, V> {
     return false;
   }
 
-  /** Called for each delivery. */
+  /** Called for each delivery. Cancels the timer for `consumer.timeout.ms`. */
   protected delivering(): void {
     this.wasIdle = false;
     if (this.#idleTimer !== undefined) this.#stopIdleTimer();
   }
 
   /**
-   * Called when the loop has nothing to do.
+   * Starts the timer for `consumer.timeout.ms`, or throws if it has expired. Called when the loop has nothing to
+   * deliver.
    *
-   * @param hasDelayed - whether it has messages that only wait for their time
+   * @param hasDelayed - returns true if the loop has messages that it will deliver later. The timer then starts again.
    * @throws ConnectorError CONSUMER_TIMEOUT
    */
   protected checkTimeout(hasDelayed: () => boolean): void {

@@ -1,13 +1,13 @@
 import { Readable } from 'node:stream';
 
 /**
- * Makes a loop over messages available as a Node stream. It requests a message only when its reader does, because a
- * request means that the last message has been processed. `Readable.from` and any `highWaterMark` above 0 would request
- * messages ahead. That would gain nothing, since fetched messages are already in memory.
+ * Wraps a loop over messages in a Node `Readable`. It takes a message from the loop only when its consumer requests
+ * one, because taking a message marks the previous one as processed. `Readable.from` and any `highWaterMark` above 0
+ * would read ahead. Reading ahead would gain nothing anyway, since fetched messages are already in memory.
  */
 export class MessageReadable extends Readable {
   readonly #loop: AsyncIterableIterator<unknown>;
-  /** The reader has requested a message and not received one yet. */
+  /** True if the consumer of this `Readable` has requested a message and has not received it yet. */
   #hasRequested = false;
 
   constructor(loop: AsyncIterableIterator<unknown>) {
@@ -19,7 +19,8 @@ export class MessageReadable extends Readable {
     this.#hasRequested = true;
     this.#loop.next().then(
       ({ value, done }) => {
-        // After destroy() the loop ends as well. A pipeline must not take that for the end of the messages.
+        // destroy() also ends the loop. Do not push null in that case, or a pipeline would conclude that it has read
+        // all messages.
         if (this.destroyed) return;
         this.#hasRequested = done === true;
         this.push(done === true ? null : value);
@@ -28,15 +29,15 @@ export class MessageReadable extends Readable {
     );
   }
 
-  /** Ends the loop. The message in progress does not count as processed. */
+  /** Ends the loop. The message that was delivered last is not marked as processed. */
   override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
     void this.#loop.return?.();
     callback(error);
   }
 
   /**
-   * A `readable` listener may read one message per call instead of reading until there is none. Because nothing is read
-   * ahead, Node would not call it again.
+   * Emits `readable` again if the listener has emptied the buffer without requesting another message. A listener may
+   * read only one message per call. Node would then never call it again, because this stream does not read ahead.
    */
   override emit(event: string | symbol, ...args: unknown[]): boolean {
     const isHeard = super.emit(event, ...args);

@@ -38,23 +38,26 @@ import { assertLoopOptions, assertNoOffsets, assertWork } from './streamOptions'
 
 const NO_LEASE: Lease = { endsAtMs: -Infinity, isValid: false, whenValid: () => undefined };
 
-/** What a stream needs from its connector. */
+/** The settings and callbacks that a stream gets from its connector. */
 export interface MessageStreamSettings<K, V>
   extends StreamOptions<K, V>, LoopSettings, Omit<BlockingQueueSettings, 'wakeLoop'> {
   readonly groupId: string;
   readonly topic: string | null;
   readonly isolationLevel: IsolationLevel;
-  /** Stores the processed positions of the stream's partitions. */
+  /** Commits the offsets of the messages that the application has processed in this stream's partitions. */
   readonly commit: (stream: ConnectorStream) => Promise<void>;
 }
 
-/** A stream, whatever its messages are decoded to. */
+/** The part of a stream that the connector uses. It does not depend on the types of the decoded keys and values. */
 export type ConnectorStream = Omit<
   MessageStream<unknown, unknown>,
   Exclude<keyof KafkaStream, 'threadId' | 'topic'> | 'settings' | 'decoder' | 'enter'
 >;
 
-/** The messages of one consumer thread, for one loop at a time. It has what outlives the loops. */
+/**
+ * The stream of messages for one consumer thread. Only one loop can read it at a time. The stream holds the state that
+ * must survive from one loop to the next.
+ */
 export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> {
   readonly threadId: string;
   readonly topic: string | null;
@@ -65,20 +68,28 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   readonly interrupted = new InterruptedWork(() => this.queue.lineUpAll());
 
   #loop: Loop<K, V> | null = null;
-  /** When the last loop ended, or the stream was created. */
+  /** The time at which the last loop ended. Before the first loop, the time at which the stream was created. */
   #leftMs: MonotonicMs = performance.now();
   #pollCount = 0;
-  /** The partition of the message or batch that `for await` has delivered last, until the next one is requested. */
+  /**
+   * The partition of the message or batch that a `for await` loop has delivered last. Reset to null when the
+   * application requests the next one.
+   */
   #inProgress: PartitionTopicInfo | null = null;
   #inProgressOffset = 0;
-  /** The rebalance that waits for messages in progress. */
+  /**
+   * Set while a rebalance or shutdown waits for the application to finish its current messages of the selected
+   * partitions.
+   */
   #drain: { readonly which: Selection; readonly resolve: () => void } | null = null;
   #lease = NO_LEASE;
   #isPaused = false;
-  /** Whether a rebalance has ended since its partitions last changed. */
+  /** False from the moment a rebalance stops partitions until that rebalance has ended. */
   #isSettled = false;
   #isLeftOut = false;
-  /** Whether `addMessageStreams` has yet to return it. The connector sets this. */
+  /**
+   * True while `addMessageStreams` has not yet returned this stream to the application. The connector sets this field.
+   */
   isWithheld = false;
   #closed: LoopSource<K, V>['closed'] = null;
 
@@ -91,7 +102,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.ends = new EndOffsets(settings, () => this.#isSettled && !this.#isLeftOut);
   }
 
-  // --- the application's side -----------------------------------------------------------------------------------
+  // --- called by the application -----------------------------------------------------------------------------------
 
   [Symbol.asyncIterator](): AsyncIterableIterator<Message<K, V>> {
     return this.messages();
@@ -135,7 +146,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
 
   async commitOffsets(...given: readonly unknown[]): Promise<void> {
     assertNoOffsets(given);
-    // The commit includes the message in progress, though a rebalance still waits for it.
+    // Include the message that is being processed in the commit. A rebalance still waits until the application has
+    // finished that message.
     this.inProgress?.partition.reader.markProcessed();
     await this.settings.commit(this);
   }
@@ -150,7 +162,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.wake();
   }
 
-  // --- the loop's side (LoopSource) -----------------------------------------------------------------------------
+  // --- called by the loop (LoopSource) -----------------------------------------------------------------------------
 
   get lease(): Lease {
     return this.#lease;
@@ -201,21 +213,21 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     resolve();
   }
 
-  // --- the connector's side -------------------------------------------------------------------------------------
+  // --- called by the connector -------------------------------------------------------------------------------------
 
-  /** For messages to people. */
+  /** A description of the stream for log and error messages. */
   get name(): string {
     return this.topic === null
       ? `stream ${this.threadId}`
       : `stream ${this.threadId} of topic "${this.topic}"`;
   }
 
-  /** How many times the application has asked for a message. */
+  /** How many times the application has requested a message. */
   get pollCount(): number {
     return this.#pollCount;
   }
 
-  /** Whether the application is waiting for a message. */
+  /** True if the application is waiting for a message. */
   get isWaiting(): boolean {
     return this.#loop?.isWaiting ?? false;
   }
@@ -224,23 +236,32 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     return this.#loop !== null;
   }
 
-  /** Whether it has lost its partitions, because it did not ask for a message within `max.poll.interval.ms`. */
+  /**
+   * True if the stream's partitions were taken away because the application did not request a message within
+   * `max.poll.interval.ms`.
+   */
   get isLeftOut(): boolean {
     return this.#isLeftOut;
   }
 
-  /** How long ago the application stopped reading the stream; 0 while a loop runs or the stream is paused on purpose. */
+  /**
+   * The milliseconds since the application stopped reading the stream. It is 0 while a loop is running or the
+   * application has paused the stream.
+   */
   get unreadMs(): number {
     return this.#loop !== null || this.#isPaused ? 0 : performance.now() - this.#leftMs;
   }
 
-  /** The message that the body of `for await` is processing (of a batch, the last one). A loop that was left may have failed at it. */
+  /**
+   * The message that the body of a `for await` loop is processing; for a batch, its last message. Null once the
+   * application has left the loop, because the processing of that message may have failed.
+   */
   get inProgress(): { readonly partition: PartitionTopicInfo; readonly offset: number } | null {
     const partition = this.#loop === null ? null : this.#inProgress;
     return partition && { partition, offset: this.#inProgressOffset };
   }
 
-  /** The calls of `forEach` and of awaited decoders that hold up their partitions. */
+  /** The oldest unfinished `forEach` callback or asynchronous decoder call of each partition. */
   get oldestTasks(): TaskPlace[] {
     return [...this.interrupted.oldestTasks, ...(this.#loop?.oldestTasks ?? [])];
   }
@@ -252,7 +273,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     return this.#loop?.activityOf(at) ?? 'idle';
   }
 
-  /** Called when partitions have started. Their messages are delivered as long as the lease is valid. */
+  /**
+   * Called when a rebalance has started partitions. The stream delivers their messages only while the lease is valid,
+   * that is, while the group session cannot have expired.
+   */
   start({
     lease,
     cluster,
@@ -283,7 +307,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.wake();
   }
 
-  /** Resolves when no message of these partitions is in progress. */
+  /** Resolves when the application is no longer processing any message of the selected partitions. */
   drained(which: Selection): Promise<void> {
     return new Promise((resolve) => {
       this.#drain = { which, resolve };
@@ -292,12 +316,12 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     });
   }
 
-  /** Aborts the unfinished work of `forEach` on these partitions, which must be stopped. */
+  /** Aborts the unfinished `forEach` work on the selected partitions. The caller must have stopped these partitions. */
   interrupt(which: Selection, why: string): void {
     this.#loop?.interrupt?.(which, why);
   }
 
-  /** Ends every loop, now and later; with this error, if there is one. */
+  /** Ends the running loop, and makes all future loops end at once. If `failure` is given, the loops throw it. */
   close(failure: ConnectorError | null = null): void {
     this.#closed = { failure: this.#closed?.failure ?? failure };
     this.ends.clear();
@@ -306,7 +330,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   }
 }
 
-/** The work, published on its diagnostics channel. A subscriber may come and go while a loop runs. */
+/**
+ * Wraps the application's callback so that each call is traced on a diagnostics channel. The wrapper checks for
+ * subscribers at each call, because they may be added or removed while a loop runs.
+ */
 function tracedWork<Item extends WorkTrace['item'], Context>(
   work: (item: Item, context: Context) => unknown,
   { groupId, threadId }: Omit<WorkTrace, 'item'>,

@@ -25,8 +25,9 @@ function fill<K, V>(
 fill.prototype = Object.prototype;
 
 /**
- * Makes a plain object without a literal. If the first objects of a literal survive a collection, as those of a batch may, V8
- * allocates all later ones in the old generation. That halves the throughput for the life of the process.
+ * A constructor that creates messages as plain objects. An object literal would be slower: if the first objects from a
+ * literal survive a garbage collection, as the messages of a batch may, V8 allocates all later ones in the old
+ * generation. That halves the throughput for the life of the process.
  */
 export const PlainMessage = fill as unknown as new <K, V>(
   origin: Origin,

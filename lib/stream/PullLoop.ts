@@ -9,7 +9,10 @@ import { maxMessagesOf } from './streamOptions';
 
 const DONE: IteratorResult<never, undefined> = { value: undefined, done: true };
 
-/** Messages that are with an awaited decoder, or have been and come next. Nothing else is read meanwhile. */
+/**
+ * Messages that an asynchronous decoder is decoding, or that are decoded and wait for delivery. The loop reads no other
+ * messages in the meantime.
+ */
 interface Awaited<K, V> {
   readonly partition: PartitionTopicInfo;
   readonly jumps: number;
@@ -18,21 +21,28 @@ interface Awaited<K, V> {
 }
 
 /**
- * One `for await` loop over messages or batches. The partitions take turns, a chunk at a time. It is written by hand,
- * because an async generator costs several times as much per message.
+ * The iterator behind one `for await` loop over messages or batches. It visits the partitions in rotation, and reads
+ * one fetched chunk from each. It is not an async generator, because a generator costs several times as much per
+ * message.
  */
 export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   extends Loop<K, V>
   implements AsyncIterableIterator<Item>
 {
-  /** Null in a loop over single messages. */
+  /** The maximum size of a batch. Null if the loop delivers single messages. */
   readonly #maxMessages: number | null;
-  /** It is `idle` before the first call of next(), so that an unused iterator does not block other loops, and after an error. */
+  /**
+   * The state is `idle` after an error, and also before the first call of next(), so that an unused iterator does not
+   * block other loops.
+   */
   #state: 'idle' | 'running' | 'waiting' | 'done' = 'idle';
   #awaited: Awaited<K, V> | null = null;
-  /** The partition of the last single message, as long as nothing else has happened. */
+  /**
+   * The partition of the last delivered message. The next message is taken from it on a fast path. Reset to null
+   * whenever the loop is woken or switches partitions.
+   */
   #following: PartitionTopicInfo | null = null;
-  /** The batch that the application is processing, if batches are timed. */
+  /** The time measurement for the batch that the application is processing. Undefined if batches are not timed. */
   #timed: TimedBatch | undefined;
 
   constructor(source: LoopSource<K, V>, items: 'messages' | 'batches', options: LoopOptions & BatchOptions) {
@@ -67,7 +77,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     }
   }
 
-  /** The item that was delivered last does not count as processed. */
+  /** Ends the loop. The message or batch that was delivered last is not marked as processed. */
   return(): Promise<IteratorResult<Item, undefined>> {
     this.#leave('done');
     return Promise.resolve(DONE);
@@ -77,7 +87,10 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     return this;
   }
 
-  /** A loop that waits ends at once, so that the next one can start right after an abort. */
+  /**
+   * Wakes the loop. If it was aborted while waiting for a message, it ends synchronously, so that the application can
+   * start a new loop right after the abort.
+   */
   override wake(): void {
     super.wake();
     this.#following = null;
@@ -153,12 +166,14 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     this.#timed = undefined;
   }
 
-  /** The short way to the next message of a chunk. */
+  /** The fast path: returns the next message of the chunk that the last message came from, or undefined. */
   #takeFollowing(): Item | undefined {
     return this.#following !== null && this.mayDeliver() ? this.#takeMessage(this.#following) : undefined;
   }
 
-  /** The next item, if there is one that may be delivered now. Throws if a partition cannot be read. */
+  /**
+   * Returns the next message or batch, or undefined if none can be delivered now. Throws if a partition cannot be read.
+   */
   #take(): Item | undefined {
     const { queue, closed, interrupted } = this.source;
     const awaited = this.#awaited;
@@ -206,7 +221,8 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     this.#deliver(partition, jumps, nextOffset);
     if (this.#maxMessages === null) return last as Item;
     this.#timed = this.batchTimer?.start(partition, messages.length, startMs);
-    // A batch that fills up goes on into the next chunks, so its partition would never end its turn.
+    // With `minMessages`, a batch continues into the partition's next chunks, so the loop would never get to another
+    // partition. Switch after each batch instead.
     if (this.filler !== null) {
       this.source.queue.lineUp(partition);
       this.#nextTurn();
@@ -229,7 +245,10 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     return message as Item | undefined;
   }
 
-  /** Starts the decoders, or returns their results. Whether a delivery is allowed has just been checked again. */
+  /**
+   * Starts the asynchronous decoders on the next messages, or returns the decoded messages if they are ready. The
+   * caller has just checked that delivery is still allowed.
+   */
   #takeAwaited(partition: PartitionTopicInfo): Message<K, V>[] | undefined {
     const { decoder, settings, wake } = this.source;
     if (this.#awaited === null) {
@@ -255,7 +274,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   }
 
   #deliver(partition: PartitionTopicInfo, jumps: number, nextOffset: number): void {
-    // If a decoder has called seek, the position is already the new one.
+    // If a decoder has called seek, do not overwrite the position that the seek has set.
     if (partition.reader.jumps === jumps) partition.reader.markDelivered(nextOffset);
     this.source.delivered(partition, nextOffset);
     this.delivering();

@@ -8,18 +8,22 @@ import { wrongArguments } from '../common/wrongArguments';
 import type { CurrentMessage, MessageFields } from '../kafka/records/MessageFields';
 import { PlainMessage, type Origin } from './PlainMessage';
 
-/** Parses JSON. Use it as it is, with a type (`decoders.json<Order>`), or with a check (`decoders.json(isOrder)`). */
+/**
+ * Parses JSON. You can use it directly, with a type (`decoders.json<Order>`), or with a validation function
+ * (`decoders.json(isOrder)`).
+ */
 export interface JsonDecoder {
-  /** A decoder that fails for each value for which `isValid` throws or returns `false`. */
+  /** Returns a decoder that parses JSON, and fails for each value for which `isValid` throws or returns `false`. */
   <T = unknown>(isValid?: ((value: unknown) => value is T) | ((value: unknown) => boolean)): Decoder<T>;
-  /** Parses the bytes without a check. */
+  /** Parses the bytes as JSON, without validating the result. */
   // eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- the caller states the type
   <T = unknown>(bytes: Buffer, at: DecodedField): T;
 }
 
 /**
- * The built-in decoders. The default, `view`, returns a part of a larger buffer, so a buffer that you keep also keeps the messages
- * around it in memory. `copy` keeps less: a small copy shares a block of `Buffer.poolSize` bytes with other Buffers.
+ * The built-in decoders. The default, `view`, returns a slice of a larger buffer, so keeping the slice also keeps the
+ * neighbouring messages in memory. `copy` retains less memory, although a small copy shares a block of
+ * `Buffer.poolSize` bytes with other Buffers.
  */
 export const decoders: {
   readonly view: Decoder<Buffer>;
@@ -27,11 +31,15 @@ export const decoders: {
   readonly utf8: Decoder<string>;
   readonly json: JsonDecoder;
   /**
-   * For a function that needs its bytes only until it returns, which saves a copy of them. They are overwritten later, so no part
-   * of its result may be a view of them. It must not modify them, or return a promise.
+   * Wraps a decoder that needs its input bytes only until it returns, which saves copying them. The bytes are
+   * overwritten later, so no part of the result may be a view of them. The decoder must not modify the bytes or return
+   * a promise.
    */
   readonly borrowing: <T>(decode: Decoder<T>) => Decoder<T>;
-  /** For a function that returns a promise, such as one that asks a schema registry. Messages wait for it, and keep their order. */
+  /**
+   * Wraps a decoder that returns a promise, such as one that queries a schema registry. Each message is delivered once
+   * its promise has resolved, and the messages keep their order.
+   */
   readonly awaited: <T>(decode: (bytes: Buffer, at: DecodedField) => T | PromiseLike<T>) => AwaitedDecoder<T>;
 } = {
   view: (bytes) => bytes,
@@ -54,14 +62,14 @@ export function isAwaited(decoder: unknown): decoder is AwaitedDecoder<unknown> 
 
 type AnyDecoder<T> = Decoder<T> | AwaitedDecoder<T>;
 
-/** Decoders that keep no view of their bytes, so the memory can be used again. */
+/** The decoders whose results never refer to their input bytes, so that the input buffer can be reused. */
 const BORROWERS = new WeakSet<object>([decoders.copy, decoders.utf8, decoders.json]);
 
 const CHECK_ADVICE =
   'decoders.json takes a function that returns true or false; for a parser such as schema.parse, ' +
   'use the decoder (bytes, at) => schema.parse(decoders.json(bytes, at))';
 
-/** The decoder is wrong, not the message. */
+/** An error that is caused by a mistake in the application's decoder, not by the content of a message. */
 class WrongDecoder extends TypeError {}
 
 function json(given?: Buffer | string | ((value: unknown) => unknown)): unknown {
@@ -87,7 +95,10 @@ const VIEW_ADVICE =
   'the function of decoders.borrowing must not return a view of its bytes, because they are overwritten later; ' +
   'return a copy, or use the function without decoders.borrowing';
 
-/** Finds the two mistakes that are cheap to find. A search for views inside a result would cost more than the copy. */
+/**
+ * Implements `decoders.borrowing`. It detects two mistakes: returning a promise, and returning a view of the input. It
+ * does not look for views nested inside the result, because that would cost more than copying the input.
+ */
 function borrowing<T>(decode: Decoder<T>): Decoder<T> {
   if (typeof decode !== 'function' || isAsyncFunction(decode)) {
     throw wrongArguments([
@@ -106,18 +117,27 @@ function borrowing<T>(decode: Decoder<T>): Decoder<T> {
   return borrower;
 }
 
-/** A copy may be in the same block of Node's pool as its original. */
+/**
+ * Returns true if the two views share bytes. Comparing their buffers is not enough, because a copy may lie in the same
+ * block of Node's buffer pool as its original.
+ */
 function overlap(a: ArrayBufferView, b: ArrayBufferView): boolean {
   const end = Math.min(a.byteOffset + a.byteLength, b.byteOffset + b.byteLength);
   return Math.max(a.byteOffset, b.byteOffset) < end && a.buffer === b.buffer;
 }
 
-/** Whether a decoder has failed in a way that would send every valid message to `onFailure`. */
+/**
+ * Returns true if the error shows a mistake in the decoder itself. Such an error is not passed to `onFailure`, because
+ * it would occur for every valid message.
+ */
 export function isWrongDecoder(error: unknown): boolean {
   return ConnectorError.is(error) && error.code === 'CONFIG_INVALID';
 }
 
-/** Plain decoders are not awaited. If the application's own return promises, a rejection must not end the process. */
+/**
+ * Wraps the application's synchronous decoders in case they return a promise by mistake. The wrapper logs a warning,
+ * and keeps a rejection from ending the process as an unhandled rejection.
+ */
 export function withPromiseGuards<K, V>(options: StreamOptions<K, V>, logger: Logger): StreamOptions<K, V> {
   let hasWarned = false;
   const guarded = <T>(decoder: AnyDecoder<T>): AnyDecoder<T> => {
@@ -143,7 +163,10 @@ export function withPromiseGuards<K, V>(options: StreamOptions<K, V>, logger: Lo
   };
 }
 
-/** Runs for each message, so the cheap check comes first. */
+/**
+ * Returns true if the value is a promise, and then suppresses its rejection. The cheap checks come first, because this
+ * runs for each message.
+ */
 export function catchIfPromise(result: unknown): boolean {
   if (typeof result !== 'object' || result === null || !('then' in result) || !isPromise(result))
     return false;
@@ -151,24 +174,35 @@ export function catchIfPromise(result: unknown): boolean {
   return true;
 }
 
-/** Messages up to the first one that cannot be decoded. */
+/**
+ * The result of decoding a list of messages: all messages before the first one that could not be decoded, and the error
+ * for that one, if any.
+ */
 export interface Decoded<K, V> {
   readonly messages: Message<K, V>[];
   readonly failure: { readonly offset: number; readonly error: ConnectorError } | null;
 }
 
-/** Applies the decoders of a stream. */
+/** Applies a stream's key decoder and value decoder to its messages. */
 export class MessageDecoder<K, V> {
-  /** Whether a decoder is awaited. Only `decodeAwaited` may be used then. */
+  /**
+   * True if the key decoder or the value decoder is asynchronous. Messages must then be decoded with `decodeAwaited`.
+   */
   readonly awaits: boolean;
-  /** Creates messages for this decoder to decode later: for retries, for `onFailure` and for the next loop. */
+  /**
+   * A variant of this decoder that leaves keys and values as bytes, to be decoded later. Undecoded messages are needed
+   * for retries, for `onFailure`, and for handing messages to the next loop.
+   */
   readonly raw: MessageDecoder<Buffer, Buffer>;
   readonly #given: StreamOptions<K, V>;
   readonly #isRaw: boolean;
-  /** undefined: the bytes are delivered without a decoder call, which is faster. */
+  /** The synchronous key decoder. Undefined if keys are delivered as bytes, which saves a function call. */
   readonly #key: Decoder<K> | undefined;
   readonly #value: Decoder<V> | undefined;
-  /** Without any, `read` and `decode` stay small enough for V8 to inline. */
+  /**
+   * True if the stream has a key or value decoder. The case without decoders has its own path, so that `read` and
+   * `decode` stay small enough for V8 to inline.
+   */
   readonly #hasDecoders: boolean;
   readonly #borrowsKey: boolean;
   readonly #borrowsValue: boolean;
@@ -185,24 +219,30 @@ export class MessageDecoder<K, V> {
     this.#borrowsValue = valueDecoder !== undefined && BORROWERS.has(valueDecoder);
   }
 
-  /** Creates the message at a cursor. */
+  /** Creates a decoded message from the record that the cursor points to. */
   read(origin: Origin, cursor: CurrentMessage): Message<K, V> {
     if (this.#hasDecoders) return this.#readForDecoders(origin, cursor);
     return new PlainMessage(origin, cursor, cursor.key as K | null, cursor.value as V | null);
   }
 
-  /** Creates a new message from a raw one. */
+  /** Returns a decoded copy of an undecoded message. */
   decode(raw: Message): Message<K, V> {
     if (this.#hasDecoders) return this.#message(raw, raw, raw.key, raw.value);
     return new PlainMessage(raw, raw, raw.key as K | null, raw.value as V | null);
   }
 
-  /** Like `decode`, for a raw message that nobody needs afterwards. */
+  /**
+   * Decodes a message whose undecoded form is no longer needed. If there are no decoders, it returns the same object
+   * instead of a copy.
+   */
   finish(raw: Message): Message<K, V> {
     return this.#key === undefined && this.#value === undefined ? (raw as Message<K, V>) : this.decode(raw);
   }
 
-  /** Like `decode`. The key comes first, and the value's decoder is not called if that fails. */
+  /**
+   * Decodes a message with decoders that may be asynchronous. The key is decoded first; if that fails, the value
+   * decoder is not called.
+   */
   async decodeAwaited(raw: Message): Promise<Message<K, V>> {
     const [key] = await decodeAnyField(this.#given.keyDecoder, raw, 'key');
     const [value] = await decodeAnyField(this.#given.valueDecoder, raw, 'value');
@@ -230,7 +270,7 @@ export class MessageDecoder<K, V> {
   #message(origin: Origin, fields: MessageFields, key: Buffer | null, value: Buffer | null): Message<K, V> {
     const { topic, partition } = origin;
     const { offset, headers } = fields;
-    // Without a decoder K and V are Buffer.
+    // The casts are safe, because K and V are Buffer if there is no decoder.
     return new PlainMessage(
       origin,
       fields,
@@ -256,7 +296,10 @@ function decodeField<T>(decoder: Decoder<T>, bytes: Buffer, at: DecodedField): T
   }
 }
 
-/** The result is wrapped, so that the promise of a plain decoder stays one. */
+/**
+ * Decodes a key or value with a synchronous or asynchronous decoder. The result is wrapped in an array, so that a
+ * promise returned by a synchronous decoder is not awaited.
+ */
 async function decodeAnyField<T>(
   decoder: AnyDecoder<T> | undefined,
   raw: Message,
@@ -282,7 +325,7 @@ function decodeError(cause: unknown, { topic, partition, offset, field }: Decode
   );
 }
 
-/** Anything can be thrown, even a value that cannot be converted to a string. */
+/** Converts a thrown value to a string. `String()` itself throws for some values. */
 function thrownText(thrown: unknown): string {
   try {
     return String(thrown);

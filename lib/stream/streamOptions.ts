@@ -12,7 +12,7 @@ import type {
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 import { decoders, isAwaited } from './decoders';
 
-/** The methods that read a stream, and their options. */
+/** The type of the options of each method that reads a stream, by method name. */
 interface OptionsOfLoops {
   readonly messages: NonNullable<Parameters<KafkaStream['messages']>[0]>;
   readonly batches: NonNullable<Parameters<KafkaStream['batches']>[0]>;
@@ -22,7 +22,7 @@ interface OptionsOfLoops {
   readonly forEachInThread: ForEachInThreadOptions;
 }
 
-/** Returns what the value must be, or null if it is valid. */
+/** Validates the value of an option. Returns null if it is valid, otherwise a description of the valid values. */
 type Rule = (value: unknown) => string | null;
 
 const STREAM_OPTION_NAMES = Object.keys({
@@ -59,7 +59,10 @@ const FOR_EACH_RULES = {
   maxAhead: wholeFrom(1),
 };
 
-/** All of them also take a signal. */
+/**
+ * The validation rules for the options of each method. The option `signal`, which every method takes, is checked
+ * separately.
+ */
 const RULES: {
   readonly [L in keyof OptionsOfLoops]: Readonly<Record<Exclude<keyof OptionsOfLoops[L], 'signal'>, Rule>>;
 } = {
@@ -75,7 +78,7 @@ const RULES: {
   forEachInThread: { ...WORK_RULES, workerData: () => null },
 };
 
-/** Rejects options that would only fail at the first message, or silently have no effect. */
+/** Throws for stream options that would otherwise fail only at the first message, or silently have no effect. */
 export function assertStreamOptions(options: StreamOptions<unknown, unknown>): void {
   const problems = unknownNameProblems(options, STREAM_OPTION_NAMES, 'the options of the streams');
   for (const name of DECODER_OPTIONS) {
@@ -88,7 +91,10 @@ export function assertStreamOptions(options: StreamOptions<unknown, unknown>): v
   if (problems.length > 0) throw wrongArguments(problems);
 }
 
-/** A misspelt name such as `decoders.string` is undefined. It is no error, because a program may also pass on an unset option. */
+/**
+ * Warns if a decoder option is present but undefined, which is what a misspelt name such as `decoders.string` gives. It
+ * is not an error, because a program may also pass on an unset option deliberately.
+ */
 export function warnOfUndefinedDecoders(options: StreamOptions<unknown, unknown>, logger: Logger): void {
   for (const name of DECODER_OPTIONS) {
     if (!(name in options) || options[name] !== undefined) continue;
@@ -99,7 +105,10 @@ export function warnOfUndefinedDecoders(options: StreamOptions<unknown, unknown>
   }
 }
 
-/** Rejects options that are not an object, invalid values, and names that this method does not know. */
+/**
+ * Throws if the options of a loop are not an object, have an invalid value, or have a name that the method does not
+ * know.
+ */
 export function assertLoopOptions(loop: keyof OptionsOfLoops, options: object): void {
   const problems = unknownNameProblems(
     options,
@@ -144,7 +153,10 @@ export function maxMessagesOf(
   return maxMessages ?? Math.max(minMessages, maxPollRecords);
 }
 
-/** What is wrong with a signal. Checks for the method, because signals of another realm are valid, too. */
+/**
+ * Returns an error text if the value is neither an AbortSignal nor undefined, otherwise null. It looks for
+ * `addEventListener` instead of using `instanceof`, because signals from another realm are valid, too.
+ */
 export function signalProblem(signal: unknown): string | null {
   if (signal === undefined) return null;
   const { addEventListener } = (signal ?? {}) as { addEventListener?: unknown };
@@ -161,7 +173,10 @@ export function assertWork(loop: 'forEach' | 'forEachBatch', work: unknown): voi
   throw wrongArguments([`${loop} takes a function as its first argument, not ${got}`]);
 }
 
-/** Ignoring them would commit other positions than the caller means. */
+/**
+ * Throws if `stream.commitOffsets` was called with arguments. Ignoring the arguments would commit other offsets than
+ * the caller intends.
+ */
 export function assertNoOffsets(given: readonly unknown[]): void {
   if (given.every((one) => one === undefined)) return;
   throw wrongArguments([

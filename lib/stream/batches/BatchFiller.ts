@@ -6,14 +6,20 @@ import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
 const DEFAULT_MAX_WAIT_MS = 1000;
 
 interface Wait {
-  /** Identifies the batch. If the reader has another first message, it has dropped the batch. */
+  /**
+   * The first message of the waiting batch. If the partition's buffer starts with a different message, the batch has
+   * been discarded.
+   */
   readonly first: Message;
   endsMs: MonotonicMs;
-  /** The size of the batch when it was last seen. */
+  /** The size of the batch at the last call of `mustWait`. */
   bytes: number;
 }
 
-/** Decides how long the batches of one loop wait for `minMessages`. Together they get the stream's memory for batches. */
+/**
+ * Decides how long the batches of one loop wait to reach `minMessages`. All waiting batches together may use no more
+ * than the stream's memory budget for batches.
+ */
 export class BatchFiller {
   readonly #minMessages: number;
   readonly #maxWaitMs: number;
@@ -27,13 +33,16 @@ export class BatchFiller {
     this.#alarm = alarm;
   }
 
-  /** Whether a batch will be delivered when its time is over. */
+  /** True if an incomplete batch is waiting, and will be delivered after `maxWaitMs` at the latest. */
   get isFilling(): boolean {
     this.prune();
     return [...this.#waits.keys()].some(({ isDeliveryPaused }) => !isDeliveryPaused);
   }
 
-  /** Whether the batch in the partition's reader must wait for more messages. The alarm then rings when its time is over. */
+  /**
+   * Returns true if the batch in the partition's buffer must wait for more messages. In that case it sets the alarm,
+   * which wakes the loop after `maxWaitMs`.
+   */
   mustWait(partition: PartitionTopicInfo): boolean {
     const { first, count, bytes } = partition.reader.buffered;
     if (first === undefined || count >= this.#minMessages) return false;
@@ -51,19 +60,22 @@ export class BatchFiller {
     return true;
   }
 
-  /** The partition's batch no longer waits. */
+  /** Stops tracking the partition's waiting batch. */
   forget(partition: PartitionTopicInfo): void {
     this.#bytes -= this.#waits.get(partition)?.bytes ?? 0;
     this.#waits.delete(partition);
   }
 
-  /** Forgets the batches that a seek or rebalance has dropped. */
+  /** Stops tracking the batches that a seek or rebalance has discarded. */
   prune(): void {
     for (const [partition, { first }] of this.#waits)
       if (partition.reader.buffered.first !== first) this.forget(partition);
   }
 
-  /** If only the last batch went, the others would keep the memory, and all new batches would be tiny. */
+  /**
+   * Makes all waiting batches due at once, because they have used up their memory. If only the newest batch were
+   * delivered, the others would keep the memory, and all new batches would be tiny.
+   */
   #endAllWaits(): void {
     for (const wait of this.#waits.values()) wait.endsMs = 0;
     this.#alarm.set(0);

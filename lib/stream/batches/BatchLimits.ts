@@ -3,21 +3,26 @@ import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 
 interface TopicLimits {
-  /** The size that would have fitted when a batch of the topic last blocked for too long. */
+  /**
+   * The batch size limit for the topic's partitions. It was computed when a batch of the topic last blocked the event
+   * loop for too long.
+   */
   readonly shrunk: number;
-  /** The partitions whose limit has grown since then. */
+  /** The limits of the partitions whose batches were allowed to grow beyond `shrunk` again, by partition number. */
   readonly grown: Map<number, number>;
 }
 
 /**
- * Makes batches smaller if their work blocks the event loop for so long that heartbeats are late. A connector has one
- * instance, so the limits outlast its loops and sessions.
+ * Makes batches smaller if processing them blocks the event loop for so long that heartbeats are late. A connector has
+ * one instance, so the limits survive the end of a loop or a session.
  *
- * A limit shrinks for the whole topic, so that not every partition has to lose a session first. It grows for each
- * partition on its own, so that a fast partition cannot raise the limit of a slow one.
+ * A limit shrinks for the whole topic, so that not every partition has to cause a session timeout first. It grows for
+ * each partition separately, so that a fast partition cannot raise the limit of a slow one.
  */
 export class BatchLimits {
-  /** A block of this length endangers the session. Infinity if there is no session to lose. */
+  /**
+   * If the event loop is blocked for this long, the group session may expire. Infinity if the connector has no session.
+   */
   readonly dangerousMs: number;
   readonly #logger: Logger;
   readonly #topics = new Map<string, TopicLimits>();
@@ -27,13 +32,16 @@ export class BatchLimits {
     this.#logger = logger;
   }
 
-  /** How many messages the next batch of this partition may have. */
+  /** Returns how many messages the next batch of this partition may have. */
   of({ topic, partition }: TopicPartition): number {
     const limits = this.#topics.get(topic);
     return limits === undefined ? Infinity : (limits.grown.get(partition) ?? limits.shrunk);
   }
 
-  /** Called after each batch, with its longest block of the event loop. Aims at half of the dangerous time. */
+  /**
+   * Adjusts the limit after a batch of `size` messages that has blocked the event loop for up to `blockedMs` at a time.
+   * The goal is that a batch blocks for half of `dangerousMs`.
+   */
   adjust(at: TopicPartition, size: number, blockedMs: number): void {
     const goalMs = this.dangerousMs / 2;
     if (blockedMs >= this.dangerousMs) {

@@ -4,22 +4,26 @@ import type { MonotonicMs } from '../../common/delay';
 import type { TopicPartition } from '../../common/types';
 import type { BatchLimits } from './BatchLimits';
 
-/** How often the timer fires within the dangerous time. Shorter blocks cannot be told from work in many small steps. */
+/**
+ * How many samples the timer takes within `BatchLimits.dangerousMs`. A block that is shorter than the time between two
+ * samples cannot be distinguished from work that is done in many small steps.
+ */
 const SAMPLES_PER_LIMIT = 8;
 
-/** A batch whose work is running. */
+/** The time measurement for a batch that the application is processing. */
 export interface TimedBatch {
   readonly at: TopicPartition;
   readonly size: number;
-  /** The clock of `BatchTimer` at the last sample. */
+  /** The value of `BatchTimer.now()` at the last sample. */
   sampledMs: MonotonicMs;
   longestMs: number;
 }
 
 /**
- * Measures the longest block of the event loop during each batch of one loop, and reports it to `BatchLimits`. A timer
- * takes samples, so a block shows as a long time between two of them, even if it follows an `await`. Time in which the
- * process was idle, or another stream was delivering, does not count.
+ * Measures the longest time for which the event loop is blocked during each batch of one loop, and reports it to
+ * `BatchLimits`. A timer takes samples, so a block shows up as a long interval between two samples, even if the
+ * blocking code follows an `await`. Time in which the process was idle, or another stream was delivering, does not
+ * count.
  */
 export class BatchTimer {
   readonly #limits: BatchLimits;
@@ -27,7 +31,7 @@ export class BatchTimer {
   readonly #intervalMs: number;
   readonly #running = new Set<TimedBatch>();
   #timer: NodeJS.Timeout | undefined;
-  /** The idle time of the event loop when the timer was set. */
+  /** The cumulative idle time of the event loop at the moment the timer was set. */
   #idleMs = 0;
 
   constructor(limits: BatchLimits, heldByOthersMs: () => number) {
@@ -36,12 +40,16 @@ export class BatchTimer {
     this.#intervalMs = limits.dangerousMs / SAMPLES_PER_LIMIT;
   }
 
-  /** A clock that stands still while other streams deliver. */
+  /** Returns the monotonic time, minus all the time that other streams have spent delivering. */
   now(): MonotonicMs {
     return performance.now() - this.#heldByOthersMs();
   }
 
-  /** @param sinceMs - `now()` before the batch was decoded, if that has already happened */
+  /**
+   * Starts to measure a batch.
+   *
+   * @param sinceMs - if the batch has already been decoded, the value of `now()` before the decoding
+   */
   start(at: TopicPartition, size: number, sinceMs = this.now()): TimedBatch {
     const batch = { at, size, sampledMs: sinceMs, longestMs: 0 };
     this.#running.add(batch);
@@ -55,7 +63,7 @@ export class BatchTimer {
     this.#limits.adjust(batch.at, batch.size, batch.longestMs);
   }
 
-  /** The loop has ended. Work that outlasts it is not reported. */
+  /** Stops all measurements, because the loop has ended. Batches that are still being processed are not reported. */
   clear(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -65,7 +73,8 @@ export class BatchTimer {
   #sample(batch: TimedBatch): void {
     const nowMs = this.now();
     let blockedMs = nowMs - batch.sampledMs;
-    // Reading the idle time is too slow for every batch. It matters if the process was suspended while the work waited.
+    // Subtract idle time, which matters if the process was suspended while the batch was waiting. Do so only after a
+    // long interval, because reading the idle time is too slow for every batch.
     if (blockedMs > this.#intervalMs) blockedMs -= performance.eventLoopUtilization().idle - this.#idleMs;
     batch.longestMs = Math.max(batch.longestMs, blockedMs);
     batch.sampledMs = nowMs;

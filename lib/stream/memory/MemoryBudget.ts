@@ -1,39 +1,56 @@
 import type { Logger } from '../../common/logger';
 
 /* The limit has three parts. */
-/** For fetched bytes, in equal shares per partition. No partition can use up the share of another. */
+/**
+ * The fraction of `queued.max.bytes` for fetched data. Each partition gets an equal share, which no other partition can
+ * use.
+ */
 const FETCHED = 1 / 4;
-/** For the batches that the application is working on, in equal shares per stream. */
+/**
+ * The fraction of `queued.max.bytes` for the batches that the application is processing. Each stream gets an equal
+ * share.
+ */
 const BATCHES = 1 / 8;
-/** For decompressed sets, fetched bytes beyond the shares, and the buffers that responses reuse. */
+/**
+ * The rest of `queued.max.bytes` is a common pool. It is used for decompressed record batches, for fetched data that
+ * exceeds a partition's share, and for reusable response buffers.
+ */
 const POOL = 1 - FETCHED - BATCHES;
 
-/** Fetches borrow no more of the limit than this, so that most of the pool is left for decompressed sets. */
+/**
+ * The largest fraction of `queued.max.bytes` that fetches may borrow from the common pool. Most of the pool must remain
+ * for decompressed record batches.
+ */
 const LOANS = 1 / 4;
-/** The same for the buffers of responses. */
+/** The largest fraction of `queued.max.bytes` that reusable response buffers may take from the common pool. */
 const BUFFERS = 1 / 4;
-/** One set gets only a part of the free pool, as if this many were about to be opened. */
+/**
+ * A decompressed record batch gets only a part of the free memory, so that there is room for this many record batches.
+ */
 const EXPECTED_SETS = 8;
-/** A limit below this is probably meant in MiB. */
+/** A `queued.max.bytes` below this value causes a warning, because the user probably meant MiB. */
 const MIN_LIKELY_BYTES = 2048;
 
 /**
- * Divides `queued.max.bytes` among the partitions of a connector. When memory is short, fetches, batches and the kept
- * parts of decompressed sets get smaller. Nothing ever waits for memory that another partition holds.
+ * Divides `queued.max.bytes` among the partitions of a connector. When memory is short, fetches and delivered batches
+ * get smaller, and less of each decompressed record batch is kept in memory. No partition ever waits for memory that
+ * another partition holds.
  */
 export class MemoryBudget {
-  /** In the chunks of all partitions. */
+  /** The size of the fetched data that all partitions together hold. */
   fetchedBytes = 0;
-  /** Fetched or requested beyond the shares. */
+  /**
+   * The bytes that partitions have fetched or requested beyond their own shares, and so borrow from the common pool.
+   */
   borrowedBytes = 0;
   inflatedBytes = 0;
-  /** The size of all reused buffers, whether chunks are in them or not. */
+  /** The total size of the reusable response buffers, whether or not they are in use. */
   pooledBytes = 0;
-  /** For the keys and values in the batches that one stream is working on. */
+  /** The limit for the total size of the keys and values in the batches that one stream is processing. */
   batchBytes: number;
   readonly #limitBytes: number;
   readonly #logger: Logger;
-  /** The fetchers that have partitions with a backlog. */
+  /** The fetchers that have partitions with a backlog, and so compete for memory from the common pool. */
   readonly #borrowers = new Set<object>();
   #partitionCount = 1;
   #hasWarned = false;
@@ -48,19 +65,19 @@ export class MemoryBudget {
     );
   }
 
-  /** Sets the partitions that are being read. */
+  /** Recomputes the shares of the partitions and streams. `partitions` are all partitions that are being read. */
   divideAmong(partitions: readonly { readonly queue: object }[]): void {
     this.#partitionCount = Math.max(1, partitions.length);
     const streamCount = Math.max(1, new Set(partitions.map(({ queue }) => queue)).size);
     this.batchBytes = Math.ceil((this.#limitBytes * BATCHES) / streamCount);
   }
 
-  /** The fetched bytes that each partition may always hold. */
+  /** How many bytes of fetched data each partition may always hold. */
   get shareBytes(): number {
     return Math.floor((this.#limitBytes * FETCHED) / this.#partitionCount);
   }
 
-  /** What a fetch may borrow now. */
+  /** How many bytes a fetch may borrow from the common pool now, in addition to the shares of its partitions. */
   get loanBytes(): number {
     return Math.floor(
       Math.max(0, Math.min(this.#freeBytes(), this.#limitBytes * LOANS - this.borrowedBytes)),
@@ -68,8 +85,9 @@ export class MemoryBudget {
   }
 
   /**
-   * What all partitions of this fetcher's next fetch may borrow together. A fetcher that took everything would get it back
-   * first, again and again. So while others have a backlog, it leaves them half.
+   * Returns an additional limit for what this fetcher's next fetch may borrow from the common pool. While other
+   * fetchers have a backlog, the limit is half of what is available. Otherwise a fetcher that had borrowed everything
+   * would always be the first to borrow it again.
    */
   loanBytesFor(fetcher: object): number {
     const others = this.#borrowers.size - Number(this.#borrowers.has(fetcher));
@@ -81,12 +99,19 @@ export class MemoryBudget {
     else this.#borrowers.delete(fetcher);
   }
 
-  /** Whether there is room for another reused buffer. Without one, reading is only slower. */
+  /**
+   * Returns true if there is room for another reusable response buffer of this size. If there is none, reading still
+   * works, but is slower.
+   */
   mayPool(bytes: number): boolean {
     return bytes <= Math.min(this.#freeBytes(), this.#limitBytes * BUFFERS - this.pooledBytes);
   }
 
-  /** How much of a decompressed set may be kept by a cursor that gives up these bytes for it. */
+  /**
+   * Returns how many bytes of a decompressed record batch may be kept in memory.
+   *
+   * @param freedBytes - the size of the decompressed data that the caller drops in exchange
+   */
   setBytesFor(freedBytes: number): number {
     return Math.max(0, this.#freeBytes() + freedBytes) / Math.min(EXPECTED_SETS, this.#partitionCount);
   }

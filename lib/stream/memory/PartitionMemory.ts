@@ -2,20 +2,22 @@ import type { SetMemory } from '../../kafka/records/inflateSet';
 import type { FetchCursor } from '../partition/FetchCursor';
 import type { MemoryBudget } from './MemoryBudget';
 
-/** Smaller fetches would consist mostly of their headers. */
+/** The minimum fetch size for a partition. A smaller response would consist mostly of headers. */
 const MIN_FETCH_BYTES = 1024;
 
-/** What one chunk holds. */
+/** Accounts for the memory of one chunk, which is the data that one fetch returned for one partition. */
 export interface ChunkMemory extends SetMemory {
   readonly fetchedBytes: number;
-  /** The chunk has been read to its end. */
+  /** Returns the chunk's memory to the budget. Called when the chunk has been read to its end. */
   release(): void;
 }
 
-/** What a fetch may request for one partition. */
+/** How many bytes a fetch may request for one partition. */
 export interface FetchAllowance {
   readonly maxBytes: number;
-  /** The part of it that exceeds the partition's share. */
+  /**
+   * The part of `maxBytes` that exceeds the partition's own share of the memory, and is borrowed from the common pool.
+   */
   readonly loanBytes: number;
 }
 
@@ -24,7 +26,7 @@ interface Holding {
   inflatedBytes: number;
 }
 
-/** Counts the bytes in the chunks of one partition, and decides how much more may be fetched. */
+/** Counts the fetched bytes that one partition holds, and decides how much more may be fetched for it. */
 export class PartitionMemory {
   readonly #name: string;
   readonly #budget: MemoryBudget;
@@ -38,20 +40,22 @@ export class PartitionMemory {
     this.#budget = budget;
   }
 
-  /** Whether nothing is fetched until one of its chunks has been read. */
+  /** True if the partition has used up its memory. It is not fetched until one of its fetched chunks has been read. */
   get isFull(): boolean {
     return this.#isFull;
   }
 
-  /** Whether all its chunks have been read. */
+  /** True if the partition holds no fetched data. */
   get isEmpty(): boolean {
     return this.#holdings.size === 0;
   }
 
   /**
-   * Null if the partition must be read first, which is never the case for one without chunks.
+   * Returns how much the next fetch may request for the partition. Returns null if some of its fetched data must be
+   * read first; a partition without fetched data is always allowed to fetch.
    *
-   * @param isBehind - whether the broker has messages. Otherwise a loan would lie unused while the fetch waits.
+   * @param isBehind - true if the broker has more messages. Only then may the fetch borrow memory, which would
+   *   otherwise lie unused during a long poll.
    */
   allowFetch(
     { sizeBytes: wantedBytes, neededBytes }: Pick<FetchCursor, 'sizeBytes' | 'neededBytes'>,
@@ -68,7 +72,7 @@ export class PartitionMemory {
     return { maxBytes, loanBytes: Math.max(0, maxBytes - ownBytes) };
   }
 
-  /** Counts a new chunk. */
+  /** Accounts for a newly fetched chunk of this size. */
   hold(fetchedBytes: number): ChunkMemory {
     const budget = this.#budget;
     const holding: Holding = { fetchedBytes, inflatedBytes: 0 };
@@ -87,7 +91,7 @@ export class PartitionMemory {
     };
   }
 
-  /** None of its chunks will be read any more. */
+  /** Returns the memory of all the partition's chunks to the budget, because they have been discarded. */
   releaseAll(): void {
     for (const holding of this.#holdings) this.#release(holding);
   }
