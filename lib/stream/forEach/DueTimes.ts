@@ -6,15 +6,24 @@ import type { Alarm } from '../Alarm';
 import { catchIfPromise } from '../decoders';
 import type { PartitionReader } from '../partition/PartitionReader';
 
-/** Timers do not follow the wall clock, and stand still while the machine is suspended. So a long wait has steps of this length. */
+/**
+ * The longest timer that is set while waiting for a message's `notBefore` time. A longer wait is split into several
+ * timers, because timers do not follow changes of the wall clock, and stand still while the machine is suspended.
+ */
 const MAX_STEP_MS = 10_000;
 
-/** The message that was refused last. Its entry counts only while that message comes next, which a seek or a rebalance ends. */
+/**
+ * A message that may not be delivered yet, with either the time at which it is due or the error that `notBefore` threw
+ * for it. The record applies only while this is the partition's next message, so a seek or a rebalance makes it stale.
+ */
 type Refused =
   | { readonly message: Message; readonly dueMs: number }
   | { readonly message: Message; readonly error: unknown };
 
-/** Applies `notBefore` to the messages of one partition. A message that is not due stays in its reader, and so is no task yet. */
+/**
+ * Applies the option `notBefore` to the messages of one partition. A message that is not due yet stays in the
+ * partition's reader, and no task is created for it.
+ */
 export class DueTimes {
   readonly #notBefore: (raw: Message) => number;
   readonly #alarm: Alarm;
@@ -25,7 +34,10 @@ export class DueTimes {
     this.#alarm = alarm;
   }
 
-  /** For `PartitionReader.take`. A message that has waited is not asked about again, or `Date.now() + 1000` would never be due. */
+  /**
+   * Returns true if the message may be delivered now. `notBefore` is not called again for a message that is already
+   * waiting, because a callback that returns `Date.now() + 1000` would otherwise delay the message forever.
+   */
   readonly isDue = (message: Message): boolean => {
     if (this.#refused?.message === message) return !this.#mustWait(this.#refused);
     try {
@@ -37,13 +49,16 @@ export class DueTimes {
     return this.#refused === null || !this.#mustWait(this.#refused);
   };
 
-  /** Whether the reader's next message is known not to be due. The alarm then rings when it is. */
+  /**
+   * Returns true if the reader's next message has already been checked and cannot be delivered yet. If it has a due
+   * time, this also sets the alarm that wakes the loop.
+   */
   holdsBack(reader: PartitionReader): boolean {
     const next = this.#nextIn(reader);
     return next !== null && this.#mustWait(next);
   }
 
-  /** Throws the error of `notBefore` for the reader's next message, if there was one. */
+  /** If `notBefore` threw an error for the reader's next message, rethrows that error. */
   assertNoError(reader: PartitionReader): void {
     const next = this.#nextIn(reader);
     if (next !== null && 'error' in next) throw next.error;

@@ -12,39 +12,47 @@ import { oldestTasksOf, SLOW_CHECK_MS, SlowTasks, type TaskPlace } from './SlowT
 import type { Outcome, Task } from './Task';
 import type { WorkFailures } from './WorkFailures';
 
-/** While other partitions wait, one keeps its turn for at most this many calls, which all start in the same millisecond. */
+/**
+ * The maximum number of consecutive callback calls for one partition while other partitions are waiting. The loop also
+ * switches partitions as soon as a millisecond has passed.
+ */
 const MAX_RUN_CALLS = 64;
 
 /**
- * - `running`: starts tasks
- * - `failing`: starts only tasks that come before a failed one, and ends when none runs
- * - `ending`: starts nothing, and ends when no task runs
- * - `closed`: ends at once, because the shutdown has already waited
+ * The state of the loop. It only moves down this list.
  *
- * The state only moves down this list.
+ * - `running`: the loop starts tasks.
+ * - `failing`: a task has failed. The loop starts only tasks for earlier messages, and ends when no task is running.
+ * - `ending`: the loop was aborted. It starts no tasks, and ends when no task is running.
+ * - `closed`: the connector has ended. The loop ends at once, because the shutdown has already waited for its tasks.
  */
 type State = 'running' | 'failing' | 'ending' | 'closed';
 
 interface Failure {
   readonly error: unknown;
   readonly work?: PartitionWork;
-  /** Of the failed task. */
+  /** The index of the failed task within its partition. Missing if the error did not come from a task. */
   readonly index?: number;
 }
 
-/** One call of `forEach` or `forEachBatch`. Shares `concurrency` among the partitions, and decides when the call ends. */
+/**
+ * Implements one call of `forEach` or `forEachBatch`. It divides `concurrency` among the partitions, and decides when
+ * the call ends.
+ */
 export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwner {
   readonly #plan: Plan<Item, Raw>;
   readonly #workSource: WorkSource;
   #state: State = 'running';
-  /** What the loop rejects with. */
+  /** The error with which the loop will reject. Null if nothing has failed. */
   #failure: Failure | null = null;
-  /** By key. */
+  /** The tasks of each partition, by partition key. */
   readonly #partitions = new Map<string, PartitionWork>();
-  /** The partitions that may have a task to start, in the order of their turns. */
+  /** The partitions that may have a task to start, in the order in which they will be served. */
   readonly #ready: PartitionWork[] = [];
   #runningCount = 0;
-  /** How many of the running tasks have lost their partitions. The loop does not wait for them. */
+  /**
+   * How many running tasks were aborted because their partitions were given up. The loop does not wait for these tasks.
+   */
   #abortedCount = 0;
   #hasEnded = false;
 
@@ -54,7 +62,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     this.#workSource = { schedule: plan, loop: this, raw: source.decoder.raw, alarm: this.alarm };
   }
 
-  /** Waiting for a retry counts, too. */
+  /** True if the loop could start another task, or if one of its tasks is waiting for a retry. */
   get isWaiting(): boolean {
     if (this.#state === 'running' && this.#freeCount > 0) return true;
     return this.#select(ALL).some(({ running }) => running.some((task) => task.waitsForRetry));
@@ -81,7 +89,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     return !this.#mayStart || this.source.isPaused;
   }
 
-  /** While this is true, no task starts, and only an abort, a shutdown or a failure ends the loop. Its change needs a `wake`. */
+  /**
+   * True while a subclass is still initializing. No task starts in that time, and only an abort, a shutdown or a
+   * failure ends the loop. The subclass must call `wake` when the value changes.
+   */
   protected get isStarting(): boolean {
     return false;
   }
@@ -90,12 +101,15 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     return this.#state === 'running' || this.#state === 'failing';
   }
 
-  /** How many more calls may run. */
+  /** How many more tasks may start before the `concurrency` limit is reached. */
   get #freeCount(): number {
     return this.#plan.concurrency - this.#runningCount - this.source.interrupted.count;
   }
 
-  /** Tasks start only here and in `renew`, never inside a call from the application, a fetcher or a rebalance. */
+  /**
+   * Runs the loop until it ends. Tasks start only here and in `continueAfter`, never synchronously inside a call from
+   * the application, a fetcher or a rebalance.
+   */
   async run(): Promise<void> {
     const { queue, interrupted } = this.source;
     this.begin(true);
@@ -126,7 +140,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       this.#hasEnded = true;
       interrupted.add(this.#partitions.values());
       this.end();
-      // The next loop starts with the failed message.
+      // Make the application's next loop start with the partition of the failed message.
       if (this.#failure?.work !== undefined) queue.nextTurn(this.#failure.work.partition);
     }
     if (this.#failure !== null) throw this.#failure.error;
@@ -160,7 +174,8 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   override isWorkingOn(which: Selection): boolean {
     if (this.isWoken) return true;
-    // A task that has to run before the release may be waiting for its turn, or for interrupted work with its key.
+    // Also count a task that must still run before its partition is released, but has not started yet. It may be
+    // waiting for a free slot, for the event loop, or for an interrupted call that has the same message key.
     const mayStart = this.waitsForTurn || this.#freeCount <= 0;
     return this.#select(which).some(
       ({ running, hasOvertaken }) =>
@@ -168,7 +183,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     );
   }
 
-  /** These partitions are given up. Results that come later are ignored. */
+  /**
+   * Aborts the running tasks of the selected partitions, which this member is giving up. If the tasks finish later,
+   * their results are ignored.
+   */
   override interrupt(which: Selection, why: string): void {
     for (const work of this.#select(which)) {
       const { topic, partition } = work.partition;
@@ -198,18 +216,22 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     this.source.poll();
   }
 
-  /** The short way to the next task of a partition, if nothing else has happened and its turn is not over. */
+  /**
+   * The fast path after a task has succeeded: returns the partition's next task, to be run at once in its place.
+   * Returns undefined if the loop must make the decision, because something has changed or other partitions should be
+   * served first.
+   */
   continueAfter(task: Task, work: PartitionWork): Task | undefined {
     if (this.#state !== 'running' || this.isWoken || !work.mayContinueAfter(task) || !this.mayDeliver())
       return undefined;
     const { startedMs, callNumber } = task;
-    // Other keys may be waiting among the messages that have not been read yet.
+    // With `order: 'key'`, always assume that others are waiting, because the unread messages may have other keys.
     const othersWait = this.#ready.length > 0 || this.#plan.order === 'key';
     if (othersWait && (callNumber >= MAX_RUN_CALLS || startedMs !== this.checkedMs)) return undefined;
     const makesRoom = this.#plan.order === 'key' && work.isFull;
     const next = work.continueAfter(task);
     if (next === undefined) return undefined;
-    // The next task may be slow, and other keys must not wait for it.
+    // Let the loop start tasks for other keys now. They must not wait for the next task of this key, which may be slow.
     if (makesRoom) {
       this.#enqueue(work);
       if (this.#freeCount > 0) this.resume();
@@ -233,7 +255,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     }
     if (outcome === 'failed') {
       const { lastError: error, offset, index } = task;
-      // The application's own error does not say which message it is about.
+      // Log the partition and offset, because the application's own error does not identify the message.
       const text = `forEach ends, because processing ${keyOf(work.partition)} at offset ${offset} has failed`;
       if (this.#failure === null) this.logger.warn(text, { error });
       this.#fail({ error, work, index });
@@ -244,7 +266,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     this.resume();
   }
 
-  /** Lets the loop reject with an error that is no failure of a message. */
+  /** Makes the loop reject with an error that was not caused by processing a message. */
   protected fail(error: unknown): void {
     this.#fail({ error });
   }
@@ -273,7 +295,8 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     if (this.isStarting) return;
     while (this.#freeCount > 0 && ready.length > 0 && this.#mayStart && this.mayDeliver()) {
       const work = ready.shift() as PartitionWork;
-      // Slow tasks would take over all calls in the end. So a partition gets only its share while others are waiting.
+      // While other partitions are waiting, a partition gets only its fair share of `concurrency`. Otherwise a
+      // partition with slow tasks would eventually occupy all slots.
       if (work.running.length * (ready.length + 1) >= concurrency) {
         ready.push(work);
         continue;
@@ -302,7 +325,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     }
   }
 
-  /** The first failure counts, unless an earlier message of its partition fails, too. Only those are still retried. */
+  /**
+   * Records a failure. The loop rejects with the first failure, unless an earlier message of the same partition also
+   * fails. Retries continue only for such earlier messages.
+   */
   #fail(failure: Failure): void {
     if (this.#state === 'running') this.#state = 'failing';
     const first = this.#failure ?? failure;
@@ -318,7 +344,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     if (this.#state !== 'running') return true;
     if (this.isStarting) return false;
     if (this.source.ends.areReached()) return true;
-    // Messages may be waiting for interrupted work.
+    // Do not time out while a call from an earlier loop is running, because messages may be waiting for that call.
     if (this.#runningCount === 0 && this.source.interrupted.count === 0)
       this.checkTimeout(() => this.#select(ALL).some((one) => one.hasWaitingMessages));
     return false;

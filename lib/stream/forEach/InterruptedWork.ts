@@ -4,16 +4,17 @@ import type { PartitionWork } from './PartitionWork';
 import { oldestTasksOf, type TaskPlace } from './SlowTasks';
 
 /**
- * The calls of a stream's earlier loops that are still running. A loop does not wait for work that has lost its
- * partition, but that work counts for the order and the concurrency of later loops until it returns.
+ * Tracks callback calls that are still running although the loop that started them has ended. A loop does not wait for
+ * calls whose partition was given up. Until they return, such calls still count towards the `order` and `concurrency`
+ * of the stream's later loops.
  */
 export class InterruptedWork {
-  /** The number of calls. */
+  /** The number of calls from earlier loops that are still running. */
   count = 0;
   #partitions: readonly PartitionWork[] = [];
   readonly #onEnd: () => void;
 
-  /** @param onEnd - called when one of the calls has returned */
+  /** @param onEnd - called whenever one of the tracked calls has returned */
   constructor(onEnd: () => void) {
     this.#onEnd = onEnd;
   }
@@ -26,7 +27,7 @@ export class InterruptedWork {
     return this.count > 0 && this.#partitions.some(({ partition }) => keyOf(partition) === keyOf(at));
   }
 
-  /** Takes over the running calls of a loop that has ended. */
+  /** Starts to track the calls that are still running when a loop ends. */
   add(partitions: Iterable<PartitionWork>): void {
     this.#partitions = [...this.#partitions, ...partitions].filter(({ running }) => running.length > 0);
     this.count = this.#partitions.reduce((sum, { running }) => sum + running.length, 0);

@@ -1,17 +1,23 @@
 import type { Message } from '../../common/types';
 import { takeBelow, type Task } from './Task';
 
-/** A partition is not read further while this many bytes wait for their keys. */
+/**
+ * Reading of a partition pauses while this many bytes of its messages are waiting for earlier messages with the same
+ * key.
+ */
 const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 
-/** Lets the messages of one partition that have the same key run one after the other. */
+/** Makes the messages of one partition that have the same key run one after the other. */
 export class KeyOrder {
-  /** The keys that are in use, each with the tasks that wait for it. */
+  /** For each message key that a task currently holds, the later tasks that are waiting for that key. */
   readonly #waiting = new Map<string, Task[]>();
-  /** Tasks that have waited, and now hold their key. */
+  /** Tasks that have had to wait for their message key, have now acquired it, and have not started yet. */
   readonly #ready: Task[] = [];
   #waitingBytes = 0;
-  /** Since the last `unpin`: the first task that has had to wait, and the bytes of the tasks that have passed it. */
+  /**
+   * The index of the oldest task that has had to wait for its key since the last call of `unpin`. `#passedBytes` is the
+   * size of the later tasks that did not have to wait.
+   */
   #pinningIndex = Infinity;
   #passedBytes = 0;
 
@@ -19,7 +25,10 @@ export class KeyOrder {
     return this.#waitingBytes >= MAX_WAITING_BYTES;
   }
 
-  /** Whether the task gets its key at once. Otherwise `takeReady` returns it later. */
+  /**
+   * Tries to acquire the task's message key. Returns false if another task holds the key; `takeReady` then returns this
+   * task once the key is free.
+   */
   acquire(task: Task): boolean {
     const waiting = this.#waiting.get(task.key);
     if (waiting === undefined) {
@@ -34,7 +43,10 @@ export class KeyOrder {
     return false;
   }
 
-  /** Copies the messages that wait, because views keep the bytes around them in memory. Most have their turn before that. */
+  /**
+   * Replaces the Buffers of waiting messages with copies, because a view into a fetch response keeps the whole response
+   * in memory. This is done only from time to time, since most messages do not wait that long.
+   */
   unpin(): void {
     if (this.#pinningIndex === Infinity) return;
     for (const task of [this.#ready, ...this.#waiting.values()].flat())
@@ -53,14 +65,14 @@ export class KeyOrder {
     else this.#ready.push(next);
   }
 
-  /** A task whose turn has come, with an index below this one. */
+  /** Removes and returns a task that has acquired its key after waiting, and whose index is less than `belowIndex`. */
   takeReady(belowIndex: number): Task | undefined {
     const task = takeBelow(this.#ready, belowIndex);
     if (task !== undefined) this.#waitingBytes -= bytesOf(task);
     return task;
   }
 
-  /** Forgets all tasks except these running ones, which keep their keys. */
+  /** Forgets all waiting tasks. The given running tasks keep their keys. */
   reset(running: readonly Task[]): void {
     this.#waiting.clear();
     this.#ready.length = 0;

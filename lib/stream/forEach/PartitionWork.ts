@@ -21,7 +21,7 @@ const STATE_AFTER = {
   failed: 'unfinished',
 } as const;
 
-/** What the partitions of one loop share. */
+/** The settings and helpers that all partitions of one `forEach` loop share. */
 export interface WorkSource {
   readonly schedule: Schedule;
   readonly loop: Pick<Loop<unknown, unknown>, 'take' | 'catchUp' | 'safeSize'>;
@@ -30,41 +30,49 @@ export interface WorkSource {
 }
 
 /**
- * The tasks of one partition: which one may start next, and how far the position may move.
+ * Manages the `forEach` tasks of one partition. It decides which task may start next, and how far the partition's
+ * position may advance.
  *
- * The position is always that of the oldest unfinished task, so no commit can pass it. Calls that are still running
- * after a seek or an interruption no longer move the position, but later messages still wait for them as `order` says.
+ * The position is always the offset of the oldest unfinished task, so no commit can skip that task. Calls that are
+ * still running after a seek or an interruption no longer advance the position, but later messages still wait for them
+ * as the option `order` requires.
  */
 export class PartitionWork {
-  /** Whether it waits for a turn in its loop. */
+  /** True if this partition is in the loop's list of partitions that may have a task to start. */
   isQueued = false;
-  /** Of tasks that have ended. */
+  /** Context objects of finished tasks, kept so that later tasks can reuse them. */
   readonly spareContexts: TaskContext[] = [];
 
   readonly #source: WorkSource;
   readonly #schedule: Schedule;
-  /** Null unless the order is `key`. */
+  /** Keeps messages with the same key in order. Null unless the option `order` is `key`. */
   readonly #keys: KeyOrder | null;
-  /** Null without `notBefore`. */
+  /** Delays messages until their `notBefore` time. Null if that option is not set. */
   readonly #dueTimes: DueTimes | null;
-  /** A rebalance may replace it while interrupted calls are still running. */
+  /** The partition. A rebalance may replace this object with a new one while interrupted calls are still running. */
   #partition: PartitionTopicInfo;
-  /** Those of the reader when the tasks were read. */
+  /**
+   * The value of `reader.jumps` when the current tasks were created. If it has changed since, a seek or an offset reset
+   * has made the tasks stale.
+   */
   #jumps: number;
-  /** The position after the newest task; null if there was none. */
+  /** The offset after the last message that was put into a task. Null if no task has been created yet. */
   #nextOffset: number | null = null;
-  /** The ends of the list of tasks, which starts with the oldest unfinished one. */
+  /** The head of the linked list of tasks, which is the oldest unfinished task. `#newest` is the tail. */
   #oldest: Task | null = null;
   #newest: Task | null = null;
-  /** In no particular order. */
+  /** The tasks that are running, in no particular order. */
   readonly #running: Task[] = [];
-  /** Batches that were split, and whose rest has not started yet. */
+  /**
+   * Tasks whose messages, or some of them, were not passed to the callback and wait to be started again. That happens,
+   * for example, if a batch has a message that cannot be decoded.
+   */
   readonly #split: Task[] = [];
   readonly #unmarked: UnmarkedBatches;
   #nextIndex = 0;
-  /** The highest index that has been started. */
+  /** The highest index of any task that has been started. */
   #startedIndex = -1;
-  /** The lowest index that has ended unfinished. */
+  /** The lowest index of any task that has failed or was interrupted. Infinity if there is no such task. */
   #unfinishedIndex = Infinity;
 
   constructor(partition: PartitionTopicInfo, source: WorkSource) {
@@ -86,78 +94,96 @@ export class PartitionWork {
     return this.#running;
   }
 
-  /** The task that the position waits for. */
+  /** The oldest unfinished task. The partition's position cannot advance beyond it. */
   get oldest(): Task | null {
     return this.#oldest;
   }
 
-  /** Whether nothing more is read until the oldest task is done. */
+  /**
+   * True if no more messages may be read for now, because `maxAhead` or the limit for messages that wait for their key
+   * has been reached.
+   */
   get isFull(): boolean {
     const ahead = this.#oldest === null ? 0 : this.#nextIndex - this.#oldest.index - this.#running.length;
     return ahead >= this.#schedule.maxAhead || this.#keys?.isFull === true;
   }
 
-  /** Whether later tasks have started while the oldest one still waits. */
+  /** True if the oldest task is waiting to start although later tasks have already started. */
   get hasOvertaken(): boolean {
     return this.#oldest?.state === 'waiting' && this.#oldest.index < this.#startedIndex;
   }
 
-  /** Whether it has messages that only wait for their time. */
+  /**
+   * True if the partition has messages that will be delivered after a delay: because of `notBefore`, or because the
+   * callback has left them unmarked.
+   */
   get hasWaitingMessages(): boolean {
     const { isDeliveryPaused, reader } = this.#partition;
     return !isDeliveryPaused && (!this.#unmarked.isEmpty || reader.isDelayed);
   }
 
-  /** Whether the partition is gone, and nothing is left of its work. */
+  /** True if the partition is no longer being read, and has no tasks left. */
   get isOver(): boolean {
     return !this.#partition.isRunning && this.#oldest === null && this.#running.length === 0;
   }
 
-  /** False from the start of a rebalance or shutdown. */
+  /** True while the partition is being read. Becomes false when a rebalance or shutdown begins to stop it. */
   get #isOpen(): boolean {
     return this.#partition.state === 'reading';
   }
 
-  /** Unfinished tasks below this index have been overtaken, and can still move the position. */
+  /**
+   * Waiting tasks with an index below this value must still run when the partition stops. Later tasks have overtaken
+   * them, and finishing them advances the position.
+   */
   get #overtakenBelow(): number {
     return Math.min(this.#startedIndex, this.#unfinishedIndex);
   }
 
-  /** Drops all tasks if the position has been moved, or the partition was claimed anew. */
+  /**
+   * Discards all tasks if a seek or reset has moved the position, or if a rebalance has replaced the partition object.
+   */
   followSeek(partition = this.#partition): void {
     if (partition === this.#partition && partition.reader.jumps === this.#jumps) return;
     this.#partition = partition;
     this.#reset();
   }
 
-  /** Whether the work may still be called for a task that has been started. Before a release, only for an overtaken one. */
+  /**
+   * Returns true if the callback may still be called for a task that has been started. Once the partition is stopping,
+   * that is true only for a task that later tasks have overtaken.
+   */
   wants({ isVoid, index }: Task): boolean {
     return !isVoid && (this.#isOpen || index < this.#overtakenBelow);
   }
 
-  /** The work gets a batch that ends here. If all of it may count without a mark, a commit inside it deserves a warning. */
+  /**
+   * Records that the callback receives a batch that ends before `nextOffset`. With `autoMark`, this is used to warn if
+   * the application commits an offset inside the batch, since the whole batch may count as processed anyway.
+   */
   handOver(nextOffset: number): void {
     if (this.#schedule.autoMark) this.#partition.reader.markWorkEnd(nextOffset);
   }
 
-  /** Moves the position after a mark. */
+  /** Advances the partition's position after the application has marked messages as processed. */
   followMark(): void {
     this.followSeek();
     this.#movePosition();
   }
 
   /**
-   * Starts the next task, if there is one that may start.
+   * Picks the next task that may start, and records it as running. Returns undefined if there is none.
    *
-   * @param isFailing - whether the loop has failed. It still finishes the messages before the failed one, so that the
-   *   next loop can start there.
-   * @throws ConnectorError if the partition cannot be read, and the error of `notBefore`
+   * @param isFailing - true if the loop has failed. It still finishes the messages before the failed message, so that
+   *   the next loop can start at that message.
+   * @throws ConnectorError if the partition cannot be read. Also rethrows an error from `notBefore`.
    */
   startNext(isFailing: boolean): Task | undefined {
     this.followSeek();
     if (this.#partition.isPaused || (isFailing && this.#unfinishedIndex === Infinity)) return undefined;
     if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
-    // Before a release, only overtaken tasks start. Otherwise the next owner would repeat the ones that overtook them.
+    // While the partition is stopping, start only tasks that later tasks have overtaken. If these were left unfinished,
+    // the next owner would repeat the later, finished messages.
     const isOpen = this.#isOpen && !isFailing;
     if (isOpen && this.#partition.isHeld) return undefined;
     const below = isOpen ? Infinity : this.#overtakenBelow;
@@ -174,14 +200,20 @@ export class PartitionWork {
     return task;
   }
 
-  /** Whether the next task of the partition, or of this key, waits only for this one. */
+  /**
+   * Returns true if the given task is all that the next task of the partition, or of the same message key, is waiting
+   * for.
+   */
   mayContinueAfter(task: Task): boolean {
     if (task.isVoid || this.#partition.isHeld || this.#partition.reader.jumps !== this.#jumps) return false;
     if (this.#keys !== null) return this.#keys.isAwaited(task) && !this.#partition.isFetchPaused;
     return this.#schedule.order === 'partition' && task === this.#oldest;
   }
 
-  /** `end` and `startNext` in one step, for such a task. Does nothing if there is no next message at hand. */
+  /**
+   * Finishes a task and starts its successor in one step, which is faster than `end` and `startNext`. Requires that
+   * `mayContinueAfter` is true. Returns undefined if no next message is available.
+   */
   continueAfter(task: Task): Task | undefined {
     if (this.#keys !== null) {
       this.end(task, 'done');
@@ -194,14 +226,14 @@ export class PartitionWork {
     return task;
   }
 
-  /** Called when a task no longer runs. */
+  /** Records the outcome of a task that has stopped running, and advances the position if possible. */
   end(task: Task, outcome: Outcome): void {
     const state = STATE_AFTER[outcome];
     this.followSeek();
     const last = this.#running.pop();
     if (last !== undefined && last !== task) this.#running[(last.slot = task.slot)] = last;
     task.state = state;
-    // An unfinished task keeps its key, so that later messages cannot overtake it.
+    // An unfinished task keeps holding its message key, so that later messages with that key cannot overtake it.
     if (state === 'done' || task.isVoid) this.#keys?.release(task);
     if (task.isVoid) return;
     if (state === 'done') task.messages = NO_MESSAGES;
@@ -211,27 +243,30 @@ export class PartitionWork {
     this.#movePosition();
   }
 
-  /** See `KeyOrder.unpin`. */
+  /** Copies the messages that are waiting for their key, so that they do not keep whole fetch responses in memory. */
   unpinWaiting(): void {
     this.#keys?.unpin();
   }
 
-  /** Ends the retries of the running tasks from this index on. */
+  /** Cancels further retries of the running tasks whose index is at least `fromIndex`. */
   endRetries(fromIndex = 0): void {
     for (const task of this.#running) if (task.index >= fromIndex) task.endRetries();
   }
 
-  /** A rebalance or shutdown begins. */
+  /** Asks the running tasks to finish soon, because a rebalance or shutdown is stopping the partition. */
   stop(): void {
     this.#drain((task) => this.wants(task));
   }
 
-  /** The loop is ending. */
+  /** Asks the running tasks to finish soon, because the loop was aborted. */
   abort(): void {
     this.#drain(() => false);
   }
 
-  /** Why the oldest task cannot finish before a release, if it is not for lack of time. */
+  /**
+   * Explains, for the log, why the oldest task could not finish before the partition was given up. Returns null if it
+   * merely ran out of time.
+   */
   whyUnfinished(isStreamPaused: boolean): string | null {
     if (this.#oldest?.state === 'unfinished') return 'its work has thrown, and its partition is released';
     if (this.#oldest !== null && this.#unmarked.has(this.#oldest))
@@ -240,7 +275,10 @@ export class PartitionWork {
     return 'its partition is released during a pause, so the later messages that have overtaken it are repeated';
   }
 
-  /** The partition is given up. Returns the offsets of the interrupted tasks, lowest first. */
+  /**
+   * Aborts all tasks, because the partition is being given up. Returns the offsets of the interrupted tasks, lowest
+   * first.
+   */
   interrupt(reason: ConnectorError): number[] {
     this.followSeek();
     const offsets = this.#unfinished()
@@ -251,16 +289,21 @@ export class PartitionWork {
     return offsets;
   }
 
-  /** The loop has ended. The next one continues with the unfinished messages. */
+  /**
+   * Returns the unfinished messages to the partition's reader when the loop ends, so that the next loop delivers them.
+   */
   putBack(): void {
     this.followSeek();
     const { reader } = this.#partition;
     reader.markWorkEnd(null);
-    // After a rebalance they are fetched again.
+    // If a rebalance has stopped the partition, the messages need not be returned, because they will be fetched again.
     if (this.#isOpen) reader.unread(this.#unfinished().flatMap(({ messages }) => messages));
   }
 
-  /** Asks the running tasks to end soon. Nobody waits for the decoders of messages that the work will not get. */
+  /**
+   * Ends the retries of the running tasks, and aborts their `draining` signals. Also cancels the decoding of tasks that
+   * will no longer be passed to the callback.
+   */
   #drain(isWanted: (task: Task) => boolean): void {
     this.endRetries();
     for (const task of this.#running) {
@@ -269,7 +312,7 @@ export class PartitionWork {
     }
   }
 
-  /** What the work has left comes before new messages. */
+  /** Returns the next task. Messages that the callback has left unmarked come before new messages. */
   #next(): Task | undefined {
     if (this.#unmarked.isEmpty) return this.#read();
     const task = this.#unmarked.take();
@@ -278,11 +321,15 @@ export class PartitionWork {
     return task;
   }
 
-  /** The work may have left the task's messages because it needs the following ones, too. Adds those that are at hand and fit. */
+  /**
+   * Appends newly available messages to a batch that is delivered again, as far as the batch limits allow. The callback
+   * may have left the batch unmarked because it needs the following messages, too.
+   */
   #extend(task: Task): void {
     const { reader, queue, isDeliveryPaused } = this.#partition;
     const { maxMessages } = this.#schedule;
-    // Work that has marked nothing may need more messages than is safe. It would never get further without them.
+    // If the callback has marked nothing, ignore the reduced batch size that protects the event loop. The callback may
+    // need more messages than that, and would never make progress without them.
     const size =
       task.callsWithoutMark > 0 ? maxMessages : this.#source.loop.safeSize(this.#partition, maxMessages);
     const count = size - task.messages.length;
@@ -313,7 +360,7 @@ export class PartitionWork {
     while (!this.isFull) {
       const messages = this.#take();
       if (messages === undefined) {
-        // Errors wait until the earlier messages are done.
+        // Throw a pending error only after all earlier messages have been processed.
         if (this.#oldest === null) {
           this.#dueTimes?.assertNoError(partition.reader);
           this.#source.loop.catchUp(partition);
@@ -327,7 +374,8 @@ export class PartitionWork {
       if (this.#newest === null) this.#oldest = task;
       else this.#newest.next = task;
       this.#newest = task;
-      // An earlier loop may have finished the messages just before this one, out of order.
+      // Advance the position to this task. An earlier loop may already have processed the preceding messages out of
+      // order.
       if (task === this.#oldest) partition.reader.markProcessed(task.offset);
       if (this.#keys === null || this.#keys.acquire(task)) return task;
     }
@@ -338,7 +386,8 @@ export class PartitionWork {
     while (this.#oldest?.state === 'done') {
       const done: Task = this.#oldest;
       this.#oldest = done.next;
-      done.next = null; // a spare context must not keep all later tasks in memory
+      // Unlink the task. A spare context may still refer to it, and must not keep all later tasks in memory.
+      done.next = null;
     }
     if (this.#oldest === null) this.#newest = null;
     this.#partition.reader.markProcessed(this.#oldest === null ? this.#nextOffset : this.#oldest.offset);

@@ -5,34 +5,43 @@ import type { PartitionWork } from './PartitionWork';
 import type { Task } from './Task';
 
 export const SLOW_CHECK_MS = 250;
-/** A task is logged after this time if its partition has reached `maxAhead`, or else after the longer time. */
+/**
+ * A slow task is logged after this time if it has made its partition reach `maxAhead`. Any other slow task is logged
+ * after `WARN_AFTER_MS`.
+ */
 const FULL_THRESHOLD_MS = 1_000;
 const WARN_AFTER_MS = 10_000;
 const MAX_THRESHOLD_MS = 300_000;
 
 interface Sighting {
   readonly task: Task;
-  /** A task that is renewed gets another one. */
+  /** The task's index when it was first seen. A task object gets a new index when it is reused for the next message. */
   readonly index: number;
-  /** A mark moves it. */
+  /** The task's offset when it was first seen. The offset advances when the application marks messages as processed. */
   readonly offset: number;
   hasFailed: boolean;
   ms: number;
   isLogged: boolean;
 }
 
-/** Warns about messages that hold up their partitions. It samples them, so it costs nothing per message. */
+/**
+ * Warns about messages whose processing takes so long that it holds up their partition. It checks the running tasks
+ * periodically, so it adds no cost per message.
+ */
 export class SlowTasks {
   readonly #logger: Logger;
   readonly #sightings = new WeakMap<PartitionWork, Sighting>();
-  /** The longest time that successful work has taken. Work that is always slow must not fill the log. */
+  /**
+   * The longest time that a successful task has taken. The warning threshold rises with it, so that an application that
+   * is always slow does not fill the log.
+   */
   #usualMs = 0;
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
-  /** Called every {@link SLOW_CHECK_MS} for each partition. */
+  /** Warns if the partition's oldest running task is slow. Called every {@link SLOW_CHECK_MS} for each partition. */
   check(work: PartitionWork): void {
     const task = slowestOf(work);
     const seen = this.#sightings.get(work);
@@ -50,7 +59,8 @@ export class SlowTasks {
     seen.ms += SLOW_CHECK_MS;
     seen.hasFailed = task.lastError !== undefined;
     const thresholdMs = Math.max(work.isFull ? FULL_THRESHOLD_MS : WARN_AFTER_MS, 2 * this.#usualMs);
-    if (task.decoding !== null) return; // which has its own warning
+    // A slow decoder has its own warning, in `Decoding`.
+    if (task.decoding !== null) return;
     if (seen.isLogged || seen.ms < Math.min(thresholdMs, MAX_THRESHOLD_MS)) return;
     seen.isLogged = true;
     const { offset, lastError: error } = seen.task;
@@ -76,7 +86,10 @@ export function placeOf({ topic, partition, offset }: TaskPlace): TaskPlace {
   return { topic, partition, offset };
 }
 
-/** The oldest running task of each partition, or the one that its work keeps leaving unmarked. */
+/**
+ * Returns the offset that holds up each partition: that of its oldest running task, or that of a batch that the
+ * callback keeps returning from without marking any message.
+ */
 export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = false): TaskPlace[] {
   return partitions.flatMap((work) => {
     const { topic, partition } = work.partition;
@@ -88,7 +101,7 @@ export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = f
   });
 }
 
-/** The running task that holds up the partition. */
+/** Returns the partition's oldest task if it is running, otherwise any running task. */
 function slowestOf({ oldest, running }: PartitionWork): Task | undefined {
   return oldest?.state === 'running' ? oldest : running[0];
 }

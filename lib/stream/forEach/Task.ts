@@ -6,62 +6,78 @@ import type { Decoding } from '../Decoding';
 export const RETRY_BACKOFF = { firstMs: 100, maxMs: 30_000 };
 
 /**
- * - `waiting`: for an earlier message with the same key, or for its turn
- * - `running`: in an awaited decoder, in the application's function, between two attempts, or in `onFailure`
- * - `done`: may be committed
- * - `unfinished`: has failed or was interrupted, so the position stays before it
+ * The state of a task.
+ *
+ * - `waiting`: the task waits for an earlier message with the same key, or for the loop to start it.
+ * - `running`: the task is in an asynchronous decoder, in the application's callback, between two attempts, or in
+ *   `onFailure`.
+ * - `done`: the task's messages may be committed.
+ * - `unfinished`: the task has failed or was interrupted, so the partition's position stays before it.
  */
 export type TaskState = 'waiting' | 'running' | 'done' | 'unfinished';
 
 /**
- * How a task stops running.
+ * Why a task has stopped running.
  *
- * - `done`
- * - `split`: the work has not seen its messages, because they come after one that cannot be decoded, or had to stay back after decoding
- * - `left`: the work has returned, and left messages unmarked
- * - `interrupted`: there must be no further attempt, or the work has thrown after it was told to stop
- * - `failed`: the loop must reject with the task's last error
+ * - `done`: all its messages are processed.
+ * - `split`: some messages were not passed to the callback, because they follow a message that cannot be decoded, or
+ *   because delivery was no longer allowed after decoding.
+ * - `left`: the callback has returned without marking all messages as processed.
+ * - `interrupted`: no further attempt was allowed, or the callback threw after it had been told to stop.
+ * - `failed`: the task has failed for good, and the loop must reject with its last error.
  */
 export type Outcome = 'done' | 'split' | 'left' | 'interrupted' | 'failed';
 
-/** One message or batch, from when it is read until it is done. */
+/** Tracks one message (`forEach`) or one batch (`forEachBatch`) from the time it is read until it is processed. */
 export class Task {
   state: TaskState = 'waiting';
-  /** The messages that are not done, as they were fetched. */
+  /** The task's messages that are not processed yet, in undecoded form. */
   messages: readonly Message[];
-  /** The context of the running call, if that can set marks. */
+  /**
+   * The context object of the `forEachBatch` callback call that is running, or null. Only this context may mark
+   * messages as processed.
+   */
   call: WorkContext | null = null;
-  /** How many of them the running call has marked. */
+  /** How many of the task's messages the running callback has marked as processed. */
   markedCount = 0;
-  /** Whether a call has returned and left messages unmarked. From then on only marks count, whatever `autoMark` says. */
+  /**
+   * True once the callback has returned with only a part of the batch marked as processed. From then on, the remaining
+   * messages must be marked explicitly, even with `autoMark`.
+   */
   needsMarks = false;
-  /** How many calls in a row have returned without a mark that was needed. */
+  /** How many times in a row the callback has returned without marking any message, although it had to. */
   callsWithoutMark = 0;
-  /** Numbers the tasks of a partition. */
+  /** The sequence number of the task within its partition. */
   index: number;
-  /** The bytes of the message's key, with `order: 'key'`. */
+  /** The message key as a latin1 string, if the option `order` is `key`. Otherwise empty. */
   readonly key: string;
-  /** The next task of the partition. */
+  /** The next task in the partition's linked list of tasks. */
   next: Task | null = null;
-  /** Its index among the running tasks. */
+  /** The position of this task in its partition's array of running tasks. */
   slot = 0;
-  /** Date.now() when its partition got the turn, and the number of this call in that turn. */
+  /**
+   * The value of Date.now() when the current series of consecutive calls for this partition began. `callNumber` is the
+   * number of this task within that series.
+   */
   startedMs = 0;
   callNumber = 1;
-  /** What the last attempt threw. */
+  /** The error that the last attempt threw. */
   lastError: unknown;
-  /** Whether the position has left it behind, by a seek or with the loss of the partition. Its result is ignored. */
+  /** True if a seek or the loss of the partition has made the task stale. Its result is then ignored. */
   isVoid = false;
   waitsForRetry = false;
-  /** Set while it waits for its decoders. */
+  /** The asynchronous decoding that the task is waiting for, or null. */
   decoding: Decoding<unknown, unknown> | null = null;
-  /** Whether it may still be retried. */
+  /** False once retries have been cancelled, for example by a rebalance. */
   #mayRetry = true;
   #retryWait: AbortController | null = null;
-  /** Created on demand, because that costs more than everything else that is done for a message. */
+  /**
+   * Controls the `signal` that the callback receives. It is created lazily, because creating an AbortController costs
+   * more than all other work for a message.
+   */
   #gone: AbortController | null = null;
   #draining: AbortController | null = null;
-  /** The position after the last mark. */
+  /** The offset after the last message that was marked as processed. */
   #markedOffset = -1;
 
   constructor(messages: readonly Message[], index: number, key: string) {
@@ -70,7 +86,7 @@ export class Task {
     this.key = key;
   }
 
-  /** Of the first message that is neither done nor marked. */
+  /** The offset of the task's first message that is not yet processed or marked as processed. */
   get offset(): number {
     return this.messages[this.markedCount]?.offset ?? this.#markedOffset;
   }
@@ -87,7 +103,10 @@ export class Task {
     return this.#gone?.signal.aborted === true;
   }
 
-  /** Whether the work has been told to stop. Every abort of a signal that the work knows leads here, so its errors are no failures. */
+  /**
+   * True if the callback has been told to stop, through either its `signal` or its `draining` signal. An error that it
+   * throws afterwards does not count as a failure.
+   */
   get isStopped(): boolean {
     return this.#draining?.signal.aborted === true;
   }
@@ -96,7 +115,7 @@ export class Task {
     return this.#mayRetry;
   }
 
-  /** Becomes the next task of its partition. */
+  /** Reuses this finished task object for the next messages of its partition, which saves an allocation. */
   reuseFor(messages: readonly Message[], index: number): void {
     this.messages = messages;
     this.index = index;
@@ -106,7 +125,9 @@ export class Task {
     this.#gone = this.#draining = null;
   }
 
-  /** Marks the messages up to this offset. Returns false if they were marked before. */
+  /**
+   * Marks the messages up to and including this offset as processed. Returns false if all of them were already marked.
+   */
   mark(offset: number): boolean {
     const before = this.markedCount;
     while ((this.messages[this.markedCount]?.offset ?? Infinity) <= offset) this.markedCount += 1;
@@ -116,7 +137,10 @@ export class Task {
     return true;
   }
 
-  /** Forgets the marked messages, once their call has ended. Returns their number. */
+  /**
+   * Removes the messages that the callback has marked as processed, and returns how many there were. Called after the
+   * callback has ended.
+   */
   dropMarked(): number {
     const count = this.markedCount;
     if (count > 0) this.messages = this.messages.slice(count);
@@ -124,18 +148,24 @@ export class Task {
     return count;
   }
 
-  /** Tells the application that something waits for the end of its call. */
+  /**
+   * Aborts the `draining` signal, which tells the callback that a rebalance or shutdown is waiting for it, or that the
+   * loop is ending.
+   */
   drain(): void {
     (this.#draining ??= new AbortController()).abort();
   }
 
-  /** Tells the application that the partition is gone. */
+  /** Aborts the callback's `signal`, which tells it that this member no longer owns the partition. */
   abort(reason: ConnectorError): void {
     (this.#gone ??= new AbortController()).abort(reason);
     this.drain();
   }
 
-  /** Resolves with false as soon as there must be no further attempt. */
+  /**
+   * Waits `ms` milliseconds, and resolves with true if the task may then be retried. Resolves with false as soon as
+   * retries are cancelled.
+   */
   async waitForRetry(ms: number): Promise<boolean> {
     this.waitsForRetry = true;
     if (this.#mayRetry) await delay(ms, (this.#retryWait ??= new AbortController()).signal);
@@ -149,16 +179,19 @@ export class Task {
   }
 }
 
-/** Removes and returns the first of these tasks whose index is below this one. */
+/** Removes and returns the first task whose index is less than `belowIndex`. */
 export function takeBelow(tasks: Task[], belowIndex: number): Task | undefined {
   if (belowIndex === Infinity) return tasks.shift();
   const at = tasks.findIndex(({ index }) => index < belowIndex);
   return at < 0 ? undefined : tasks.splice(at, 1)[0];
 }
 
-/** What the application sees of a task. Creating one is slow, so later tasks of the partition use it again. */
+/**
+ * The context object that is passed to the application's callback. Creating one is slow, so later tasks of the
+ * partition reuse it.
+ */
 export class TaskContext implements AttemptContext {
-  /** An own property, so that `{ ...context }` keeps the signal. */
+  /** Defines `signal` as an own property of each context, so that `{ ...context }` copies it. */
   static readonly #SIGNAL: PropertyDescriptor = {
     enumerable: true,
     get(this: TaskContext) {

@@ -3,13 +3,19 @@ import type { MonotonicMs } from '../../common/delay';
 import type { Alarm } from '../Alarm';
 import { RETRY_BACKOFF, type Task } from './Task';
 
-/** The first warning comes after this many calls without a mark, and another whenever their number has doubled. */
+/**
+ * A warning is logged when the callback has returned this many times in a row without marking a message, and again
+ * whenever that count has doubled.
+ */
 const WARN_AFTER_CALLS = 4;
 
-/** The batches of one partition whose work has returned before it had marked all messages. */
+/**
+ * Holds the batches of one partition whose callback has returned without marking all messages as processed. They are
+ * delivered again.
+ */
 export class UnmarkedBatches {
   readonly #alarm: Alarm;
-  /** With the time when each may start again. */
+  /** For each waiting task, the time at which it may start again. */
   readonly #dueMs = new Map<Task, MonotonicMs>();
 
   constructor(alarm: Alarm) {
@@ -24,13 +30,16 @@ export class UnmarkedBatches {
     return this.#dueMs.has(task);
   }
 
-  /** After a call without a mark the task has to wait, or the loop would spin. */
+  /**
+   * Queues a task for redelivery. If the callback has marked no message at all, the task waits for a backoff first, so
+   * that the loop does not spin.
+   */
   add(task: Task): void {
     const { callsWithoutMark: calls } = task;
     this.#dueMs.set(task, calls === 0 ? 0 : performance.now() + backoff(calls - 1, RETRY_BACKOFF));
   }
 
-  /** The oldest task that may start again. */
+  /** Removes and returns the oldest task whose backoff has ended. Sets the alarm for tasks that must still wait. */
   take(): Task | undefined {
     const nowMs = performance.now();
     let oldest: Task | undefined;

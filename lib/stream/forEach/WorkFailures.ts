@@ -3,16 +3,21 @@ import type { Logger } from '../../common/logger';
 import { keyOf } from '../../common/partitionNames';
 import type { TaskPlace } from './SlowTasks';
 
-/** An outage can fail thousands of calls per second. Each kind of warning comes at most once in this time. */
+/**
+ * Each kind of warning is logged at most once in this interval, because an outage can make thousands of calls fail per
+ * second.
+ */
 const WARN_EVERY_MS = 10_000;
 
 type Consequence = 'is retried' | 'goes to onFailure';
 
-/** Counts and logs the failures of a connector's work, which retries and `onFailure` would otherwise hide. */
+/**
+ * Counts and logs the errors of a connector's `forEach` callbacks, which retries and `onFailure` would otherwise hide.
+ */
 export class WorkFailures {
   readonly #totals = { failedCalls: 0, retries: 0, failedMessages: 0 };
   readonly #logger: Logger;
-  /** When each warning was last logged, and how often it has been left out since. */
+  /** For each kind of warning, when it was last logged and how often it has been suppressed since. */
   readonly #warnings = new Map<Consequence, { readonly atMs: MonotonicMs; omitted: number }>();
 
   constructor(logger: Logger) {
@@ -27,13 +32,13 @@ export class WorkFailures {
     this.#totals.failedCalls += 1;
   }
 
-  /** Called before the delay of a retry. */
+  /** Counts and logs a retry. Called before the retry's delay begins. */
   retrying(at: TaskPlace, error: unknown): void {
     this.#totals.retries += 1;
     this.#warn('is retried', at, error);
   }
 
-  /** Called before `onFailure` gets this many messages. */
+  /** Counts and logs that `count` messages are about to be passed to `onFailure`. */
   givingUp(at: TaskPlace, error: unknown, count: number): void {
     this.#totals.failedMessages += count;
     this.#warn('goes to onFailure', at, error);

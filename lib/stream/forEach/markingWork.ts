@@ -6,7 +6,10 @@ import { wrongArguments } from '../../common/wrongArguments';
 import type { Call } from './plans';
 import type { Task } from './Task';
 
-/** Gives each call of the work a context of its own, so that a late mark cannot count for another batch. */
+/**
+ * Wraps a `forEachBatch` callback so that each call gets its own context with `markProcessed`. A call of
+ * `markProcessed` that comes after the callback has ended is ignored, so it cannot affect another batch.
+ */
 export function markingWork<K, V>(
   work: BatchWork<K, V, BatchContext & AttemptContext>,
   logger: Logger,
@@ -22,7 +25,8 @@ export function markingWork<K, V>(
   };
 
   return (batch, { attempt }, task, partition, owner) => {
-    const range = rangeOf(batch); // the work may change the batch
+    // Read the offsets now, because the callback may modify the batch.
+    const range = rangeOf(batch);
     const context: CallContext = new CallContext(task, attempt, (message) => {
       if (task.call !== context) {
         warnOfLateMark(keyOf(range));
@@ -39,7 +43,10 @@ export function markingWork<K, V>(
   };
 }
 
-/** Its signals are own properties, so that `{ ...context }` keeps them. An object literal with getters would be much slower. */
+/**
+ * The context object for one call of a `forEachBatch` callback. Its signals are own properties, so that `{ ...context
+ * }` copies them. It is a class, because an object literal with getters would be much slower.
+ */
 class CallContext implements BatchContext, AttemptContext {
   static readonly #SIGNAL: PropertyDescriptor = {
     enumerable: true,

@@ -19,37 +19,46 @@ import type { WorkFailures } from './WorkFailures';
 const DEFAULT_MESSAGES_AHEAD = 1000;
 const DEFAULT_BATCHES_AHEAD = 100;
 
-/** Which tasks may run at the same time. */
+/** The options that decide when tasks may start, and which may run concurrently. */
 export interface Schedule {
   readonly concurrency: number;
   readonly order: 'partition' | 'key' | 'none';
   readonly maxAhead: number;
-  /** Per task. */
+  /** The maximum number of messages in one task. */
   readonly maxMessages: number;
-  /** Whether a task is done if its work returns without a mark. */
+  /** True if a task's messages count as processed when the callback returns without calling `markProcessed`. */
   readonly autoMark: boolean;
   readonly notBefore: ForEachOptions['notBefore'];
 }
 
-/** What a task needs from its loop. */
+/** The part of a `forEach` loop that its tasks use. */
 export interface TaskOwner {
-  /** Whether the lease is valid. */
+  /** True if the lease is valid, which means that this member's group session cannot have expired. */
   readonly isValid: boolean;
   readonly logger: Logger;
   readonly failures: WorkFailures;
   readonly batchTimer: BatchTimer | null;
-  /** Whether the loop is paused or ending. */
+  /** True if no new message may be delivered, because the stream is paused or the loop is ending. */
   readonly holdsBack: boolean;
-  /** Undefined if the work may be called now. Otherwise resolves when the task should ask again. See `EventLoopTurn`. */
+  /**
+   * Returns undefined if the callback may be called now. If the stream must first yield to the event loop, returns a
+   * promise; call this method again after it has resolved.
+   */
   waitForTurn(): Promise<void> | undefined;
-  /** Called for a failed attempt and for a mark. Both show that the application is not stuck. */
+  /**
+   * Records that the application has made progress, as if it had requested a message. Called for each failed attempt
+   * and each `markProcessed`, because both show that the application is not stuck.
+   */
   countAsPoll(): void;
-  /** Called when the task is done. Returns the task that runs in its place, if there is one. Otherwise it must end. */
+  /**
+   * Called when a task has succeeded. Returns the next task to run in its place. If it returns undefined, the caller
+   * must call `taskEnded`.
+   */
   continueAfter(task: Task, work: PartitionWork): Task | undefined;
   taskEnded(task: Task, work: PartitionWork, outcome: Outcome): void;
 }
 
-/** Calls the application's function once. */
+/** Calls the application's callback once. */
 export type Call<Item> = (
   item: Item,
   context: AttemptContext,
@@ -58,26 +67,35 @@ export type Call<Item> = (
   owner: TaskOwner,
 ) => unknown;
 
-/** What a loop does with its items: messages or batches. */
+/** Describes how a `forEach` loop decodes and processes its items. An item is a message or a batch. */
 export interface Plan<Item, Raw> extends Schedule {
-  /** Whether the work runs on this event loop, a batch per call. */
+  /**
+   * True if the callback receives batches and runs on the main thread. Such calls are timed, because they may block the
+   * event loop.
+   */
   readonly deliversBatches: boolean;
-  /** Whether an error of the call concerns only the first unmarked message, and not the rest of the batch. */
+  /**
+   * True if an error applies only to the first unprocessed message of the batch. Otherwise it applies to all
+   * unprocessed messages.
+   */
   readonly failsFirstOnly: boolean;
   readonly call: Call<Item>;
   readonly retries: number;
   readonly retryDelayMs: ForEachOptions['retryDelayMs'];
   readonly onFailure: ForEachOptions<Item, Raw>['onFailure'];
   /**
-   * The item of these messages, up to the first one that cannot be decoded.
+   * Decodes messages into the item for the callback. It stops before the first message that cannot be decoded.
    *
-   * @throws ConnectorError DECODE_FAILED if that is the first one
+   * @throws ConnectorError DECODE_FAILED if the very first message cannot be decoded
    */
   readonly decode: (messages: readonly Message[]) => Item;
-  /** Replaces `decode` if a decoder is awaited. Resolves with undefined if the task's decoding is cancelled. */
+  /**
+   * Used instead of `decode` if a decoder is asynchronous, otherwise null. Resolves with undefined if the decoding is
+   * cancelled.
+   */
   readonly decodeAwaited: ((task: Task, logger: Logger) => Promise<Item | undefined>) | null;
   readonly sizeOf: (item: Item) => number;
-  /** The part of the item from this offset on. */
+  /** Returns the item without the messages before this offset. */
   readonly restOf: (item: Item, offset: number) => Item;
   readonly rawOf: (messages: readonly Message[]) => Raw;
 }
@@ -113,7 +131,8 @@ export function batchPlan<K, V>(
     deliversBatches: true,
     failsFirstOnly: false,
     call,
-    order: options.order === 'none' ? 'none' : 'partition', // a batch has many keys
+    // `order: 'key'` is not possible, because a batch contains many keys.
+    order: options.order === 'none' ? 'none' : 'partition',
     maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
     maxMessages: maxMessagesOf(options, settings),
     autoMark: options.autoMark ?? true,
@@ -125,7 +144,10 @@ export function batchPlan<K, V>(
   };
 }
 
-/** The work gets one message at a time, but the call gets many, so that they can travel to its thread together. */
+/**
+ * Returns the plan for `forEachInThread`. The application's function gets one message at a time, but each task holds
+ * many messages, so that they can be sent to the worker thread together.
+ */
 export function threadPlan(
   call: Call<readonly Message[]>,
   options: ForEachInThreadOptions,

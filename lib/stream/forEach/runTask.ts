@@ -11,12 +11,17 @@ import type { Plan, TaskOwner } from './plans';
 import type { TaskPlace } from './SlowTasks';
 import { RETRY_BACKOFF, TaskContext, type Outcome, type Task } from './Task';
 
-/** How often a task that waits for the lease checks it. */
+/**
+ * How often a task checks whether the lease is valid again, which means that the group session is known to be alive.
+ */
 const LEASE_CHECK_MS = 100;
 
 /**
- * Decodes the messages of a task, calls the application's function, retries it, and then calls `onFailure`. A message
- * that cannot be decoded splits its batch. Retries and `onFailure` start after the last mark. Never rejects.
+ * Runs a task: decodes its messages, calls the application's callback, retries after errors, and finally calls
+ * `onFailure`. After a success it may go on with the partition's next task. Never rejects.
+ *
+ * If a message cannot be decoded, its batch is split before that message. Retries and `onFailure` get only the messages
+ * that have not been marked as processed.
  */
 export async function runTask<Item, Raw>(
   first: Task,
@@ -32,17 +37,18 @@ export async function runTask<Item, Raw>(
   try {
     for (let retries = 0; ;) {
       let item: Item | undefined;
-      /** How many of the task's messages this attempt is about. */
+      /** How many of the task's messages this attempt covers. */
       let size = 1;
       let timed: TimedBatch | undefined;
       try {
-        // For each attempt, because the last one may have changed the item.
+        // Decode again for each attempt, because the previous attempt may have modified the item.
         if (decodeAwaited !== null) {
           item = await decodeAwaited(task, owner.logger);
           if (item !== undefined && !(await untilValid(task, owner))) break;
         }
         if (decodeAwaited !== null || retries > 0) {
-          // Several tasks may have waited. No await may come between the last check and the call, or their times add up.
+          // Yield to the event loop if necessary, because several tasks may resume at once. There must be no await
+          // between the last check and the callback, or their processing times would add up to one long block.
           for (let turn = owner.waitForTurn(); turn !== undefined; turn = owner.waitForTurn()) await turn;
           if ((decodeAwaited !== null && item === undefined) || !mayCall(task, work, owner, retries > 0)) {
             outcome = 'split';
@@ -74,7 +80,8 @@ export async function runTask<Item, Raw>(
         if (item !== undefined && task.markedCount > 0) {
           size -= task.dropMarked();
           item = plan.restOf(item, task.offset);
-          retries = 0; // another message has failed than before
+          // The callback has made progress, so this is the first failure of a different message.
+          retries = 0;
         }
         if (plan.failsFirstOnly) size = 1;
         if (item !== undefined && !task.isStopped && !task.isVoid) failures.callFailed();
@@ -120,7 +127,7 @@ export async function runTask<Item, Raw>(
   owner.taskEnded(task, work, outcome);
 }
 
-/** Null if this attempt was the last. */
+/** Returns the milliseconds to wait before retrying a failed attempt, or null if there is no further retry. */
 function delayAfter(
   attempt: number,
   error: unknown,
@@ -130,14 +137,17 @@ function delayAfter(
   if (retryDelayMs === undefined) return backoff(attempt - 1, RETRY_BACKOFF);
   const ms: unknown = retryDelayMs(error, attempt);
   if (ms === null) return null;
-  // Node would fire a longer timer at once.
+  // Cap the delay, because Node fires a timer of more than MAX_INT milliseconds immediately.
   if (typeof ms === 'number' && !Number.isNaN(ms)) return Math.min(Math.max(ms, 0), MAX_INT);
   throw wrongArguments([
     `retryDelayMs must return a number or null, not ${catchIfPromise(ms) ? 'a promise' : shownValue(ms)}. The work had failed with: ${errorText(error)}`,
   ]);
 }
 
-/** Anything may have happened while the task has waited. A retry continues during a pause, as it always does. */
+/**
+ * Returns true if the callback may still be called after the task has waited, since a seek, pause or rebalance may have
+ * happened meanwhile. A pause stops first attempts, but not retries.
+ */
 function mayCall(task: Task, work: PartitionWork, owner: TaskOwner, isRetry: boolean): boolean {
   work.followSeek();
   if (!owner.isValid || !work.wants(task)) return false;
@@ -166,7 +176,10 @@ function warnOfLateError({ offset, lastError }: Task, { partition }: PartitionWo
   );
 }
 
-/** Like a delivery, each further call needs a valid lease. Resolves with false if there must be none. */
+/**
+ * Waits until the lease is valid, that is, until the group session is known to be alive. Every call of the
+ * application's callbacks requires that. Resolves with false if the task must not be attempted again.
+ */
 async function untilValid(task: Task, owner: TaskOwner): Promise<boolean> {
   while (!owner.isValid) if (!(await task.waitForRetry(LEASE_CHECK_MS))) return false;
   return !task.isVoid;

@@ -1,94 +1,113 @@
 import type { PartitionReader } from './PartitionReader';
 
-/** Stored, it means that there is no position, to all clients and in both stores. */
+/** The offset that means "nothing is committed". All clients interpret it like this, in both Kafka and ZooKeeper. */
 const NO_OFFSET = -1;
 
-/** What the offset store contains for a partition, and which positions it still needs. */
+/** Tracks which offset is committed for a partition, and decides which offsets still need a commit. */
 export class CommitState {
   readonly #reader: PartitionReader;
   #storedOffset: number | null = null;
   #committedOffset: number | null = null;
-  /** Positions whose commit has failed since the last successful one. If only the response was lost, they are stored. */
+  /**
+   * The offsets whose commits have failed since the last successful commit. Any of them may have been stored anyway, if
+   * only the response was lost.
+   */
   readonly #unconfirmed = new Set<number>();
   #isMissing = false;
   #failure: unknown = null;
   #isManual = false;
-  /** The target of a new jump; null if there is none. */
+  /** The offset to which a seek or reset has moved the position, until a commit covers it. Otherwise null. */
   #jumpOffset: number | null = null;
-  /** Delivered offsets that the log has lost in its last truncation, or with its topic. New messages now have them. */
+  /**
+   * The range of already delivered offsets that the log lost when it was last truncated, or when its topic was
+   * recreated. Other messages may have these offsets now. `isStored` is true if the committed offset lies in the lost
+   * part.
+   */
   #truncation: { readonly from: number; readonly to: number; isStored: boolean } | null = null;
 
   constructor(reader: PartitionReader) {
     this.#reader = reader;
   }
 
-  /** What the store contains, as far as this member last wrote or read it; null: nothing. */
+  /** The committed offset, as this member last wrote or read it. Null if no offset is committed. */
   get storedOffset(): number | null {
     return this.#storedOffset;
   }
 
-  /** Whether the store has lost `storedOffset`, so that it must be written again. */
+  /** True if the offset store has lost `storedOffset`, so that it must be written again. */
   get isMissing(): boolean {
     return this.#isMissing;
   }
 
-  /** Positions up to this one need no commit; null after a jump, because the next commit may then go back. */
+  /**
+   * Offsets up to this one need no commit. Null after a seek or reset, because the next commit may then be lower than
+   * the last.
+   */
   get committedOffset(): number | null {
     return this.#committedOffset;
   }
 
-  /** Why the last commit has failed; null if it has not. */
+  /** The error of the last commit. Null if that commit succeeded. */
   get failure(): unknown {
     return this.#failure;
   }
 
-  /** Whether the application has committed a position since this member got the partition. */
+  /** True if the application has committed an offset itself since this member got the partition. */
   get isManual(): boolean {
     return this.#isManual;
   }
 
   /**
-   * Whether the position has jumped, and no commit has stored it or used up its retries for it. That includes a jump to
-   * the stored position, which a pending commit may be about to replace.
+   * True if a seek or reset has moved the position, and no commit has covered the move yet. A commit covers it if it
+   * succeeds, or if it is sent with retries. A seek to the committed offset counts as a move, too, because a commit in
+   * flight may be about to replace that offset.
    */
   get hasNewJump(): boolean {
     return this.#jumpOffset !== null;
   }
 
-  /** Whether the position has jumped (by a reset or seek) and not been stored since. */
+  /** True if a seek or reset has moved the position, and the new position has not been committed yet. */
   get isUnstored(): boolean {
     const { processedOffset } = this.#reader;
     if (processedOffset === null || this.#committedOffset !== null) return false;
-    // A commit moves past a gap, so that is the offset to compare with the stored one.
+    // A commit skips offsets that have no message, so compare the offset after such a gap with the stored offset.
     return this.needs(this.#reader.pastGap(processedOffset));
   }
 
-  /** Whether the application has received more than what is stored, as far as we know. */
+  /**
+   * True if the offset that was delivered to the application differs from the committed offset, or if the result of a
+   * commit is unknown.
+   */
   get isAhead(): boolean {
     return this.#reader.deliveredOffset !== this.#storedOffset || this.#unconfirmed.size > 0;
   }
 
-  /** Whether this position must be stored. */
+  /** Returns true if this offset needs to be committed. */
   needs(nextOffset: number): boolean {
     if (nextOffset === this.#storedOffset && this.#isMissing) return true;
     if (nextOffset === this.#storedOffset && this.#unconfirmed.size === 0) return false;
     return this.#committedOffset === null || nextOffset > this.#committedOffset;
   }
 
-  /** Whether the store can contain this position without another member having written it. */
+  /**
+   * Returns true if finding this offset in the store would not imply a commit by another member: it is the offset that
+   * this member last read or wrote, or tried to write.
+   */
   mayHaveStored(offset: number | null): boolean {
     return offset === this.#storedOffset || (offset !== null && this.#unconfirmed.has(offset));
   }
 
-  /** Whether the offset points into a truncated part of the log. */
+  /** Returns true if the offset points into the part of the log that was truncated. */
   isTruncated(nextOffset: number): boolean {
     return nextOffset > (this.#reader.deliveredOffset ?? 0) && nextOffset <= (this.#truncation?.to ?? -1);
   }
 
   /**
-   * What must replace the stored position, because the log has lost it or has no message there; null if nothing.
+   * Returns the offset that must replace the committed offset, because the log was truncated before it or has no
+   * message there. Returns null if the committed offset is fine.
    *
-   * @param mayChoose - false if only the application may say where a topic that was created again starts
+   * @param mayChoose - false if only the application may decide where a recreated topic starts. An offset in a
+   *   truncated part is then replaced with -1, which means "nothing is committed".
    */
   correctedOffset(mayChoose: boolean): number | null {
     if (this.#truncation?.isStored === true) return mayChoose ? this.#truncation.from : NO_OFFSET;
@@ -104,7 +123,12 @@ export class CommitState {
     this.#isManual ||= isManual;
   }
 
-  /** @param jumps - the reader's, from before the request. A position from before a seek does not limit later ones. */
+  /**
+   * Records a successful commit.
+   *
+   * @param jumps - the value of `reader.jumps` when the commit was requested. If a seek has happened since, the
+   *   committed offset does not keep lower offsets from being committed.
+   */
   stored(nextOffset: number, jumps: number): void {
     this.found(nextOffset === NO_OFFSET ? null : nextOffset);
     if (jumps !== this.#reader.jumps) return;
@@ -113,13 +137,13 @@ export class CommitState {
     if (this.#truncation !== null) this.#truncation.isStored = false;
   }
 
-  /** The commit of this position has not succeeded, though the position may have been stored. */
+  /** Records that the commit of this offset has failed. The offset may have been stored anyway. */
   notStored(nextOffset: number, error: unknown = this.#failure): void {
     this.#unconfirmed.add(nextOffset);
     this.#failure = error;
   }
 
-  /** Sets what the store contains. */
+  /** Records which offset the store contains. Null means none. */
   found(offset: number | null): void {
     this.#storedOffset = offset;
     this.#unconfirmed.clear();
@@ -127,7 +151,7 @@ export class CommitState {
     this.#failure = null;
   }
 
-  /** The store has no offset, although this member knows that it had `storedOffset`. */
+  /** Records that the store has no offset, although this member knows that it once contained `storedOffset`. */
   foundMissing(): void {
     this.#isMissing = this.#storedOffset !== null;
   }
@@ -148,13 +172,16 @@ export class CommitState {
     this.#jumpOffset = nextOffset;
   }
 
-  /** The log has lost the messages from this offset on. */
+  /** Records that the log has lost its messages from this offset on. */
   truncated(from: number): void {
     const isStored = this.#truncation?.isStored === true || (this.#storedOffset ?? 0) > from;
     this.#truncation = { from, to: this.#reader.deliveredOffset ?? from, isStored };
   }
 
-  /** The messages that `before` has delivered were in a cluster that ours has replaced. */
+  /**
+   * Records that the cluster was replaced, so that the offsets delivered earlier no longer exist. `before` is the
+   * partition's commit state from the old cluster.
+   */
   replaces(before: CommitState): void {
     this.#truncation = { from: 0, to: before.#reader.deliveredOffset ?? 0, isStored: false };
   }
@@ -165,13 +192,17 @@ export class CommitState {
 
   topicGone(): void {
     if (this.#reader.deliveredOffset !== null) this.truncated(0);
-    // If a rebalance still finds it in the store, nobody else has written it.
+    // Remember the old offset. If a rebalance still finds it in the store, it must not be mistaken for a commit by
+    // another member.
     if (this.#storedOffset !== null) this.#unconfirmed.add(this.#storedOffset);
     this.#storedOffset = this.#committedOffset = null;
     this.#isMissing = false;
   }
 
-  /** Work from before a seek may still commit its own, earlier position. That does not store the seek. */
+  /**
+   * Clears the pending seek if a commit of `nextOffset` covers it. A lower offset does not: it may come from processing
+   * that began before the seek.
+   */
   #coverJump(nextOffset: number): void {
     if (nextOffset >= (this.#jumpOffset ?? 0)) this.#jumpOffset = null;
   }

@@ -4,16 +4,17 @@ import type { EpochRange } from '../../kafka/records/messageSet';
 import type { LogHistory } from './LogHistory';
 
 /**
- * What leaders have said about the fetch position:
+ * What is known about the validity of the fetch offset.
  *
- * - `valid`: nothing against it.
- * - `doubted`: one has called it out of range. That leader may have been deposed.
- * - `outOfRange`: it was called so again, and `auto.offset.reset` applies.
- * - `reset`: `auto.offset.reset` has set it. If it is out of range before any message, the broker contradicts itself.
+ * - `valid`: no leader has rejected it.
+ * - `doubted`: a leader has reported it as out of range once. That leader may be stale.
+ * - `outOfRange`: it was reported as out of range a second time, so `auto.offset.reset` applies.
+ * - `reset`: `auto.offset.reset` has just chosen it. If it is reported as out of range before any message has been
+ *   fetched, the broker is contradicting itself.
  */
 type FetchStatus = 'valid' | 'doubted' | 'outOfRange' | 'reset';
 
-/** Where and how much a partition is fetched next. */
+/** The offset and the size of a partition's next fetch. */
 export class FetchCursor {
   #offset: number | null = null;
   #history: LogHistory;
@@ -31,17 +32,20 @@ export class FetchCursor {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** The next offset to fetch; null until `auto.offset.reset` has been looked up. */
+  /** The next offset to fetch. Null while the offset for `auto.offset.reset` has yet to be looked up. */
   get offset(): number | null {
     return this.#status === 'outOfRange' ? null : this.#offset;
   }
 
-  /** The offset that is not in the broker's log, until its replacement has been looked up. */
+  /** The offset that the broker has reported as out of range, until a new offset has been looked up. Otherwise null. */
   get outOfRangeOffset(): number | null {
     return this.#status === 'outOfRange' ? this.#offset : null;
   }
 
-  /** The log that the offset belongs to. It differs from the reader's while a reset waits there. */
+  /**
+   * The topic identity and leader epochs of the log that is being fetched. They differ from `reader.history` after an
+   * offset reset, until the loop has reached that reset.
+   */
   get history(): LogHistory {
     return this.#history;
   }
@@ -50,37 +54,45 @@ export class FetchCursor {
     return this.#status;
   }
 
-  /** The epoch of the leader whose log is known to contain that history. */
+  /**
+   * The leader epoch in which the fetch offset was last validated, that is, found not to be affected by log truncation.
+   */
   get validatedEpoch(): number {
     return this.#validatedEpoch;
   }
 
-  /** Increased when fetching restarts or stops. Responses to earlier requests no longer count. */
+  /**
+   * A counter that is incremented whenever fetching restarts or stops. A response is stale if the counter has changed
+   * since its request was sent.
+   */
   get revision(): number {
     return this.#revision;
   }
 
-  /** The number of bytes to request. It grows while a message does not fit. */
+  /** The number of bytes to request for the partition. It grows if the next message does not fit. */
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
 
-  /** A smaller fetch would not contain the next message; 0 unless one was too small. */
+  /** The minimum fetch size that can hold the next message. It is 0 unless the last fetch was too small. */
   get neededBytes(): number {
     return this.#neededBytes;
   }
 
-  /** Whether the fetched data ends with a damaged part. Another fetch would only return it again. */
+  /** True if the fetched data ends with corrupt bytes. Fetching again would only return the same bytes. */
   get endsInDamage(): boolean {
     return this.#endsInDamage;
   }
 
-  /** The offset after the last message of the partition, as of the last fetch. */
+  /** The partition's high watermark as of the last fetch. It is -1 while unknown. */
   get highWatermark(): number {
     return this.#highWatermark;
   }
 
-  /** The end for the lag: with `read_committed` the last stable offset. Also updated while nothing is fetched. */
+  /**
+   * The end offset from which the lag is computed: the last stable offset with `read_committed`, otherwise the high
+   * watermark. It is also updated while the partition is not being fetched.
+   */
   get readableEnd(): number {
     return this.#readableEnd;
   }
@@ -90,7 +102,10 @@ export class FetchCursor {
     this.#readableEnd = readableEnd;
   }
 
-  /** The partition has a new leader, which may have the offset that the last one lacked. */
+  /**
+   * Called when the partition has a new leader. An out-of-range offset gets another chance, because the new leader may
+   * have it.
+   */
   bind(topic: TopicIdentity): void {
     this.#history.bind(topic);
     if (this.#status === 'outOfRange') this.#status = 'doubted';
@@ -101,18 +116,21 @@ export class FetchCursor {
     this.#validatedEpoch = leaderEpoch;
   }
 
-  /** The leader has accepted the offset. */
+  /** Records that the leader has accepted the fetch offset. */
   accepted(): void {
     if (this.#status === 'doubted') this.#status = 'valid';
   }
 
-  /** The leader has called the offset out of range. The first time, it is validated again before that is believed. */
+  /**
+   * Records that the leader has reported the fetch offset as out of range. The first report only causes another
+   * validation of the offset. The second causes an offset reset.
+   */
   refused(): void {
     this.#status = this.#status === 'doubted' ? 'outOfRange' : 'doubted';
     if (this.#status === 'doubted') this.#validatedEpoch = NO_EPOCH;
   }
 
-  /** A fetch has brought not even one complete message. */
+  /** Records that a fetch was too small to hold even one complete message, which needs `neededBytes`. */
   needs(neededBytes: number): void {
     this.#neededBytes = neededBytes;
   }
@@ -121,7 +139,7 @@ export class FetchCursor {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** A fetch has brought everything before this offset. */
+  /** Moves the fetch offset forward after a fetch has returned all messages before `offset`. */
   advance(
     offset: number,
     fetched: { readonly epochs: readonly EpochRange[]; readonly damaged: boolean },
@@ -149,7 +167,12 @@ export class FetchCursor {
     if (isAutoReset) this.#status = 'reset';
   }
 
-  /** @param end - of the log. With the watermark of a longer one, a loop would take a position beyond it for its end. */
+  /**
+   * Makes the responses to fetches in flight stale.
+   *
+   * @param end - the new end offset, if the log has become shorter. The high watermark is lowered to it, because a loop
+   *   with `until` would otherwise take an out-of-range position for a valid one, and end early.
+   */
   stop(end = Infinity): void {
     this.#revision += 1;
     this.#status = 'valid';

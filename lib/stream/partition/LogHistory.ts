@@ -2,18 +2,21 @@ import type { StoredPosition, TopicIdentity } from '../../cluster/TopicIdentity'
 import { NO_EPOCH } from '../../kafka/protocol/leaderEpoch';
 import type { EpochRange } from '../../kafka/records/messageSet';
 
-/** Logs diverge within the last few elections. */
+/**
+ * How many leader epochs are remembered. That is enough, because replicas diverge only within the last few elections.
+ */
 const MAX_RANGES = 64;
 
 /**
- * The log that positions belong to, as far as it has been fetched: its topic, and which leader wrote which offsets
- * (KIP-320). After an unclean election, the same offsets may hold other messages.
+ * Identifies the log that a partition's offsets refer to: which incarnation of the topic it is, and which leader epoch
+ * wrote each range of fetched offsets (KIP-320). This is needed because the same offsets may hold other messages after
+ * an unclean leader election.
  */
 export class LogHistory {
   #topic: TopicIdentity | null;
-  /** Where reading began. Its epoch may have begun anywhere before. */
+  /** The offset and leader epoch at which reading began. The first offset of that epoch is unknown. */
   #start: StoredPosition | null;
-  /** Oldest first. */
+  /** The fetched offset range of each leader epoch, oldest first. */
   #ranges: EpochRange[] = [];
 
   constructor(topic: TopicIdentity | null, start: StoredPosition | null = null) {
@@ -21,7 +24,10 @@ export class LogHistory {
     this.#start = start;
   }
 
-  /** Null after a seek in a topic that is gone, until the next leader is found. */
+  /**
+   * The incarnation of the topic that the offsets belong to. It is null if unknown, as after a seek in a deleted or
+   * recreated topic, until the next leader is found.
+   */
   get topic(): TopicIdentity | null {
     return this.#topic;
   }
@@ -30,20 +36,26 @@ export class LogHistory {
     this.#topic = topic;
   }
 
-  /** The epoch of the message before this position; `NO_EPOCH` if that is unknown. */
+  /** Returns the leader epoch of the message before `nextOffset`, or `NO_EPOCH` if that is unknown. */
   epochBefore(nextOffset: number): number {
     if (nextOffset === this.#start?.nextOffset) return this.#start.leaderEpoch;
     const range = this.#ranges.findLast(({ firstOffset }) => firstOffset < nextOffset);
     return range !== undefined && nextOffset <= range.nextOffset ? range.epoch : NO_EPOCH;
   }
 
-  /** From where on only later leaders than this one have written; Infinity if nothing has been fetched. */
+  /**
+   * Returns the offset at which this leader epoch ends: all fetched messages from there on have later epochs. Returns
+   * Infinity if nothing has been fetched.
+   */
   endOf(epoch: number): number {
     const last = this.#ranges.findLast((range) => range.epoch <= epoch);
     return last?.nextOffset ?? this.#ranges[0]?.firstOffset ?? Infinity;
   }
 
-  /** Adds what a fetch at this offset has returned. It replaces what earlier fetches returned from there on. */
+  /**
+   * Records the leader epochs of the messages that a fetch at `fetchOffset` has returned. They replace any recorded
+   * epochs from that offset on.
+   */
   record(fetchOffset: number, fetched: readonly EpochRange[]): void {
     const ranges = this.#rangesBelow(fetchOffset);
     for (const { epoch, firstOffset, nextOffset } of fetched) {
@@ -58,7 +70,10 @@ export class LogHistory {
     this.#ranges = ranges.slice(-MAX_RANGES);
   }
 
-  /** The part before this position. Its epoch is used if the position lies before everything that was fetched. */
+  /**
+   * Returns a copy of this history that ends at the given position. The position's own leader epoch is used if it lies
+   * before all fetched messages.
+   */
   upTo(position: StoredPosition): LogHistory {
     const ranges = this.#rangesBelow(position.nextOffset);
     const isAtStart = position.nextOffset === this.#start?.nextOffset;
@@ -67,7 +82,7 @@ export class LogHistory {
     return part;
   }
 
-  /** The brokers do not know these epochs. */
+  /** Forgets all recorded leader epochs. Called if the brokers do not know them. */
   forgetEpochs(): void {
     this.#start = null;
     this.#ranges = [];

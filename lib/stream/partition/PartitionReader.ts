@@ -6,80 +6,106 @@ import type { ChunkMemory } from '../memory/PartitionMemory';
 import { LogHistory } from './LogHistory';
 import type { PartitionTopicInfo } from './PartitionTopicInfo';
 
-/** What one fetch has returned. Each message is decoded when a loop takes it. */
+/** The data that one fetch has returned for one partition. Its messages are decoded only when a loop takes them. */
 interface Chunk {
   readonly kind: 'messages';
   readonly cursor: MessageCursor;
   readonly memory: ChunkMemory;
-  /** The position after the chunk. */
+  /** The offset after the last record of the chunk. */
   readonly nextOffset: number;
 }
 
 /**
- * What a loop learns after the messages that were fetched before it. `failure` stops the partition. `unauthorized` does
- * not: fetching continues once the permission is granted.
+ * An offset reset or an error that is queued among the fetched data, so that a loop sees it only after the messages
+ * that were fetched before it. `failure` stops the partition. `unauthorized` does not: fetching continues once the
+ * permission is granted.
  */
 type Notice =
   | { readonly kind: 'reset'; readonly nextOffset: number; readonly history: LogHistory }
   | { readonly kind: 'failure' | 'unauthorized'; readonly error: ConnectorError };
 
 /**
- * Holds what was fetched for a partition, hands it out to the loops, and knows how far the application has got. It
- * outlives the loops, so each one continues where the last has stopped.
+ * Holds the fetched data of a partition, hands its messages to the stream's loop, and tracks how far the application
+ * has got. This state outlives a loop, so the next loop continues where the last one stopped.
  *
- * Delivered: the application has received the message. Processed: it has finished with it.
+ * A message is "delivered" once the application has received it, and "processed" once the application has finished with
+ * it.
  */
 export class PartitionReader {
   readonly #partition: PartitionTopicInfo;
-  /** Messages come from these three in turn: the buffer, the open chunk, and the chunks that wait. */
+  /**
+   * Undecoded messages that have been extracted from fetched data, but not taken by a loop. They are delivered first,
+   * then the rest of `#chunk`, then `#waiting`.
+   */
   #buffer: Message[] = [];
   #chunk: Chunk | null = null;
   #waiting: (Chunk | Notice)[] = [];
-  /** The index of the next message in the buffer, and the bytes from there on. */
+  /** The index of the next message in `#buffer`. `#bufferBytes` is the size of the messages from that index on. */
   #bufferAt = 0;
   #bufferBytes = 0;
   #isDelayed = false;
-  /** The position after everything that has left its chunk. */
+  /** The offset after the last message that has been extracted from the fetched data. */
   #readOffset = 0;
-  /** Earlier messages are in the metrics already. */
+  /**
+   * Messages before this offset have already been counted in the metrics, and are not counted again if they are
+   * redelivered.
+   */
   #countedOffset = 0;
-  /** The size of the message that was read last. */
+  /** The size of the last message that was read. */
   #lastBytes = 0;
   #deliveredOffset: number | null = null;
   #processedOffset: number | null = null;
   #workEndOffset: number | null = null;
   #history = new LogHistory(null);
   #jumps = 0;
-  /** The last offsets without messages that were found: transaction markers, aborted or compacted messages. */
+  /**
+   * The most recently found range of offsets that has no messages to deliver, because of transaction markers, aborted
+   * transactions or compaction.
+   */
   #gap: { readonly from: number; readonly to: number } | null = null;
 
   constructor(partition: PartitionTopicInfo) {
     this.#partition = partition;
   }
 
-  // --- the application's position -------------------------------------------------------------------------------
+  // --- the application's position ----------------------------------------------------------------------------------
 
-  /** Null while the position is unknown. `forEach` keeps it at `processedOffset`, so that no commit includes unfinished work. */
+  /**
+   * The offset after the last delivered message, or null while the position is unknown. `forEach` keeps it equal to
+   * `processedOffset`, so that no commit includes unfinished work.
+   */
   get deliveredOffset(): number | null {
     return this.#deliveredOffset;
   }
 
-  /** This is what automatic commits store. */
+  /**
+   * The offset after the last processed message, or null while the position is unknown. Automatic commits store this
+   * offset.
+   */
   get processedOffset(): number | null {
     return this.#processedOffset;
   }
 
-  /** The position after the last message that the application has received, also in the work of `forEachBatch`. */
+  /**
+   * The offset after the last message that the application has received. Unlike `deliveredOffset`, it includes batches
+   * that `forEachBatch` is still processing.
+   */
   get receivedOffset(): number | null {
     return this.#workEndOffset ?? this.#deliveredOffset;
   }
 
-  /** The log that these positions belong to. Commits take their epoch and topic from it. */
+  /**
+   * The topic identity and leader epochs of the log that the delivered and processed offsets refer to. Commits take
+   * their leader epoch and topic from it.
+   */
   get history(): LogHistory {
     return this.#history;
   }
 
-  /** How often the position has been set. Messages that were taken before the last time no longer count. */
+  /**
+   * Counts how often the position has been set, for example by a seek or an offset reset. A message is stale if this
+   * count has changed since the message was taken.
+   */
   get jumps(): number {
     return this.#jumps;
   }
@@ -88,23 +114,32 @@ export class PartitionReader {
     this.#deliveredOffset = nextOffset;
   }
 
-  /** Everything before this position is done. Default: everything that was delivered. */
+  /** Marks all messages before `nextOffset` as processed. By default, marks all delivered messages. */
   markProcessed(nextOffset = this.#deliveredOffset): void {
     if (nextOffset !== null && this.#processedOffset !== null && nextOffset > this.#processedOffset)
       this.#deliveredOffset = this.#processedOffset = nextOffset;
   }
 
-  /** The work of `forEachBatch` gets a batch that ends here; null: its batches no longer count. */
+  /**
+   * Records that a `forEachBatch` callback has received the messages before `nextOffset`. Null clears the record, when
+   * those batches are discarded.
+   */
   markWorkEnd(nextOffset: number | null): void {
     this.#workEndOffset = nextOffset === null ? null : Math.max(nextOffset, this.#workEndOffset ?? 0);
   }
 
-  /** Moves the position up to the next message. All earlier ones must be done. */
+  /**
+   * Advances the processed offset over offsets that have no message, up to the next message. All earlier messages must
+   * have been processed.
+   */
   passGap(): void {
     this.markProcessed(this.#buffer[this.#bufferAt]?.offset ?? this.#readOffset);
   }
 
-  /** The furthest known position with the same next message. Committed, it leaves no lag after the last one (KIP-1094). */
+  /**
+   * If `nextOffset` lies in a known range of offsets without messages, returns the end of that range, otherwise
+   * `nextOffset`. Committing the result leaves no lag after the last message (KIP-1094).
+   */
   pastGap(nextOffset: number): number {
     const gap = this.#gap;
     return gap !== null && nextOffset >= gap.from ? Math.max(nextOffset, gap.to) : nextOffset;
@@ -118,9 +153,9 @@ export class PartitionReader {
     this.#workEndOffset = this.#gap = null;
   }
 
-  // --- what was fetched -----------------------------------------------------------------------------------------
+  // --- the fetched data --------------------------------------------------------------------------------------------
 
-  /** The chunks that are not open yet. A notice counts as one. */
+  /** The number of fetched chunks that no loop has started to read. A queued reset or error counts as a chunk. */
   get waitingChunks(): number {
     return this.#waiting.length;
   }
@@ -136,18 +171,23 @@ export class PartitionReader {
     return this.#waiting.length + (this.#chunk === null ? 0 : 1);
   }
 
-  /** The messages that have left their chunks, and that no loop has taken yet. */
+  /** Describes the messages that have been extracted from the fetched data, but not yet taken by a loop. */
   get buffered(): { readonly first: Message | undefined; readonly count: number; readonly bytes: number } {
     const at = this.#bufferAt;
     return { first: this.#buffer[at], count: this.#buffer.length - at, bytes: this.#bufferBytes };
   }
 
-  /** Whether the next message was not due when a loop last looked (`notBefore`). */
+  /**
+   * True if the next message was not yet due (`notBefore`) when a loop last checked it. The queue reads this flag to
+   * stop fetching the partition; the due time itself is in the loop's `DueTimes`.
+   */
   get isDelayed(): boolean {
     return this.#isDelayed;
   }
 
-  /** Whether a loop would find nothing to do. */
+  /**
+   * True if a loop has nothing to do here: there is no fetched data, and no offsets without messages are left to skip.
+   */
   get isEmpty(): boolean {
     return (
       this.chunkCount === 0 && this.#buffer.length === 0 && this.#readOffset <= (this.#processedOffset ?? 0)
@@ -164,7 +204,10 @@ export class PartitionReader {
     this.#partition.queue.added(this.#partition);
   }
 
-  /** Opens the next chunk, if the last one has ended and no notice comes first. */
+  /**
+   * Starts to read the next fetched chunk. Returns false if the current chunk is unfinished, or if the next item is not
+   * a chunk that the loop may read.
+   */
   open(): boolean {
     if (!this.canOpen) return false;
     this.#chunk = this.#waiting.shift() as Chunk;
@@ -172,7 +215,10 @@ export class PartitionReader {
     return true;
   }
 
-  /** The next message. Undefined at the end of the open chunk or of the loop, and before an error, which becomes a notice. */
+  /**
+   * Returns the next message, decoded. Returns undefined at the end of the current chunk, at the loop's end offset, or
+   * if an error occurs. Such an error is queued for `takeNotice`.
+   */
   read<K, V>(decoder: MessageDecoder<K, V>): Message<K, V> | undefined {
     const jumps = this.#jumps;
     let offset = 0;
@@ -189,16 +235,17 @@ export class PartitionReader {
       this.#count(offset, cursor.sizeBytes);
       return decoder.read(this.#partition, cursor);
     } catch (error) {
-      // The decoder may have called seek.
+      // Ignore the error if the decoder has called seek, because the message is then stale.
       if (jumps === this.#jumps) this.failAt(offset, error as ConnectorError);
       return undefined;
     }
   }
 
   /**
-   * As many of the next messages as `read` returns, until one of the limits is reached.
+   * Reads messages until `read` has no more or a limit is reached. Returns undefined if there is no message.
    *
-   * @param isDue - only with a raw decoder. The first message that it refuses comes next.
+   * @param isDue - stops the reading at the first message for which it returns false. That message is put back, so
+   *   `decoder` must be one that leaves messages undecoded.
    */
   take<K, V>(
     decoder: MessageDecoder<K, V>,
@@ -220,13 +267,13 @@ export class PartitionReader {
       if (message === undefined || (isDue !== undefined && !this.#admits(message as Message, isDue))) break;
       messages.push(message);
     }
-    // `isDue` may have called seek.
+    // Discard the messages if `isDue` has called seek.
     return isDue === undefined || jumps === this.#jumps ? messages : undefined;
   }
 
   /**
-   * Collects a batch in the buffer, from as many chunks as it takes, so that the partition is fetched on. Returns whether a
-   * later chunk could add more.
+   * Moves messages from the fetched chunks into the buffer until a limit is reached. That frees the chunks, so the
+   * partition is fetched further while a batch fills up. Returns true if another fetch could add more messages.
    */
   fill(decoder: MessageDecoder<unknown, unknown>, maxMessages: number, maxBytes: number): boolean {
     while (this.#buffer.length - this.#bufferAt < maxMessages && this.#bufferBytes < maxBytes) {
@@ -237,12 +284,15 @@ export class PartitionReader {
     return false;
   }
 
-  /** Takes back messages that a loop has taken undecoded, and not finished. They come next. */
+  /** Puts back undecoded messages that a loop has taken but not finished. They are delivered next. */
   unread(messages: readonly Message[]): void {
     this.#setBuffer([...messages, ...this.#buffer.slice(this.#bufferAt)]);
   }
 
-  /** The message at this offset, which was taken last or with the last ones, cannot be decoded. */
+  /**
+   * Records that the recently taken message at this offset cannot be decoded. Discards all later messages, and queues
+   * the error.
+   */
   failAt(offset: number, error: ConnectorError): void {
     this.#setBuffer([]);
     this.#readOffset = offset;
@@ -250,10 +300,10 @@ export class PartitionReader {
   }
 
   /**
-   * The notice that follows the last message.
+   * Removes and returns the next queued reset or error, if no messages come before it.
    *
-   * @param isHeld - whether the loop must not read on. It still learns of a missing permission, without which the end of
-   *   the partition cannot be looked up.
+   * @param isHeld - true if delivery is paused. Only a missing permission is returned then, because the loop may be
+   *   waiting for an end offset that cannot be looked up without the permission.
    */
   takeNotice(isHeld: boolean): Notice | undefined {
     const waiting = this.#waiting;
@@ -264,18 +314,22 @@ export class PartitionReader {
     return notice;
   }
 
-  /** Drops everything after the last delivered message. */
+  /** Discards all fetched data after the last delivered message. */
   discard(): void {
     this.#setBuffer([]);
     this.#readOffset = this.#deliveredOffset ?? 0;
     this.#dropChunks([]);
   }
 
-  /** Moves the cursor of the open chunk to its next message; null if the loop gets none. */
+  /**
+   * Moves the current chunk's cursor to the next message, and returns the cursor. Returns null if the chunk has no
+   * further message for this loop.
+   */
   #advance(decoder: MessageDecoder<unknown, unknown>): MessageCursor | null {
     const chunk = this.#chunk;
     if (chunk === null) return null;
-    // A finished chunk is closed even beyond the end: the log may have become shorter, and its error waits behind the chunk.
+    // Stop at the loop's end offset, unless the chunk is finished and only needs closing. The log may have become
+    // shorter, and the resulting error is queued behind the chunk.
     if (this.#partition.isBeyondEnd(this.#readOffset) && this.#readOffset < chunk.nextOffset) return null;
     const { cursor } = chunk;
     try {
@@ -342,7 +396,7 @@ export class PartitionReader {
     return null;
   }
 
-  /** There is no message between the last one and this offset. */
+  /** Records that there is no message between the last message that was read and the offset `to`. */
   #foundGap(to: number): void {
     const from = this.#readOffset;
     if (to <= from) return;
@@ -358,7 +412,7 @@ export class PartitionReader {
   }
 }
 
-/** Of the key and the value. */
+/** Returns the size of a message's key and value together. */
 export function bytesOf({ key, value }: Message): number {
   return (key?.length ?? 0) + (value?.length ?? 0);
 }

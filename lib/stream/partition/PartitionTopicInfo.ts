@@ -11,27 +11,35 @@ import { LogHistory } from './LogHistory';
 import { PartitionReader } from './PartitionReader';
 import { NO_EVIDENCE, type StartEvidence } from './startOf';
 
-/** Values of `endOffset`: no loop reads to the end, or the end is being looked up. */
+/**
+ * Special values of `endOffset`. `NO_END`: the loop has no `until` option. `END_UNKNOWN`: the end offset is still being
+ * looked up.
+ */
 export const NO_END = Number.POSITIVE_INFINITY;
 export const END_UNKNOWN = -1;
 
 /**
- * - `claimed`: this member owns it, so the application can seek and commit. Nothing is fetched yet.
- * - `awaitingListener`: a fetcher finds its position, but the rebalance listener may still seek.
- * - `listenerFailed`: the position may be wrong, so it waits for the next rebalance.
+ * The states of a partition.
+ *
+ * - `claimed`: this member owns the partition, so the application can seek and commit. Nothing is fetched yet.
+ * - `awaitingListener`: a fetcher looks up the start position, but the rebalance listener is still running and may
+ *   seek.
+ * - `listenerFailed`: the rebalance listener has failed. The position may be wrong, so the partition waits for the next
+ *   rebalance.
  * - `reading`: the only state in which messages are fetched and delivered.
- * - `draining`: a rebalance or shutdown waits for its messages in progress.
+ * - `draining`: a rebalance or shutdown waits for the application to finish its current messages.
  * - `stopped`: that wait is over. The last commit follows.
  * - `releasing`: the application can no longer seek or commit. Commits that were requested earlier are still sent.
- * - `lost`: others may own it, so nothing is committed. The next rebalance waits for its messages in progress.
- * - `released`: only its positions are left, in case this member gets it back.
+ * - `lost`: another member may own the partition, so nothing is committed. The next rebalance waits for the application
+ *   to finish its current messages.
+ * - `released`: the partition is given up. Its offsets are remembered in case this member gets it back.
  */
 export type PartitionState = (typeof OWNED)[number] | 'releasing' | 'lost' | 'released';
 
 const RUNNING = ['awaitingListener', 'listenerFailed', 'reading'] as const;
 const OWNED = ['claimed', ...RUNNING, 'draining', 'stopped'] as const;
 
-/** The states from which each state can be entered. */
+/** The legal state transitions: for each state, the states from which it can be entered. */
 const ENTERED_FROM: Readonly<Record<PartitionState, readonly PartitionState[]>> = {
   claimed: ['released'],
   awaitingListener: ['claimed', 'stopped'],
@@ -45,32 +53,35 @@ const ENTERED_FROM: Readonly<Record<PartitionState, readonly PartitionState[]>> 
 };
 
 /**
- * The states in which a request to enter each state is expected, but has no effect. A request that is in neither table
- * is a bug.
+ * The illegal transitions that are expected and silently ignored: for each requested state, the current states in which
+ * the request has no effect. Any other illegal transition is a bug.
  */
 const IGNORED_IN: Readonly<Partial<Record<PartitionState, readonly PartitionState[]>>> = {
-  // A new partition is already in this state when its first claim is recorded.
+  // `claim` is also called for a newly created partition, whose initial state is already `claimed`.
   claimed: ['claimed'],
   // A shutdown or rebalance stops every partition that the member remembers. That includes partitions that an earlier
   // attempt has stopped, and partitions that the member has lost or given up.
   draining: ['draining', 'stopped', 'releasing', 'lost', 'released'],
-  // The same partitions are reported as stopped afterwards. A partition can also be lost and released while it drains.
+  // After the wait for messages in progress, every partition that was asked to drain is asked to enter `stopped`. That
+  // includes partitions that were stopped or given up earlier, or during the wait.
   stopped: ['stopped', 'releasing', 'released'],
 };
 
 /**
- * A partition of this member (Scala's PartitionTopicInfo). It has three parts: the fetchers move `fetch`, the loops move
- * `reader`, and `OffsetCommits` moves `commits`. Everything that concerns more than one of them is in this class.
+ * The state of one partition that this member owns or has owned (Scala's PartitionTopicInfo). It has three parts: the
+ * fetchers update `fetch`, the loops update `reader`, and `OffsetCommits` updates `commits`. Operations that affect
+ * more than one part are methods of this class.
  *
- * stored <= processed <= delivered <= fetched, except after `seek`, resets, and commits of explicit offsets.
+ * The offsets satisfy stored <= processed <= delivered <= fetched, except after a seek, an offset reset, or a commit of
+ * explicit offsets.
  */
 export class PartitionTopicInfo implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
-  /** The consumer thread that receives the messages, and the queue of its stream. */
+  /** The id of the consumer thread whose stream receives the partition's messages. */
   readonly threadId: string;
   readonly queue: BlockingQueue;
-  /** Its part of `queued.max.bytes`. */
+  /** Tracks the partition's share of `queued.max.bytes`. */
   readonly memory: PartitionMemory;
   readonly fetch: FetchCursor;
   readonly reader: PartitionReader = new PartitionReader(this);
@@ -78,7 +89,7 @@ export class PartitionTopicInfo implements TopicPartition {
 
   #state: PartitionState = 'claimed';
   #claims = 0;
-  /** The call of the rebalance listener that it waits for. */
+  /** The result of the rebalance listener call that the partition is waiting for. */
   #listener: Promise<boolean> | undefined;
   #isPaused = false;
   #isHeld = false;
@@ -86,9 +97,15 @@ export class PartitionTopicInfo implements TopicPartition {
   #failure: ConnectorError | null = null;
   #hasThrown = false;
   #endOffset = NO_END;
-  /** The target of a reset to an earlier offset that waits in the reader; null if there is none. */
+  /**
+   * The target of a pending rewind: an offset reset to an earlier offset, which the loop has not reached yet. Null if
+   * there is none.
+   */
   #rewindTo: number | null = null;
-  /** The position that `auto.offset.reset` has set, because none was stored. Null after any other jump. */
+  /**
+   * The offset that `auto.offset.reset` has chosen because no offset was committed. Null if the position was set in any
+   * other way.
+   */
   #lookedUpOffset: number | null = null;
 
   constructor(at: TopicPartition & { readonly threadId: string }, queue: BlockingQueue, fetchBytes: number) {
@@ -100,7 +117,7 @@ export class PartitionTopicInfo implements TopicPartition {
     this.fetch = new FetchCursor(this.reader.history, fetchBytes);
   }
 
-  // --- the state ------------------------------------------------------------------------------------------------
+  // --- the state ---------------------------------------------------------------------------------------------------
 
   get state(): PartitionState {
     return this.#state;
@@ -110,22 +127,25 @@ export class PartitionTopicInfo implements TopicPartition {
     return this.#isIn(OWNED);
   }
 
-  /** Whether the fetchers have it. */
+  /** True if the partition has been handed to the fetchers, and has not been stopped since. */
   get isRunning(): boolean {
     return this.#isIn(RUNNING);
   }
 
-  /** Whether a rebalance must wait for its messages in progress. */
+  /** True if a rebalance must wait for the application to finish its current messages of this partition. */
   get isDraining(): boolean {
     return this.#state === 'draining' || this.#state === 'lost';
   }
 
-  /** How often it has been claimed. A commit is valid only within the claim that has requested it. */
+  /**
+   * How many times this member has acquired the partition. A pending commit is dropped if this count has changed since
+   * the commit was requested.
+   */
   get claims(): number {
     return this.#claims;
   }
 
-  /** Decides where it starts if it has no position. */
+  /** What is known about the age of the partition. It decides where reading starts if no offset is committed. */
   get evidence(): StartEvidence {
     return this.#evidence;
   }
@@ -144,7 +164,7 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#state = next;
     if (this.isDraining) this.reader.discard();
     else if (!this.isRunning) {
-      // The position is final only after the drain.
+      // Do this only now, because the position can still change while the application finishes its current messages.
       this.#applyRewind();
       this.#fetchAgain();
     }
@@ -157,7 +177,12 @@ export class PartitionTopicInfo implements TopicPartition {
     this.enter('claimed');
   }
 
-  /** @param listener - a rebalance listener that is still running. Resolves with whether it has succeeded. */
+  /**
+   * Starts to read the partition.
+   *
+   * @param listener - the result of a rebalance listener that is still running: true if it succeeds. Reading starts
+   *   only after a success.
+   */
   start(listener?: Promise<boolean>): void {
     this.#listener = listener;
     this.enter(listener === undefined ? 'reading' : 'awaitingListener');
@@ -167,13 +192,16 @@ export class PartitionTopicInfo implements TopicPartition {
     });
   }
 
-  // --- what keeps it from being read ----------------------------------------------------------------------------
+  // --- pauses, limits and failures ---------------------------------------------------------------------------------
 
   get isPaused(): boolean {
     return this.#isPaused;
   }
 
-  /** Whether new work waits, because the stored offset is being renewed. Fetching goes on. */
+  /**
+   * True while delivery is suspended because the committed offset is being written again to keep it from expiring.
+   * Fetching continues.
+   */
   get isHeld(): boolean {
     return this.#isHeld;
   }
@@ -187,38 +215,45 @@ export class PartitionTopicInfo implements TopicPartition {
     return this.isFetchPaused || this.#isHeld || (end !== NO_END && (end === END_UNKNOWN || this.isAtEnd));
   }
 
-  /** Whether more of it may be fetched now. */
+  /** True if both the memory budget and the stream's queue have room for another fetch of this partition. */
   get hasSpace(): boolean {
     return !this.memory.isFull && this.queue.accepts(this);
   }
 
-  /** Why nothing is fetched; null while it is read. Cleared by `seek` or the next claim. */
+  /**
+   * The error that has stopped the fetching of this partition, or null. A seek or a new assignment of the partition
+   * clears it.
+   */
   get failure(): ConnectorError | null {
     return this.#failure;
   }
 
-  /** Whether a loop has received that failure. */
+  /** True if a loop has already thrown the partition's `failure` to the application. */
   get hasThrown(): boolean {
     return this.#hasThrown;
   }
 
-  /** Where the current loop stops (`until: 'end'`). */
+  /** The offset at which the current loop stops because of its `until` option, or `NO_END` or `END_UNKNOWN`. */
   get endOffset(): number {
     return this.#endOffset;
   }
 
-  /** Whether the current loop has read all that it wants. */
+  /** True if the current loop has an `until` option, and has read this partition up to its end offset. */
   get isAtEnd(): boolean {
     const position = this.reader.deliveredOffset;
     if (this.#state !== 'reading' || this.#endOffset === END_UNKNOWN) return false;
     if (position === null || !this.isBeyondEnd(position)) return false;
-    // A position beyond the end may be out of range, and about to be reset. Only a fetch can tell.
+    // A position beyond the end offset may be out of range and about to be reset. It counts only once a fetch has shown
+    // that it is valid.
     return (
       position === this.#endOffset || position <= this.highWatermark || position < (this.fetch.offset ?? 0)
     );
   }
 
-  /** Whether the current loop leaves this offset to the next one. The end applies only after a waiting rewind. */
+  /**
+   * Returns true if this offset is at or after the end offset of the current loop. Always false while an offset reset
+   * to an earlier offset is pending.
+   */
   isBeyondEnd(offset: number): boolean {
     return offset >= this.#endOffset && this.#rewindTo === null;
   }
@@ -230,7 +265,8 @@ export class PartitionTopicInfo implements TopicPartition {
 
   setHeld(isHeld: boolean): void {
     this.#isHeld = isHeld;
-    // Most held partitions are idle, and thousands of them should not wake the fetchers in every interval.
+    // Notify the queue only if there is something to deliver. Most held partitions are idle, and thousands of them
+    // should not wake the fetchers at every offset renewal.
     if (!this.reader.isEmpty) this.queue.changed(this);
   }
 
@@ -239,26 +275,32 @@ export class PartitionTopicInfo implements TopicPartition {
     this.queue.changed(this);
   }
 
-  /** Nothing more is fetched until a seek. A loop receives the error after the fetched messages. */
+  /**
+   * Stops fetching the partition until the next seek. The loop throws the error after it has delivered the messages
+   * that are already fetched.
+   */
   fail(error: ConnectorError): void {
     this.#setFailure(error);
     this.fetch.stop(error.code === 'OFFSET_OUT_OF_RANGE' ? (error.context.nextOffset ?? Infinity) : Infinity);
     this.reader.add({ kind: 'failure', error });
   }
 
-  // --- the position ---------------------------------------------------------------------------------------------
+  // --- the position ------------------------------------------------------------------------------------------------
 
   get highWatermark(): number {
     return this.fetch.highWatermark;
   }
 
-  /** The epoch of the fetch position. A leader with an older one has been deposed. */
+  /** The leader epoch of the message before the fetch offset, or `NO_EPOCH`. A leader with a lower epoch is stale. */
   get knownEpoch(): number {
     const { offset, history } = this.fetch;
     return offset === null || history.topic?.isGone === true ? NO_EPOCH : history.epochBefore(offset);
   }
 
-  /** Starts at the stored position. If that could not be read, the partition waits. */
+  /**
+   * Sets the position to the committed offset. Null means that none is committed. An error means that the offset could
+   * not be read, and the partition is not fetched for now.
+   */
   startAt(stored: StoredPosition | null | ConnectorError): void {
     this.#setFailure(ConnectorError.is(stored) ? stored : null);
     if (ConnectorError.is(stored)) return;
@@ -268,7 +310,10 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#fetchAgain();
   }
 
-  /** Continues after the last message that `before` has processed, or at a later position that was committed explicitly. */
+  /**
+   * Takes over the position from `before`, the object that represented this partition before a rebalance. Reading
+   * continues after its last processed message, or at its committed offset if that is higher.
+   */
   continueFrom(before: PartitionTopicInfo): void {
     const { processedOffset: next, history } = before.reader;
     this.commits.continueFrom(before.commits);
@@ -277,14 +322,17 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#fetchAgain();
   }
 
-  /** Called at a claim and for each new leader, with the current topic. If that has replaced another one, the positions are forgotten. */
+  /**
+   * Sets which incarnation of the topic is being read. If the topic was recreated, the old offsets are forgotten.
+   * Called when the partition is assigned, and whenever it gets a new leader.
+   */
   bind(topic: TopicIdentity): void {
     this.forgetIfGone();
     this.reader.history.bind(topic);
     this.fetch.bind(topic);
   }
 
-  /** Forgets all positions and everything that is fetched or in progress, if they belong to a topic that is gone. */
+  /** If the topic was deleted or recreated, forgets all offsets, the fetched data, and the messages in progress. */
   forgetIfGone(): void {
     const { topic } = this.reader.history;
     if (topic?.isGone !== true) return;
@@ -295,7 +343,10 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#fetchAgain();
   }
 
-  /** Earlier fetches and deliveries no longer count. If the topic was created again, the offset is one of the new topic. */
+  /**
+   * Moves the position, and discards what was fetched or delivered before. If the topic was recreated, `nextOffset`
+   * refers to the new topic.
+   */
   seek(nextOffset: number): void {
     const { topic } = this.reader.history;
     this.#setFailure(null);
@@ -305,14 +356,20 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#fetchAgain();
   }
 
-  /** Whether a commit of this position must replace one that `auto.offset.reset` has chosen, or is about to. */
+  /**
+   * Returns true if a commit of `nextOffset` must also move the position, in place of an offset that
+   * `auto.offset.reset` has chosen or is about to choose.
+   */
   overridesAutoReset(nextOffset: number): boolean {
     const position = this.reader.deliveredOffset;
     if (position === null) return this.#failure === null || this.#failure.code === 'OFFSET_MISSING';
     return position === this.#lookedUpOffset && nextOffset < position;
   }
 
-  /** Continues fetching at another offset: there was none yet, it is out of range, or the log was truncated before it. */
+  /**
+   * Continues fetching at the offset `to`. Called if the partition has no offset yet, if its offset is out of range, or
+   * if the log was truncated.
+   */
   reset(to: number, history: LogHistory): void {
     const { fetch, reader } = this;
     const from = fetch.offset ?? fetch.outOfRangeOffset;
@@ -323,7 +380,8 @@ export class PartitionTopicInfo implements TopicPartition {
       reader.add({ kind: 'reset', nextOffset: to, history });
       return;
     }
-    // No message is left to process. The position moves at once, so that a rebalance before the next one keeps it.
+    // All fetched messages are processed, so move the position now. The new position then survives a rebalance that
+    // comes before the next message.
     this.#jump(to, history);
     if (from === null) this.#lookedUpOffset = to;
     reader.discard();
@@ -331,8 +389,9 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Called by a loop when all messages that it has taken are done. Only then may the position pass offsets without
-   * messages, or follow a reset: earlier, it would skip unfinished messages.
+   * Advances the position over offsets without messages, applies queued offset resets, and throws queued errors. A loop
+   * calls this only when all messages that it has taken are processed, because the position would otherwise skip
+   * unfinished messages.
    *
    * @throws ConnectorError if the partition cannot be read
    */
@@ -372,7 +431,10 @@ export class PartitionTopicInfo implements TopicPartition {
     this.reader.moveTo(nextOffset, history);
   }
 
-  /** Follows a rewind that no loop has reached, because the next owner may not find it again. */
+  /**
+   * Applies a pending reset to an earlier offset that no loop has reached yet. This must happen before the last commit,
+   * because the next owner may not be able to detect the truncation.
+   */
   #applyRewind(): void {
     const { deliveredOffset, processedOffset } = this.reader;
     const to = this.#rewindTo;
@@ -380,7 +442,7 @@ export class PartitionTopicInfo implements TopicPartition {
       this.#jump(Math.min(to, processedOffset ?? to), this.fetch.history);
   }
 
-  /** Discards what was fetched, and continues after the last delivered message. */
+  /** Discards the fetched data, and restarts fetching after the last delivered message. */
   #fetchAgain(): void {
     this.#rewindTo = null;
     this.reader.discard();
@@ -389,7 +451,7 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 }
 
-/** Selects some partitions of a stream. */
+/** A predicate that selects some partitions of a stream. */
 export type Selection = (partition: PartitionTopicInfo) => boolean;
 
 export const ALL: Selection = () => true;

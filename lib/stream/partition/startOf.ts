@@ -1,24 +1,38 @@
-/** What a member knows about the age of a partition that has no stored offset. */
+/** What a member knows about the age of a partition that has no committed offset. */
 export interface StartEvidence {
-  /** Whether it is newer than the group's first reading of its topic, or the group's commits suggest that. */
+  /**
+   * True if the partition was created after the group began to read its topic, or if the group's commits suggest so.
+   */
   readonly isAdded: boolean;
-  /** If only a failed look-up has made it count as added: asks again, once it has a leader. */
+  /**
+   * Present if `isAdded` is true only because a look-up has failed. Repeats the look-up, and resolves with true if the
+   * partition is old after all. Called once the partition has a leader.
+   */
   readonly provesOld?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
-  /** When that first reading was, in ms since 1970, if only the timestamps of its messages can tell its age. */
+  /**
+   * When the group began to read the topic, in milliseconds since 1970. Present only if the partition's age has to be
+   * inferred from the timestamps of its messages.
+   */
   readonly readSinceMs?: number;
-  /** The end of its log at the claim, if it had to wait for its offset. The wait must not make it skip more. */
+  /**
+   * The partition's end offset when this member got it. Present if the committed offset could not be read at that time.
+   * Reading starts no later than here, so that the delay does not cause more messages to be skipped.
+   */
   readonly endAtClaim?: number | undefined;
-  /** Whether the group is known to have stored any offset. */
+  /** True if the group is known to have committed an offset for any partition. */
   readonly hasCommitted: boolean;
 }
 
 export const NO_EVIDENCE: StartEvidence = { isAdded: false, hasCommitted: false };
 
-/** What the partition's leader adds to that. */
+/** What the partition's leader has reported about its log. */
 interface LogEvidence {
   readonly isOutOfRange: boolean;
   readonly isRecreated: boolean;
-  /** Whether a message is older than `readSinceMs`; undefined without that time. */
+  /**
+   * True if the partition has a message from before the group began to read the topic (`readSinceMs`). Undefined if
+   * that time is unknown.
+   */
   readonly hasOlderMessages?: boolean | 'no timestamps' | undefined;
 }
 
@@ -30,8 +44,9 @@ export type Start =
   | { readonly at: 'auto.offset.reset'; readonly reason: 'out of range' | 'old partition' | 'new group' };
 
 /**
- * Where a partition without a valid position starts, in every kind of member. `auto.offset.reset` may skip messages, so it
- * applies only to a partition that is older than the group's reading of its topic, or whose position the log has lost.
+ * Decides where a partition without a valid offset starts, for all kinds of groups. `auto.offset.reset` may skip
+ * messages, so it applies only if the offset is out of range, or if the partition existed before the group began to
+ * read its topic. Newer partitions start at their first message.
  */
 export function startOf(evidence: StartEvidence & LogEvidence): Start {
   const { isOutOfRange, isRecreated, isAdded, hasOlderMessages, hasCommitted } = evidence;

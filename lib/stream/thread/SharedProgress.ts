@@ -2,8 +2,9 @@ const STARTED = 0;
 const FINISHED = 1;
 
 /**
- * What both threads must know in the middle of a batch. It is in shared memory, because a thread that computes receives
- * no messages. The main thread writes the permission, and the worker thread the counts.
+ * The state that the main thread and the worker thread share while a batch runs. It is in shared memory, because a busy
+ * thread cannot receive posted messages. The main thread writes the time until which messages may start, and the worker
+ * thread writes how many have started and finished.
  */
 export class SharedProgress {
   readonly memory: SharedArrayBuffer;
@@ -16,27 +17,32 @@ export class SharedProgress {
     this.#counts = new Int32Array(memory, 8, 2);
   }
 
-  /** Whether the next message may start. */
+  /** True if the worker thread may start the next message. */
   get isPermitted(): boolean {
     return Date.now() < Atomics.load(this.#permittedUntilMs, 0);
   }
 
-  /** How many messages of the batch have succeeded. */
+  /** How many messages of the current batch the worker thread has processed successfully. */
   get finished(): number {
     return Atomics.load(this.#counts, FINISHED);
   }
 
-  /** Whether the message after these has started. */
+  /** True if the worker thread has started a message that it has not finished. */
   get isWorking(): boolean {
     return Atomics.load(this.#counts, STARTED) > this.finished;
   }
 
-  /** @param untilMs - the end of the lease by `Date.now()`, or 0 to stop the batch after its current message */
+  /**
+   * Allows the worker thread to start messages until the given time.
+   *
+   * @param untilMs - the `Date.now()` time until which the group session cannot expire, or 0 to stop the batch after
+   *   its current message
+   */
   permit(untilMs: number): void {
     Atomics.store(this.#permittedUntilMs, 0, BigInt(Math.floor(Math.min(untilMs, Number.MAX_SAFE_INTEGER))));
   }
 
-  /** Called by the main thread between two batches. */
+  /** Resets the numbers of started and finished messages. The main thread calls this between two batches. */
   resetCounts(): void {
     Atomics.store(this.#counts, STARTED, 0);
     Atomics.store(this.#counts, FINISHED, 0);

@@ -13,29 +13,39 @@ import { MAX_BATCH_MS } from './threadMessages';
 import { WorkThread, type WorkThreadSettings } from './WorkThread';
 
 const MAX_BATCH_MESSAGES = 1000;
-/** How often finished messages are marked while their batch runs. */
+/**
+ * How often the main thread marks the messages that the worker thread has finished as processed, while a batch is
+ * running.
+ */
 const MARK_INTERVAL_MS = 100;
 
-/** The batch that the thread has. */
+/** The batch that the worker thread is processing. */
 interface Batch {
   readonly thread: WorkThread;
   readonly task: Task;
   readonly work: PartitionWork;
-  /** Those of the partition's reader when the batch was sent. A seek changes them. */
+  /**
+   * The value of `reader.jumps` when the batch was sent to the thread. If it has changed since, a seek has made the
+   * batch stale.
+   */
   readonly jumps: number;
   readonly isRetry: boolean;
 }
 
 /**
- * One call of `forEachInThread`: a loop over batches, whose work is to send the batch to the thread and to mark what the
- * thread has finished. `ForEachLoop` then retries a failed message, and delivers the rest of a batch that has stopped early.
+ * Implements one call of `forEachInThread`. It is a loop over batches whose callback sends each batch to the worker
+ * thread, and marks the messages that the thread finishes as processed. The base class retries a failed message, and
+ * redelivers the rest of a batch that has stopped early.
  */
 export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], Message> {
   readonly #threadSettings: WorkThreadSettings;
   #thread: WorkThread | null = null;
   #isLoaded = false;
   #batch: Batch | null = null;
-  /** Follows the speed of the work, so that the thread usually gets through its batch in time. */
+  /**
+   * The number of messages in the next batch. It adapts to the processing speed, so that the thread usually finishes a
+   * batch within `MAX_BATCH_MS`.
+   */
   #batchSize = 1;
 
   constructor(source: LoopSource<Buffer, Buffer>, url: string, options: ForEachInThreadOptions) {
@@ -70,7 +80,10 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
     }
   }
 
-  /** Every pause, seek, drain and abort wakes the loop, so the thread learns of it before that call returns. */
+  /**
+   * Also updates whether the worker thread may start further messages. Every pause, seek, rebalance and abort calls
+   * this method, so each of them takes effect in the thread synchronously.
+   */
   override wake(): void {
     super.wake();
     this.#updatePermission();
@@ -78,13 +91,16 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
 
   override interrupt(which: Selection, why: string): void {
     const batch = this.#batch?.task.isAborted === false ? this.#batch : null;
-    // Later marks would be ignored.
+    // Mark the finished messages as processed first, because marks are ignored after the interruption.
     if (batch !== null && which(batch.work.partition)) this.#markFinished();
     super.interrupt(which, why);
     if (batch?.task.isAborted === true) batch.thread.abort(batch.task.signal.reason);
   }
 
-  /** Starts a thread if there is none, or the last one has exited. Null if that fails, which ends the loop. */
+  /**
+   * Returns the worker thread, and starts a new one if there is none or it has exited. If that fails, fails the loop
+   * and returns null.
+   */
   #liveThread(): WorkThread | null {
     try {
       if (this.#thread?.hasExited !== false) this.#thread = new WorkThread(this.#threadSettings);
@@ -124,7 +140,7 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
     const { thread, task, work, jumps, isRetry } = this.#batch;
     const { state, reader, isPaused } = work.partition;
     const isCurrent = !task.isVoid && state === 'reading' && reader.jumps === jumps;
-    // As in `forEach`, a retry goes on during a pause.
+    // A retry continues even while the stream is paused, as it does in `forEach`.
     const isWanted = isRetry ? task.mayRetry : !(this.holdsBack || isPaused);
     thread.progress.permit(isCurrent && isWanted && this.isValid ? this.source.lease.endsAtMs : 0);
   }

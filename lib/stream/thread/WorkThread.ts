@@ -10,44 +10,47 @@ import type { Command, Report } from './threadMessages';
 import { threadScript } from './threadScript';
 
 const SLOW_LOAD_MS = 10_000;
-/** How long aborted work may react to its signal before its thread is terminated. */
+/** How long the application's function has to react to an abort before its thread is terminated. */
 const ABORT_GRACE_MS = 250;
-/** How long `close` waits for the thread to end. */
+/** How long `close` waits for the thread to exit. */
 const CLOSE_MS = 1_000;
 
 export interface WorkThreadSettings {
-  /** Of the application's module. */
+  /** The file URL of the application's module, which the thread loads. */
   readonly url: string;
   readonly workerData: unknown;
   readonly logger: Logger;
-  /** Called once, unless the thread is stopped first. The error is null if the module has been loaded. */
+  /**
+   * Called once when loading the module has ended, with null on success. Not called if the thread is stopped before
+   * that.
+   */
   readonly onLoaded: (error: ConnectorError | null) => void;
 }
 
 export interface BatchResult {
-  /** Why the message after the finished ones has failed. Null if it has not started. */
+  /** The error of the message at which the batch has stopped. Null if no message has failed. */
   readonly failure: { readonly error: unknown } | null;
-  /** Null if the thread has exited. */
+  /** How long the thread has worked on the batch. Null if the thread has exited during the batch. */
   readonly durationMs: number | null;
 }
 
 /**
- * - `loading`: a batch waits in the thread's port
- * - `ready`
- * - `stopping`: we have asked for the exit, so it needs no warning
- * - `exited`
+ * The state of a worker thread. It only moves down this list.
  *
- * The state only moves down this list.
+ * - `loading`: the thread is loading the module. A batch that is sent now waits in its message port.
+ * - `ready`: the thread can run batches.
+ * - `stopping`: the thread has been told to exit, so its exit causes no warning.
+ * - `exited`: the thread has ended.
  */
 type State = 'loading' | 'ready' | 'stopping' | 'exited';
 
-/** One worker thread, from its start to its exit. It runs one batch at a time. */
+/** Controls one worker thread from its start to its exit. The thread runs one batch at a time. */
 export class WorkThread {
   readonly progress = new SharedProgress();
   readonly #settings: WorkThreadSettings;
   readonly #worker: Worker;
   #state: State = 'loading';
-  /** The uncaught error that ends the thread. */
+  /** The uncaught error that has crashed the thread, or null. */
   #crash: { readonly error: unknown } | null = null;
   #endBatch: ((result: BatchResult) => void) | null = null;
   readonly #loadWarning: NodeJS.Timeout;
@@ -71,7 +74,7 @@ export class WorkThread {
     return this.#state === 'exited';
   }
 
-  /** Resolves when the thread no longer works on the batch, also if it exits. */
+  /** Sends a batch to the thread. Resolves when the thread has stopped working on the batch, even if it has exited. */
   run(messages: PackedMessages, attempt: number): Promise<BatchResult> {
     this.progress.resetCounts();
     this.#worker.postMessage({ command: 'run', messages, attempt } satisfies Command, [
@@ -81,13 +84,16 @@ export class WorkThread {
     return new Promise((resolve) => (this.#endBatch = resolve));
   }
 
-  /** Aborts the signal of the current message. If the batch does not end soon, terminates the thread. */
+  /**
+   * Aborts the signal of the message that the thread is processing. Terminates the thread if the batch does not end
+   * within `ABORT_GRACE_MS`.
+   */
   abort(reason: unknown): void {
     this.#post({ command: 'abort', reason: packError(reason) });
     this.#termination ??= setTimeout(() => this.#terminate(), ABORT_GRACE_MS);
   }
 
-  /** Ends the thread. One that is stuck in native code cannot be stopped, and is left behind. */
+  /** Ends the thread. A thread that is stuck in native code cannot be stopped, and is abandoned after `CLOSE_MS`. */
   async close(): Promise<void> {
     if (this.#state === 'exited') return;
     if (this.#state === 'ready') this.#post({ command: 'end' });
@@ -114,11 +120,14 @@ export class WorkThread {
     void this.#worker.terminate();
   }
 
-  /** The application's module may post messages, too. */
+  /**
+   * Handles a message from the thread. Unknown messages are ignored, because the application's module may post its own.
+   */
   #onReport(report: Report | null | undefined): void {
     if (report?.report === 'output') process[report.to].write(report.chunk, report.encoding);
     if (report?.report === 'loaded') this.#loaded(report.error && { error: unpackError(report.error) });
-    // A thread that is being terminated must get no further batch, so its current one ends with the exit.
+    // Ignore `done` from a thread that is being terminated, so that it is not sent another batch. Its exit ends the
+    // current batch.
     if (report?.report === 'done' && this.#state === 'ready')
       this.#finish({
         failure: report.error && { error: unpackError(report.error) },

@@ -51,7 +51,7 @@ function assertPlainStream(given: unknown): asserts given is MessageStream<Buffe
 }
 
 function urlOf(module: unknown): string {
-  // A URL of another realm is no instance of this one's class.
+  // Check for `href` instead of using `instanceof URL`, which fails for a URL from another realm.
   const text = typeof module === 'object' && module !== null && 'href' in module ? module.href : module;
   if (typeof text === 'string' && text.startsWith('file:')) return text;
   if (typeof module === 'string' && module !== '') return pathToFileURL(module).href;

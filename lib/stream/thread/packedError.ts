@@ -1,9 +1,12 @@
 import { inspect, types } from 'node:util';
 
-/** A chain of causes may be a cycle. */
+/** The maximum depth to which the causes of an error are copied. A limit is needed because the chain may be cyclic. */
 const MAX_CAUSES = 8;
 
-/** Whatever was thrown, in a form that another thread can receive. Cloning an Error would lose its `code` and its name. */
+/**
+ * A thrown value in a form that can be posted to another thread. Posting an Error itself would lose its `code` and its
+ * name.
+ */
 export type PackedError =
   | { readonly kind: 'value'; readonly value: unknown }
   | {
@@ -18,7 +21,8 @@ export function packError(thrown: unknown, depth = 0): PackedError {
   if (!(thrown instanceof Error || types.isNativeError(thrown)))
     return { kind: 'value', value: isCloneable(thrown) ? thrown : inspect(thrown) };
   const { name, message, stack, cause } = thrown;
-  // `Object.entries` would miss the code of a DOMException, and the errors of an AggregateError.
+  // Read these two explicitly, because `Object.entries` misses the `code` of a DOMException and the `errors` of an
+  // AggregateError.
   const { code, errors } = thrown as { code?: unknown; errors?: unknown };
   const entries = Object.entries<unknown>({ name, code, errors }).concat(Object.entries(thrown));
   const kept = entries.filter(([key, value]) => key !== 'cause' && value !== undefined && isCloneable(value));

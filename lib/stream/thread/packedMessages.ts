@@ -3,17 +3,20 @@ import { MISSING, NO_HEADERS, type MessageHeader } from '../../kafka/records/Mes
 import { PlainMessage } from '../PlainMessage';
 
 const TIMESTAMP_TYPES = [null, 'create', 'append'] as const;
-/** Offset, high watermark, timestamp and its type, the sizes of key and value, and the number of headers. */
+/**
+ * Each message is packed as seven numbers: offset, high watermark, timestamp, timestamp type, key size, value size and
+ * number of headers.
+ */
 const NUMBERS_PER_MESSAGE = 7;
 
 /**
- * Messages of one partition in two arrays, which move to another thread without a copy. Cloning the messages themselves
- * would be slow, and would copy the whole chunk that their Buffers are views of.
+ * Messages of one partition, packed into two typed arrays that can be transferred to another thread without copying.
+ * Cloning the message objects would be slow, and would copy the whole fetch response that their Buffers are views of.
  */
 export interface PackedMessages {
   readonly topic: string;
   readonly partition: number;
-  /** The numbers of each message, followed by the size of each of its headers' values. */
+  /** For each message, its `NUMBERS_PER_MESSAGE` numeric fields, followed by the size of each header value. */
   readonly numbers: Float64Array<ArrayBuffer>;
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly headerKeys: readonly string[];

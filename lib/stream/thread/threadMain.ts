@@ -1,4 +1,7 @@
-/** The program of a worker thread: loads the application's module, and calls it for the messages that `WorkThread` posts. */
+/**
+ * The entry point of a worker thread. It loads the application's module, and calls its function for each message that
+ * `WorkThread` posts.
+ */
 import { parentPort, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 
 import type { AttemptContext, Message, Work } from '../../common/types';
@@ -12,9 +15,9 @@ type ThreadWork = Work<Message, AttemptContext>;
 const port = parentPort as MessagePort;
 const post = (report: Report): void => port.postMessage(report);
 
-/** Aborts the signal of the current message. It is created on demand, because that is slow. */
+/** Controls the abort signal of the current message. It is created lazily, because creating one is slow. */
 let controller: AbortController | null = null;
-/** Whether a batch is running. */
+/** True while a batch is running. */
 let isRunning = false;
 
 const context = {
@@ -77,16 +80,18 @@ async function run(
   post({ report: 'done', error, durationMs: performance.now() - startMs });
 }
 
-/** Handles the commands that can arrive during a batch. */
+/** Handles the commands `abort` and `end`, which can arrive while a batch is running. */
 function obey(command: Command): void {
   if (command.command === 'abort') (controller ??= new AbortController()).abort(unpackError(command.reason));
-  // The exit ends only this thread, whose work may have left timers and sockets open.
+  // In a worker, process.exit() ends only the thread. It is needed because the application may have left timers or
+  // sockets open.
   if (command.command === 'end') process.exit();
 }
 
 /**
- * Node holds back a thread's output until the main thread has asked for more, which a thread that computes does not hear.
- * The output would come late, and be lost if the thread were terminated.
+ * Makes writes to the thread's stdout or stderr go to the main thread immediately. By default, Node buffers them until
+ * the main thread requests more, and a busy thread never receives that request. The output would be late, and would be
+ * lost if the thread were terminated.
  */
 function postOutputAtOnce(to: 'stdout' | 'stderr'): void {
   process[to]._writev = (
@@ -98,12 +103,15 @@ function postOutputAtOnce(to: 'stdout' | 'stderr'): void {
   };
 }
 
-/** Work that computes gets no events, so its signal looks for the abort whenever the work asks. */
+/**
+ * Returns an AbortController whose signal checks the message port for an `abort` command whenever the application reads
+ * `aborted` or calls `throwIfAborted`. Polling is needed because a thread that is busy computing receives no events.
+ */
 function pollingController(): AbortController {
   const created = new AbortController();
   const { signal } = created;
   const isAborted = (): boolean => {
-    // Between two batches, the next command may be `run`.
+    // Poll only during a batch. Between batches the next command may be `run`, which must go to the port's listener.
     const received = isRunning ? receiveMessageOnPort(port) : undefined;
     if (received !== undefined) obey(received.message as Command);
     return Reflect.get(AbortSignal.prototype, 'aborted', signal);
@@ -117,5 +125,5 @@ function pollingController(): AbortController {
 
 postOutputAtOnce('stdout');
 postOutputAtOnce('stderr');
-// Later commands stay in the port until it has a listener again.
+// Only `load` is handled here. Later commands are buffered in the port until `main` adds its listener.
 port.once('message', (command: Command & { command: 'load' }) => void main(command));

@@ -1,14 +1,20 @@
 import type { PackedError } from './packedError';
 import type { PackedMessages } from './packedMessages';
 
-/** What the main thread posts. `load` comes first, and `run` only when the previous batch is `done`. */
+/**
+ * The messages that the main thread posts to the worker thread. `load` comes first, and `run` is posted only after the
+ * previous batch is reported as `done`.
+ */
 export type Command =
   | { readonly command: 'load'; readonly url: string; readonly memory: SharedArrayBuffer }
   | { readonly command: 'run'; readonly messages: PackedMessages; readonly attempt: number }
   | { readonly command: 'abort'; readonly reason: PackedError }
   | { readonly command: 'end' };
 
-/** What the worker thread posts. `SharedProgress` says how many messages of a batch are finished. */
+/**
+ * The messages that the worker thread posts to the main thread. The number of finished messages is not posted, but kept
+ * in `SharedProgress`.
+ */
 export type Report =
   | {
       readonly report: 'output';
@@ -19,5 +25,8 @@ export type Report =
   | { readonly report: 'loaded'; readonly error: PackedError | null }
   | { readonly report: 'done'; readonly error: PackedError | null; readonly durationMs: number };
 
-/** No further message of a batch starts after this time, so that the other partitions of the stream get their turns. */
+/**
+ * The worker thread starts no further message of a batch after this time, so that the stream's other partitions are
+ * served, too.
+ */
 export const MAX_BATCH_MS = 100;

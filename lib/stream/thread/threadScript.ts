@@ -3,18 +3,22 @@ import { createRequire } from 'node:module';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-/** Finds "tsx" or the path of one of its files in an option such as `--import`. */
+/** Matches "tsx", or the path of one of the files of tsx, in a Node option such as `--import`. */
 const TSX_OPTION = /(?:^|=)(tsx(?:\/esm|\/cjs)?$|[^=]*[/\\]tsx[/\\]dist[/\\].*)/;
 
-/** The code with which a worker thread starts. */
+/** Returns the source code that a worker thread evaluates when it starts. */
 export function threadScript(): string {
   const main = JSON.stringify(mainFile());
   const tsx = tsxModules().map((url) => `(await import(${JSON.stringify(url)})).register();`);
-  // `require` is missing if the process was started with --input-type=module.
+  // Use `createRequire`, because `require` is not defined if the process was started with --input-type=module.
   return `(async () => { ${tsx.join(' ')} (await import('node:module')).createRequire(${main})(${main}); })()`;
 }
 
-/** Our own build keeps this file out of its bundle, so that `__dirname` is right. An ESM bundle has none. */
+/**
+ * Returns the path of the worker thread's entry file. The package's build keeps the present module out of its bundle,
+ * so that `__dirname` is correct. Throws if the file cannot be found, as in an application's ESM bundle, which has no
+ * `__dirname`.
+ */
 function mainFile(): string {
   const file = typeof __dirname === 'string' && path.join(__dirname, `threadMain${path.extname(__filename)}`);
   if (file !== false && existsSync(file)) return file;
@@ -24,13 +28,16 @@ function mainFile(): string {
   );
 }
 
-/** If the process runs under tsx: the URLs of the modules that install it in a thread, which tsx does not do by itself before Node 22.14. */
+/**
+ * If the process runs under tsx, returns the URLs of the modules that register tsx in a worker thread. Before Node
+ * 22.14, tsx does not register itself there.
+ */
 function tsxModules(): string[] {
   const options = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(' ')];
   const tsx = options.map((option) => TSX_OPTION.exec(option)?.[1]).find((found) => found !== undefined);
   if (tsx === undefined) return [];
   const { resolve } = createRequire(tsx.startsWith('tsx') ? path.resolve('index.js') : tsx);
-  // The CommonJS build of tsx/esm/api cannot find its own hooks.
+  // Use the .mjs files, because the CommonJS build of tsx/esm/api cannot find its own hooks.
   return ['tsx/cjs/api', 'tsx/esm/api'].map(
     (name) => pathToFileURL(resolve(name).replace(/\.cjs$/, '.mjs')).href,
   );
