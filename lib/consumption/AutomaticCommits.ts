@@ -13,13 +13,16 @@ import { PartialBatches } from './PartialBatches';
 import { Renewals } from './Renewals';
 import type { Streams } from './Streams';
 
-/** After failures to store positions. */
+/** The backoff between attempts to commit an offset that could not be stored. */
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
-/** How long `createMessageStreams` waits for the first positions. */
+/** How long `createMessageStreams` waits until the start offsets of its partitions are known. */
 const POSITIONS_LIMIT_MS = 5_000;
 const ONCE = { retryOnFailure: false };
 
-/** The commits that a member makes by itself. They never pass a message that is not processed. */
+/**
+ * Performs the commits that the application does not request itself. These commits never include a message that is not
+ * fully processed.
+ */
 export class AutomaticCommits {
   readonly partialBatches: PartialBatches;
   readonly renewals: Renewals;
@@ -27,9 +30,12 @@ export class AutomaticCommits {
   readonly #partitions: Pick<ClaimedPartitions, 'claim' | 'owned' | 'ownedAmong'>;
   readonly #commits: OffsetCommits;
   readonly #isEnabled: boolean;
-  /** False if only the application may choose positions (`auto.offset.reset=none`). */
+  /** False if only the application may choose start offsets (`auto.offset.reset=none`). */
   readonly #mayChoose: boolean;
-  /** These wake `storeFirstPositions` and `untilPositioned`. */
+  /**
+   * `#found` wakes `storeFirstPositions`, and `#changed` wakes `untilPositioned`, when a partition's position has
+   * changed.
+   */
   readonly #found = new Wakeup();
   readonly #changed = new Wakeup();
 
@@ -48,7 +54,10 @@ export class AutomaticCommits {
     this.#mayChoose = context.config['auto.offset.reset'] !== 'none';
   }
 
-  /** Stores the positions after the last processed messages of those partitions that are owned. */
+  /**
+   * Commits the offset after the last processed message of each given partition. Skips partitions that this member does
+   * not own.
+   */
   storeProcessed(partitions: Iterable<TopicPartition>, options: WriteOptions): Promise<void> {
     const owned = this.#partitions.ownedAmong(partitions);
     for (const partition of owned) this.partialBatches.onAutomaticCommit(partition);
@@ -57,8 +66,11 @@ export class AutomaticCommits {
   }
 
   /**
-   * Stores the seeks that came after the last commit, so that they also hold for the next owner. With manual commits, it
-   * keeps the stored offsets instead: it restores those that have disappeared, and renews the others. Never rejects.
+   * Makes the last commits before partitions are given up. Never rejects.
+   *
+   * With automatic commits, it commits any seek that came after the last commit, so that the seek also applies to the
+   * next owner. With manual commits, it preserves the committed offsets instead: it restores those that have
+   * disappeared from the store, and writes the others again so that they do not expire.
    */
   async storeAtRelease(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     if (!this.#isEnabled) {
@@ -74,14 +86,16 @@ export class AutomaticCommits {
   }
 
   /**
-   * Corrects stored positions that the log has lost, or that have only offsets without messages before them. An
-   * application that commits nothing gets no commits.
+   * Corrects committed offsets that point into a truncated part of the log, or at a range of offsets without messages,
+   * such as a transaction marker. If automatic commits are off, only partitions for which the application has committed
+   * are corrected.
    */
   async correctStored(partitions: Iterable<TopicPartition>): Promise<void> {
     const owned = this.#partitions
       .ownedAmong(partitions)
       .filter(({ commits }) => this.#isEnabled || commits.isManual);
-    // The start of a new topic is a valid position, although its leader may not be known yet.
+    // Commit the correction even if the old topic is gone. The start of the recreated topic is a valid offset, although
+    // its leader may not be known yet.
     const wanted = wantedOf(owned, ({ commits }) => commits.correctedOffset(this.#mayChoose)).map((one) =>
       one.identity?.isGone === true ? { ...one, identity: null } : one,
     );
@@ -89,8 +103,8 @@ export class AutomaticCommits {
   }
 
   /**
-   * Writes the offsets again that the store has lost since this member last owned these partitions. Otherwise the next
-   * owner would follow `auto.offset.reset`. Tries until the signal is aborted, and never rejects.
+   * Commits offsets again that have disappeared from the store since this member last owned these partitions. Otherwise
+   * the next owner would fall back to `auto.offset.reset`. Retries until the signal is aborted, and never rejects.
    */
   async restoreMissing(partitions: Iterable<TopicPartition>, signal: AbortSignal): Promise<void> {
     const { logger } = this.#context;
@@ -109,21 +123,26 @@ export class AutomaticCommits {
     }
   }
 
-  /** Called when positions have been set or cannot be read, or when there is a new claim. */
+  /**
+   * Wakes the tasks that wait for start offsets. Called when a partition has got a position or has failed, and when
+   * partitions are assigned.
+   */
   readonly positionsChanged = (): void => {
     this.#found.wake();
     this.#changed.wake();
   };
 
   /**
-   * Stores the positions that `auto.offset.reset` sets at once, until the signal is aborted. Otherwise, after a crash,
-   * `largest` would be looked up again, and the messages in between would be skipped. Never rejects.
+   * Runs until the signal is aborted, and immediately commits each offset that `auto.offset.reset` chooses. Otherwise
+   * `largest` would be looked up again after a crash, and the messages that arrived in between would be skipped. Never
+   * rejects.
    */
   async storeFirstPositions(signal: AbortSignal): Promise<void> {
     const isOver = (): boolean => signal.aborted;
     let failures = 0;
     while (this.#isEnabled && !isOver()) {
-      // Commits skip the positions of a topic that is gone, until the fetcher has replaced them.
+      // Leave out partitions whose topic was deleted or recreated. Commits skip them until the fetcher has found a
+      // position in the new topic.
       const unstored = this.#partitions.owned.filter(
         ({ commits, reader }) => commits.isUnstored && reader.history.topic?.isGone !== true,
       );
@@ -135,7 +154,8 @@ export class AutomaticCommits {
       try {
         await this.storeProcessed(unstored, ONCE);
         this.#changed.wake();
-        // A commit that skips a position needs no I/O. Repeating it at once would block the event loop for good.
+        // If the commit has skipped a partition, wait before trying again. Such a commit does no I/O, so retrying at
+        // once would block the event loop forever.
         if (unstored.some(({ commits }) => commits.isUnstored))
           await this.#found.wait(signal, backoff(failures, BACKOFF));
       } catch (error) {
@@ -148,14 +168,16 @@ export class AutomaticCommits {
   }
 
   /**
-   * Resolves when each claimed partition has a position (stored, with automatic commits) or has failed. From then on no
-   * new message is skipped. After a few seconds, it logs a warning that names the other partitions, and resolves.
+   * Resolves when each owned partition either has a start offset or has failed. With automatic commits, the offset must
+   * also be committed. From then on, no newly produced message can be skipped. If this takes more than a few seconds,
+   * it logs a warning that names the remaining partitions, and resolves anyway.
    */
   async untilPositioned(signal: AbortSignal): Promise<void> {
     const hasClaim = (): boolean => this.#partitions.claim !== null;
     if (!hasClaim()) return;
     const deadline = new Deadline(POSITIONS_LIMIT_MS);
-    this.#found.wake(); // the rebalance listener may have moved positions
+    // Wake `storeFirstPositions`, because the rebalance listener may have called seek.
+    this.#found.wake();
     while (!signal.aborted) {
       const missing = this.#partitions.owned.filter((partition) => !this.#isPositioned(partition));
       const { leftMs } = deadline;
@@ -189,7 +211,8 @@ export class AutomaticCommits {
 
   #isPositioned({ failure, reader, commits }: PartitionTopicInfo): boolean {
     if (failure !== null) return !(failure instanceof NotKnownYet);
-    // The application's seek cannot be waited for.
+    // With `auto.offset.reset=none`, do not wait for a position. Only a seek can set it, and the application may be
+    // waiting for this call.
     if (reader.processedOffset === null) return !this.#mayChoose;
     return !this.#isEnabled || !commits.isUnstored;
   }

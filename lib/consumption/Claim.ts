@@ -5,16 +5,22 @@ import type { OffsetStore, StoredPositions } from '../offsets/OffsetStore';
 import type { StartEvidence } from '../stream/partition/startOf';
 
 /**
- * The partitions that a driver has claimed for this member, with what is needed to read them and to store their
- * positions.
+ * The partitions that this member has acquired in a rebalance, with everything that is needed to read them and to
+ * commit their offsets.
  */
 export interface Claim {
   readonly partitions: readonly (TopicPartition & { readonly threadId: string })[];
-  /** Tells whether another member has owned them since the last claim, by {@link keyOf}. */
+  /**
+   * A token for each partition, by {@link keyOf}. It shows whether another member has owned the partition since this
+   * member last did.
+   */
   readonly tokens: ReadonlyMap<string, OwnershipToken>;
-  /** Read after the claim. */
+  /** The committed offsets of the partitions. They were read after this member had acquired the partitions. */
   readonly offsets: StoredPositions;
-  /** For the partitions without an offset, by {@link keyOf}. */
+  /**
+   * What is known about the age of each partition that has no committed offset, by {@link keyOf}. It decides where
+   * reading starts.
+   */
   readonly evidence: ReadonlyMap<string, StartEvidence>;
   readonly store: OffsetStore;
   readonly cluster: Cluster;
@@ -22,15 +28,16 @@ export interface Claim {
 }
 
 /**
- * Identifies who has owned a partition. Each claim returns one. Comparing the tokens of two claims shows whether
- * another member has owned the partition in between; one equal field is enough. The stored offset does not show it,
- * because the other owner may not have committed.
+ * A token that this member gets each time it acquires a partition. Comparing two tokens shows whether another member
+ * has owned the partition in between: if either field is equal, no other member has. The committed offset cannot show
+ * this, because the other owner may not have committed.
  */
 export interface OwnershipToken {
-  /** Equal for two claims if a watch shows that the partition had no owner between them. */
+  /** Two tokens have the same symbol if a watch has shown that the partition had no other owner between them. */
   readonly watched: symbol;
   /**
-   * Equal for two claims if nobody else has claimed any partition of the topic between them; null if this is unknown.
+   * Two tokens have the same value if no other member has acquired any partition of the topic between them. Null if
+   * that is unknown.
    */
   readonly othersInTopic: string | null;
 }

@@ -14,34 +14,34 @@ type Assigned = Claim['partitions'][number];
 interface Entry {
   readonly partition: PartitionTopicInfo;
   readonly token: OwnershipToken | undefined;
-  /** Whether its topic was known to be recreated when it was claimed. */
+  /** True if the topic was already known to be recreated when this member acquired the partition. */
   readonly wasRecreated: boolean;
-  /** Why the next claim must not use its positions. */
+  /** If set, the reason why the remembered offsets must not be reused when the partition is assigned again. */
   outdatedBy?: 'replaced cluster' | 'removed topic';
 }
 
 /**
- * The partitions that this member has claimed. Released ones are remembered until the next claim, so that they keep
- * their positions if they are claimed again.
+ * The partitions that this member owns. Partitions that it has given up are remembered until the next assignment, so
+ * that they keep their positions if the member gets them back.
  */
 export class ClaimedPartitions {
   readonly #fetchSizeBytes: number;
   #claim: Claim | null = null;
-  /** By key. */
+  /** The owned and remembered partitions, by partition key. */
   #entries = new Map<string, Entry>();
-  /** They survive rebalances. */
+  /** The topics and partitions that the application has paused. Pauses survive rebalances. */
   readonly #pauses = new Pauses();
 
   constructor(fetchSizeBytes: number) {
     this.#fetchSizeBytes = fetchSizeBytes;
   }
 
-  /** The latest claim; null once all partitions are given up. */
+  /** The most recent assignment, with its offset store and lease. Null once all partitions have been given up. */
   get claim(): Claim | null {
     return this.#claim;
   }
 
-  /** Owned and released ones. */
+  /** All owned partitions, and those that were lost or released since the last assignment. */
   get all(): PartitionTopicInfo[] {
     return Array.from(this.#entries.values(), ({ partition }) => partition);
   }
@@ -54,7 +54,7 @@ export class ClaimedPartitions {
     return this.#entries.get(keyOf(at))?.partition;
   }
 
-  /** Those of these partitions that are owned or remembered. */
+  /** Returns the state objects of the given partitions. Leaves out partitions that are neither owned nor remembered. */
   among(partitions: Iterable<TopicPartition>): PartitionTopicInfo[] {
     return [...partitions].flatMap((at) => this.get(at) ?? []);
   }
@@ -63,7 +63,7 @@ export class ClaimedPartitions {
     return this.among(partitions).filter(({ isOwned }) => isOwned);
   }
 
-  /** Adds the partitions of a claim, and forgets the released ones that are not part of it. */
+  /** Adds newly assigned partitions. Forgets the released partitions that have not been assigned again. */
   add(claim: Claim, queueOf: (at: Assigned) => BlockingQueue): void {
     this.releaseLost();
     const entries = new Map([...this.#entries].filter(([, { partition }]) => partition.isOwned));
@@ -76,17 +76,25 @@ export class ClaimedPartitions {
     this.#claim = null;
   }
 
-  /** Nobody waits for the messages of lost partitions any longer. */
+  /**
+   * Moves all lost partitions to the state `released`, so that no rebalance waits for their messages in progress any
+   * more.
+   */
   releaseLost(): void {
     for (const partition of this.all) if (partition.state === 'lost') partition.enter('released');
   }
 
-  /** The cluster was replaced. The next claim uses none of the positions that are known now. */
+  /**
+   * Keeps the next assignment from reusing any remembered position. Called when the Kafka cluster has been replaced.
+   */
   forgetPositions(): void {
     for (const entry of this.#entries.values()) entry.outdatedBy = 'replaced cluster';
   }
 
-  /** The application has given up these topics. If it adds one again, only the stored offsets count. */
+  /**
+   * Forgets the positions in topics that the application has unsubscribed from. If it subscribes again, reading starts
+   * at the committed offsets.
+   */
   forgetTopics(topics: ReadonlySet<string>): void {
     for (const entry of this.#entries.values())
       if (topics.has(entry.partition.topic)) entry.outdatedBy ??= 'removed topic';
@@ -113,11 +121,12 @@ export class ClaimedPartitions {
     const last = entry?.outdatedBy === undefined ? entry : undefined;
     const token = tokens.get(key);
     const found = offsets.get(key) ?? null;
-    // If the store has lost its data (a new ZooKeeper, for example), this member still knows the position.
+    // If the store has lost its data (after ZooKeeper was replaced, for example), use the committed offset that this
+    // member remembers.
     const isRemembered =
       found === null && last !== undefined && isSameTopic(last, topic, evidence.get(key)?.isAdded === true);
     const stored = isRemembered ? storedBy(last.partition) : found;
-    // If this member has stored it, it knows which topic it was meant for.
+    // If this member wrote the committed offset itself, it knows which incarnation of the topic the offset belongs to.
     const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
     const before = isUnbroken(last?.token, token) ? last?.partition : undefined;
     const partition = this.#partitionFor(
@@ -128,7 +137,8 @@ export class ClaimedPartitions {
     );
     if (partition.reader.history.topic === null) partition.bind(topic.identity);
     if (entry?.outdatedBy === 'replaced cluster') partition.commits.replaces(entry.partition.commits);
-    // Kafka deletes offsets with their topic. Writing one back is safe only if we would have noticed a recreation.
+    // Kafka deletes committed offsets together with their topic. So write a missing offset back only if a recreation of
+    // the topic would have been noticed.
     if (isRemembered && (showsRecreation(topic) || !store.forgets)) partition.commits.foundMissing();
     partition.forgetIfGone();
     partition.setPaused(this.#pauses.has(at));
@@ -137,12 +147,14 @@ export class ClaimedPartitions {
   }
 
   /**
-   * If nobody else has owned the partition since our last claim, it continues at its last position, unless somebody has
-   * stored another one, for example with a tool. If its stream has changed, or it had failed, it continues after the last
-   * processed message, because the old stream may still have a message in progress.
+   * Returns the state object for a newly assigned partition. It normally starts at the committed offset. But if no
+   * other member has owned the partition in between, and nobody (such as a tool) has committed another offset, it
+   * continues where this member left off. If the partition has moved to another stream or had failed, it continues
+   * after the last processed message, because the old stream may still have a message in progress.
    *
-   * @param stored - null if there is no position, or the error if it could not be read
-   * @param before - from our last claim; undefined if others may have owned the partition since
+   * @param stored - the committed offset, null if there is none, or the error if it could not be read
+   * @param before - the state object from this member's previous ownership; undefined if other members may have owned
+   *   the partition since
    */
   #partitionFor(
     at: Assigned,
@@ -162,20 +174,24 @@ export class ClaimedPartitions {
   }
 }
 
-/** Whether the topic has an id or a node in ZooKeeper, which would change if it were created again. */
+/**
+ * Returns true if a recreation of the topic would be noticed, because the topic has an id or a znode that would change.
+ */
 function showsRecreation({ identity, createdBy }: KnownTopic): boolean {
   return identity.id !== null || createdBy !== null;
 }
 
 /**
- * Whether the positions of the last claim belong to this topic. A topic that was created again has other messages there.
+ * Returns true if the remembered offsets still belong to this topic. If the topic was recreated, the same offsets refer
+ * to other messages.
  *
- * @param isAdded - whether the partition is newer than the group's first reading of the topic
+ * @param isAdded - true if the partition was created after the group began to read the topic
  */
 function isSameTopic({ partition, wasRecreated }: Entry, topic: KnownTopic, isAdded: boolean): boolean {
   const { identity } = topic;
   if (!isAdded && !identity.isRecreated) return true;
-  // The topic may have been added or recreated before the last claim. The positions are valid if it has not changed since.
+  // The topic may have been created or recreated even before this member last acquired the partition. The remembered
+  // offsets are valid if the topic has not changed since then.
   return (
     showsRecreation(topic) &&
     partition.reader.history.topic === identity &&
@@ -190,12 +206,15 @@ function storedBy(partition: PartitionTopicInfo): StoredPosition | null {
 }
 
 interface TopicPauses {
-  /** Applies to partitions that the application has not named since. */
+  /** True if the whole topic is paused. An entry in `named` overrides this for a single partition. */
   readonly isPaused: boolean;
   readonly named: Map<number, boolean>;
 }
 
-/** What the application has paused, whether or not this member owns it. The last call that covers a partition counts. */
+/**
+ * Records which topics and partitions the application has paused, whether or not this member owns them. The most recent
+ * pause or resume call that covers a partition wins.
+ */
 class Pauses {
   readonly #topics = new Map<string, TopicPauses>();
 

@@ -20,14 +20,15 @@ import { Streams } from './Streams';
 
 export interface Loss {
   readonly partitions?: Iterable<TopicPartition>;
-  /** For the log, and for work that is interrupted. */
+  /** Why the partitions were lost. The text appears in the log, and in the error with which running work is aborted. */
   readonly why?: string;
 }
 
 /**
- * Takes partitions through their states (see `PartitionState`), and runs the fetchers and streams for them. `Handover`
- * only says which partitions to consume: it calls `claim` and `start`, later `stop` and `release`, or `abandon` if the
- * claim is lost. Partitions that a call does not name keep their state.
+ * Moves this member's partitions through their states (see `PartitionState`), and runs the fetchers and streams for
+ * them. The rebalance code (`Handover`) only decides which partitions to consume. It calls `claim` and `start`, and
+ * later `stop` and `release`, or `abandon` if the partitions are lost. Each call affects only the partitions that it
+ * names.
  */
 export class Consumption {
   readonly budget: MemoryBudget;
@@ -35,24 +36,32 @@ export class Consumption {
   readonly claimed: ClaimedPartitions;
   readonly commits: OffsetCommits;
   readonly automaticCommits: AutomaticCommits;
-  /** Whether partitions that stay go on during a rebalance. `Member` sets it for its driver. */
+  /**
+   * True if partitions that stay with this member keep being read during a rebalance. `Member` sets this according to
+   * the group protocol.
+   */
   isCooperative = false;
   readonly #context: Context;
-  /** Decompresses messages. */
+  /** The codecs that decompress fetched messages. */
   readonly #codecs: Codecs;
-  /** They run from the first `start` until all partitions are stopped. */
+  /** The running fetchers. Null before the first `start`, and whenever all partitions have been stopped. */
   #fetchers: ConsumerFetcherManager | null = null;
-  /** Resolves when the last ones have ended. */
+  /** Resolves when the most recently stopped fetchers have ended. */
   #fetchersEnded = Promise.resolve();
-  /** Aborted when the claim ends. */
+  /** Aborted when this member has given up all its partitions. */
   #claimEnds = new AbortController();
-  /** Calls of the application that wait for partitions. */
+  /**
+   * Callbacks that resume the application's calls, such as commits and seeks, that are waiting for the next assignment.
+   */
   readonly #onClaimed = new Set<() => void>();
   #awaited = new AbortController();
-  /** The partitions at the end of the last rebalance, and those of them that have not stopped since. */
+  /**
+   * The partitions that were owned at the end of the last rebalance. `#kept` has those that have not been stopped
+   * since.
+   */
   #settled: readonly PartitionTopicInfo[] = [];
   #kept = new Set<PartitionTopicInfo>();
-  /** When the shutdown began. */
+  /** The time at which the shutdown began, or null. */
   #shutdownMs: MonotonicMs | null = null;
 
   constructor(context: Context, codecs: Codecs) {
@@ -66,12 +75,15 @@ export class Consumption {
     this.automaticCommits = new AutomaticCommits(context, this.claimed, this.commits, this.streams);
   }
 
-  /** All claimed partitions. Released and lost ones count until the next claim: they may still have to be stopped. */
+  /**
+   * All owned partitions, plus those that were released or lost since the last assignment, because they may still have
+   * to be stopped.
+   */
   get partitions(): ReadonlySet<PartitionTopicInfo> {
     return new Set(this.claimed.all);
   }
 
-  /** Whether messages are fetched and delivered. */
+  /** True if this member has an assignment, and its fetchers are running. */
   get isRunning(): boolean {
     return this.claimed.claim !== null && this.#fetchers !== null;
   }
@@ -94,7 +106,10 @@ export class Consumption {
 
   readonly wakeFetchers = (changed?: PartitionTopicInfo): void => this.#fetchers?.wake(changed);
 
-  /** Adds partitions to those that this member owns. Their positions can now be moved and stored. They are not fetched yet. */
+  /**
+   * Adds partitions to those that this member owns. The application can now seek and commit on them, but they are not
+   * fetched until `start`.
+   */
   claim(claim: Claim): void {
     const isFirst = this.claimed.claim === null;
     this.claimed.add(claim, (at) => this.streams.queueOf(at));
@@ -104,14 +119,16 @@ export class Consumption {
     }
     void this.automaticCommits.restoreMissing(claim.partitions, this.#claimEnds.signal);
     this.automaticCommits.positionsChanged();
-    // A cooperative member may get its partitions in a later round, and calls no listener for none.
+    // Resume the application's waiting calls, unless a cooperative member got no partitions. It may get them in a
+    // follow-up rebalance, and an empty assignment does not call its rebalance listener.
     if (claim.partitions.length > 0 || !this.isCooperative) for (const resolve of this.#onClaimed) resolve();
   }
 
   /**
-   * Starts to fetch the claimed partitions, and to deliver their messages to the streams of their threads.
+   * Starts to fetch the newly acquired partitions, and to deliver their messages to their streams.
    *
-   * @param listener - a rebalance listener that is still running. The partitions wait until it has succeeded.
+   * @param listener - the result of a rebalance listener that is still running. The partitions wait until it has
+   *   succeeded.
    */
   start(listener?: Promise<boolean>): void {
     const { claim, owned } = this.claimed;
@@ -133,7 +150,10 @@ export class Consumption {
     void readPendingPositions({ ...this.#context, signal: fetchers.stopped }, starting, claim, onPosition);
   }
 
-  /** A rebalance has ended. Returns what has moved since the last one. */
+  /**
+   * Called when a rebalance has ended. Returns the partitions that were added, removed and kept since the previous
+   * rebalance.
+   */
   settle(): MovedPartitions {
     const { owned } = this.claimed;
     const moved = {
@@ -147,21 +167,28 @@ export class Consumption {
     return moved;
   }
 
-  /** Stops delivery at once, since `stop` may have to wait for a rebalance. Its drain timeout counts from now. */
+  /**
+   * Stops all delivery immediately, because the shutdown may have to wait for a running rebalance before it can call
+   * `stop`. The shutdown's `rebalance.drain.timeout.ms` counts from this call.
+   */
   beginShutdown(): void {
     this.#shutdownMs ??= performance.now();
     this.#halt(this.claimed.all, 'draining');
   }
 
-  /** Must follow `beginShutdown`. Never rejects. */
+  /**
+   * Closes the fetch sessions on the brokers, once the fetchers have ended. Must be called after `beginShutdown`. Never
+   * rejects.
+   */
   async closeFetchSessions(cluster: Cluster): Promise<void> {
     await this.#fetchersEnded;
     await closeAbandonedSessions(cluster);
   }
 
   /**
-   * Stops fetching and delivering these partitions, and discards what was fetched. Then waits until the application has
-   * processed their current messages, at most `rebalance.drain.timeout.ms`. They stay owned, so positions can be stored.
+   * Stops fetching and delivering these partitions, and discards their fetched data. Then waits up to
+   * `rebalance.drain.timeout.ms` for the application to finish their current messages. The partitions stay owned, so
+   * their offsets can still be committed.
    */
   async stop(partitions: Iterable<TopicPartition>): Promise<void> {
     const stopping = new Set(this.claimed.among(partitions));
@@ -172,18 +199,21 @@ export class Consumption {
     else await this.streams.drain((partition) => stopping.has(partition) && partition.isDraining, 0);
     for (const partition of stopping) {
       partition.enter(partition.state === 'lost' ? 'released' : 'stopped');
-      partition.reader.history.topic?.expireConfirmation(); // nobody would correct a last commit to a topic that was just created again
+      // Make the last commit check that the topic was not just recreated, because no later commit would correct a stale
+      // offset.
+      partition.reader.history.topic?.expireConfirmation();
     }
   }
 
   /**
-   * Gives up these partitions, which must be stopped. Waits for the commits that were requested before, so that none can
-   * overwrite one of the next owner. Positions are kept for the next claim.
+   * Gives up these partitions, which must have been stopped. Waits for all commits that were requested earlier, so that
+   * none of them can overwrite a commit of the next owner. The positions are remembered in case the partitions are
+   * assigned again.
    */
   async release(partitions: Iterable<TopicPartition>): Promise<void> {
     if (this.claimed.claim === null) return;
     const releasing = this.claimed.ownedAmong(partitions);
-    // No seek can come between these two steps.
+    // Request the last commit and change the state without an await in between, so that no seek can be missed.
     const storing = this.automaticCommits.storeAtRelease(releasing);
     for (const partition of releasing) partition.enter('releasing');
     this.#endEmptyClaim();
@@ -194,8 +224,9 @@ export class Consumption {
   }
 
   /**
-   * Drops these partitions, or all, because they are lost. From this moment on nothing is delivered or committed for them.
-   * The next `stop` waits for their fetchers and their messages in progress.
+   * Drops the given partitions (by default, all) because this member has lost them. From now on nothing is delivered or
+   * committed for them. The next call of `stop` waits for their fetchers and for the messages that are still being
+   * processed.
    */
   abandon({ partitions = this.partitions, why = 'the session was lost' }: Loss = {}): void {
     if (this.claimed.claim === null) return;
@@ -214,8 +245,11 @@ export class Consumption {
   }
 
   /**
-   * For a call of the application while nothing is owned. Resolves at the next claim, or when `attempt` does. A loop
-   * body or the listener may be waiting for the call, so until then the rebalance waits for neither.
+   * Makes a call of the application, such as a commit or seek, wait while this member owns no partitions. Resolves when
+   * partitions are assigned, or when `attempt` (the current rebalance attempt) has ended.
+   *
+   * The call may come from a loop body or from the rebalance listener. To avoid a deadlock, the rebalance waits for
+   * neither of them in the meantime.
    */
   async untilClaimed(attempt: Promise<void>): Promise<void> {
     this.claimed.releaseLost();
@@ -231,18 +265,21 @@ export class Consumption {
     }
   }
 
-  /** Aborted while a call waits in `untilClaimed`. */
+  /** A signal that is in the aborted state while a call of the application is waiting in `untilClaimed`. */
   get awaited(): AbortSignal {
     return this.#awaited.signal;
   }
 
-  /** Removes all streams, because the group could not be joined. */
+  /** Removes all streams. Called if the group could not be joined. */
   removeStreams(): void {
     this.streams.remove(() => true);
     this.#shutdownMs = null;
   }
 
-  /** Ends the streams of these topics. A rebalance has released their partitions, unless it has failed with this error. */
+  /**
+   * Ends the streams of these topics. Normally a rebalance has already released their partitions. If that rebalance has
+   * failed, `error` is its error, and the partitions are dropped without a commit.
+   */
   removeTopics(topics: ReadonlySet<string>, error: ConnectorError | null): void {
     const left = this.claimed.owned.filter(({ topic }) => topics.has(topic));
     if (left.length > 0) {
@@ -260,13 +297,14 @@ export class Consumption {
     );
   }
 
-  /** Stops fetching and delivering these partitions. The fetchers go on if others are owned. */
+  /** Stops fetching and delivering these partitions. The fetchers keep running if this member owns other partitions. */
   #halt(stopping: readonly PartitionTopicInfo[], state: 'draining' | 'lost'): void {
     const staying = new Set(this.claimed.owned);
     for (const partition of stopping) {
       partition.enter(state);
       staying.delete(partition);
-      // An attempt that ends during the shutdown has not moved them.
+      // Partitions that are stopped only by the shutdown still count as kept, so that a rebalance that ends during the
+      // shutdown does not report them as moved.
       if (this.#shutdownMs === null || state === 'lost') this.#kept.delete(partition);
     }
     for (const stream of this.streams) stream.stop();

@@ -27,23 +27,29 @@ const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
 export interface ManualPositionsOptions {
   readonly consumption: Consumption;
   readonly codecs: Codecs;
-  /** See `GroupMembership.attempt`. Rejects if the connector has ended. */
+  /**
+   * Resolves when the current rebalance attempt has ended (see `GroupMembership.attempt`). Rejects if the connector has
+   * ended.
+   */
   readonly attempt: () => Promise<void>;
   readonly hasStreams: () => boolean;
-  /** Whether the current call comes from the application's rebalance listener. */
+  /** Returns true if the current call was made from inside the application's rebalance listener. */
   readonly isListener: () => boolean;
 }
 
-/** The application's commits, seeks and pauses, which may come at any point of a rebalance. */
+/** Implements the application's own commits, seeks and pauses. They may be called at any point of a rebalance. */
 export class ManualPositions {
   readonly #context: Context;
   readonly #options: ManualPositionsOptions;
   readonly #consumption: Consumption;
-  /** Seeks are numbered, and each partition has the number of the last one that has moved it, by key. */
+  /**
+   * The number of seeks so far. `#lastSeeks` has the number of the last seek that took effect for each partition key,
+   * so that a slow seek cannot overwrite a later one.
+   */
   #seekCount = 0;
   readonly #lastSeeks = new Map<string, number>();
   readonly #offsetSources = new WeakMap<Cluster, OffsetSource<TopicPartition>>();
-  /** The partitions for which an ignored commit has been logged. */
+  /** The partitions for which a warning about an ignored commit has already been logged. */
   readonly #ignored = new WeakSet<PartitionTopicInfo>();
   #hasWarnedOfMetadata = false;
 
@@ -53,7 +59,10 @@ export class ManualPositions {
     this.#consumption = options.consumption;
   }
 
-  /** Commits what all streams have delivered, or what one stream has processed. */
+  /**
+   * Without an argument, commits the delivered messages of all streams. With a stream, commits the messages of that
+   * stream that have been processed.
+   */
   async commitAll(stream?: ConnectorStream): Promise<void> {
     const { claimed, streams, automaticCommits } = this.#consumption;
     const isMeant = ({ queue }: PartitionTopicInfo): boolean => queue === (stream?.queue ?? queue);
@@ -63,9 +72,11 @@ export class ManualPositions {
     const gone = [...claimed.all, ...inProgress].filter(
       (partition) => !partition.isOwned && isMeant(partition),
     );
-    // Await only if necessary: messages that are delivered after this call must not be included.
+    // Await only if there is no assignment, because messages that are delivered after this call must not be included in
+    // the commit.
     if (claimed.claim === null) await this.#untilClaimed();
-    // In the rebalance listener it is no error if there is nothing to store.
+    // Fail if this member has no assignment, except inside the rebalance listener, where having nothing to commit is
+    // normal.
     if (claimed.claim === null && this.#options.hasStreams() && !this.#options.isListener()) {
       const why =
         this.#whyLeft() ??
@@ -85,7 +96,7 @@ export class ManualPositions {
     await this.#commit(wantedOf(owned, positionOf));
   }
 
-  /** Stores these positions. If a partition is listed several times, the last one counts. */
+  /** Commits exactly these offsets. If a partition is listed several times, its last entry wins. */
   async commitExactly(offsets: Iterable<NextOffsetLike>): Promise<void> {
     const given = partitionsGiven(offsets, 'commitOffsets takes a list of { topic, partition, nextOffset }');
     const checked = given.map((at) => nextOffsetGiven('commitOffsets', at));
@@ -106,7 +117,7 @@ export class ManualPositions {
     await this.#commit(wanted);
   }
 
-  /** Moves the position, and restarts a partition that has stopped after an error. */
+  /** Moves a partition's position. This also restarts a partition that has stopped because of an error. */
   async seek(to: SeekTarget | NextOffsetLike): Promise<void> {
     const { claimed, automaticCommits } = this.#consumption;
     partitionGiven(to, 'seek takes { topic, partition, nextOffset }');
@@ -118,11 +129,13 @@ export class ManualPositions {
       if (claimed.claim === null) await this.#untilClaimed();
       const partition = this.#owned(at);
       const nextOffset = typeof target === 'number' ? target : await this.#lookUp(partition, target.place);
-      if (number < (this.#lastSeeks.get(keyOf(at)) ?? 0)) return; // a later one has overtaken it
+      // Do nothing if a later seek of this partition has taken effect in the meantime.
+      if (number < (this.#lastSeeks.get(keyOf(at)) ?? 0)) return;
       if (nextOffset === null) continue;
       this.#lastSeeks.set(keyOf(at), number);
       const { reader, failure } = partition;
-      // Stored at once, as after a reset: if the same choice were made again after a crash, it could skip messages.
+      // A seek that replaces a missing or out-of-range offset is committed at once, like an offset reset. If the
+      // application had to choose again after a crash, it could skip messages.
       if (reader.processedOffset === null || failure?.code === 'OFFSET_OUT_OF_RANGE')
         automaticCommits.positionsChanged();
       partition.seek(nextOffset);
@@ -130,7 +143,12 @@ export class ManualPositions {
     }
   }
 
-  /** @throws ConnectorError NOT_OWNED. A whole topic needs no owned partitions, but a stream that may get some. */
+  /**
+   * Pauses partitions or whole topics.
+   *
+   * @throws ConnectorError NOT_OWNED if a listed partition is not owned, or if the connector has no stream for a listed
+   *   topic
+   */
   pause(partitions: Iterable<PauseTarget>): void {
     const targets = pauseTargetsGiven('pause', partitions);
     for (const at of targets) {
@@ -143,17 +161,27 @@ export class ManualPositions {
     this.#consumption.claimed.setPaused(targets, true);
   }
 
-  /** A paused partition may belong to another member now. It must not be paused when it comes back. */
+  /**
+   * Resumes partitions or whole topics. They need not be owned: a paused partition may have moved to another member,
+   * and must not be paused any more when it comes back.
+   */
   resume(partitions: Iterable<PauseTarget>): void {
     this.#consumption.claimed.setPaused(pauseTargetsGiven('resume', partitions), false);
   }
 
-  /** The rebalance waits for its listener, which therefore cannot wait for the rebalance. */
+  /**
+   * Waits for the next assignment. Inside the rebalance listener it returns at once, because the rebalance is waiting
+   * for the listener.
+   */
   async #untilClaimed(): Promise<void> {
     if (!this.#options.isListener()) await this.#consumption.untilClaimed(this.#options.attempt());
   }
 
-  /** @throws ConnectorError NOT_OWNED */
+  /**
+   * Returns the state object of an owned partition.
+   *
+   * @throws ConnectorError NOT_OWNED
+   */
   #owned({ topic, partition }: TopicPartition): PartitionTopicInfo {
     const found = this.#consumption.claimed.get({ topic, partition });
     if (found?.isOwned === true) return found;
@@ -162,7 +190,10 @@ export class ManualPositions {
     throw new ConnectorError('NOT_OWNED', text, { topic, partition });
   }
 
-  /** Null unless the member has left its group, because the application was too slow. */
+  /**
+   * If the member has left its group because the application exceeded `max.poll.interval.ms`, returns a text that
+   * explains this. Otherwise returns null.
+   */
   #whyLeft(): string | null {
     const [stream] = this.#consumption.streams;
     if (stream === undefined || !this.#consumption.streams.areAllLeftOut) return null;
@@ -172,7 +203,10 @@ export class ManualPositions {
     );
   }
 
-  /** Null if the partition was given up before the offset was known. It may come back. */
+  /**
+   * Asks the leader for the earliest or latest offset, or the offset for a time. Returns null if this member gave up
+   * the partition in the meantime; the caller tries again, because the partition may come back.
+   */
   async #lookUp(partition: PartitionTopicInfo, place: LogPlace): Promise<number | null> {
     const { claims } = partition;
     const { cluster } = this.#consumption.claimed.claim as Claim;
@@ -197,7 +231,10 @@ export class ManualPositions {
     return commits.commit(claimed.claim, told, { retryOnFailure: true });
   }
 
-  /** kafkajs stores such a text with an offset. */
+  /**
+   * Warns once if the application passes `metadata` with an offset. kafkajs stores that field, but this client does
+   * not.
+   */
   #warnOfMetadata(given: readonly TopicPartition[]): void {
     if (this.#hasWarnedOfMetadata || !given.some((at) => 'metadata' in at && Boolean(at.metadata))) return;
     this.#hasWarnedOfMetadata = true;
@@ -220,7 +257,10 @@ export class ManualPositions {
       );
   }
 
-  /** Workers that commit out of order would fill the log, so each partition gets one warning. */
+  /**
+   * Logs that a commit was ignored. Only the first message for each partition is a warning, because workers that commit
+   * out of order would fill the log.
+   */
   #warnOfIgnored(partition: PartitionTopicInfo, nextOffset: number, why: string): void {
     const level = this.#ignored.has(partition) ? 'debug' : 'warn';
     this.#ignored.add(partition);

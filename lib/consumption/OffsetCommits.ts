@@ -20,15 +20,24 @@ import {
 } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
-/** A position to store. */
+/** A request to commit one offset of a partition. */
 export interface WantedCommit extends NewPosition {
   readonly source: PartitionTopicInfo;
-  /** Those of the partition at the time of the request. */
+  /**
+   * The value of the partition's `claims` counter when the commit was requested; `jumps` is that of its reader's
+   * `jumps`. If they have changed since, the partition was reassigned or its position was moved.
+   */
   readonly claims: number;
   readonly jumps: number;
-  /** For a commit of the application: called if it is not stored, although nothing has failed. */
+  /**
+   * Set for commits that the application has requested. Called with the reason if the offset is skipped without an
+   * error.
+   */
   readonly onIgnored?: (why: string) => void;
-  /** Whether it only restores an offset that the store has lost. Any other commit of the partition makes it needless. */
+  /**
+   * True if this commit only restores an offset that the store has lost. Any other commit for the partition replaces
+   * it.
+   */
   readonly isRestore?: true;
 }
 
@@ -40,7 +49,7 @@ export function wantedCommit(source: PartitionTopicInfo, position: number): Want
   return { topic, partition, nextOffset, leaderEpoch, identity: history.topic, source, claims, jumps };
 }
 
-/** For those of these partitions that have such a position. */
+/** Creates a commit request for each partition for which `positionOf` returns an offset. */
 export function wantedOf(
   partitions: readonly PartitionTopicInfo[],
   positionOf: (partition: PartitionTopicInfo) => number | null,
@@ -51,41 +60,48 @@ export function wantedOf(
   });
 }
 
-/** For the offsets that the store has lost. `jumps: -1` lets a later commit store a lower offset, as after a seek back. */
+/**
+ * Creates commit requests for the offsets that have disappeared from the store. `jumps: -1` allows a later commit to
+ * store a lower offset, as it may after a seek backwards.
+ */
 export function wantedRestores(partitions: readonly PartitionTopicInfo[]): WantedCommit[] {
   const wanted = wantedOf(partitions, ({ commits }) => (commits.isMissing ? commits.storedOffset : null));
   return wanted.map((one) => ({ ...one, jumps: -1, isRestore: true }));
 }
 
-/** Where positions are stored, and the cluster that they come from. */
+/** The store that receives a commit, and the cluster whose topics the offsets refer to. */
 interface CommitTarget {
   readonly store: OffsetStore;
   readonly cluster: Pick<Cluster, 'confirmTopics'>;
 }
 
-/** The commits that wait for the running one. They are stored together. */
+/** The commit requests that wait while another commit is in flight. They are merged into one write. */
 interface Batch extends CommitTarget {
   readonly wanted: Map<PartitionTopicInfo, WantedCommit>;
   retryOnFailure: boolean;
-  /** Whether the commit that it has waited for has failed. */
+  /** True if the commit that was in flight before this batch has failed. */
   followsFailure?: true;
   outcomes?: Promise<Outcomes>;
 }
 
-/** The error of each position that needed a write; null if it was stored. */
+/** The result for each partition that needed a write: the error, or null if its offset was stored. */
 type Outcomes = ReadonlyMap<PartitionTopicInfo, unknown>;
 
 /**
- * Stores positions, one commit after the other. Unchanged positions are written only to a store that deletes old ones.
- * Within one ownership a commit never goes back, except after a seek or reset. A position in a topic that has been
- * created again is dropped: the next owner would skip the first messages of the new one.
+ * Writes offsets to the offset store, one commit at a time. An unchanged offset is written again only if the store
+ * would otherwise let it expire. While this member owns a partition, its committed offset never decreases, except after
+ * a seek or reset. An offset from a topic that has since been recreated is dropped, because it would make the next
+ * owner skip the first messages of the new topic.
  */
 export class OffsetCommits {
   readonly #events: Events;
   readonly #groupId: string;
-  /** One at a time, so that a later commit is never overwritten by an earlier one. */
+  /** Runs one commit at a time, so that an earlier commit can never overwrite a later one. */
   readonly #queue = new PQueue({ concurrency: 1 });
-  /** One by one, commits could pile up until the last one before a release runs out of time. */
+  /**
+   * The merged requests for the next write. If requests were written one by one, they could pile up until the last
+   * commit before a release timed out.
+   */
   #waiting: Batch | null = null;
 
   constructor({ config, events }: Pick<Context, 'config' | 'events'>) {
@@ -94,10 +110,10 @@ export class OffsetCommits {
   }
 
   /**
-   * Stores positions, at most one per partition. Rejects with COMMIT_FAILED if any of them could not be stored, or its
-   * partition is no longer owned when the commit starts. The others are stored.
+   * Commits offsets, at most one per partition. Rejects with COMMIT_FAILED if any offset could not be stored, or if its
+   * partition is no longer owned when the write starts. The other offsets are still stored.
    *
-   * @param target - null if nothing is claimed
+   * @param target - null if this member has no assignment. The call then does nothing.
    */
   async commit(
     target: CommitTarget | null,
@@ -138,7 +154,10 @@ export class OffsetCommits {
     );
   }
 
-  /** See `OffsetStore.renew`. No commit of this member can come between its read and its write. */
+  /**
+   * Writes committed offsets again so that they do not expire (see `OffsetStore.renew`). It runs in the commit queue,
+   * so no commit of this member can come between its read and its write.
+   */
   async renew(
     store: OffsetStore,
     partitions: readonly PartitionTopicInfo[],
@@ -158,7 +177,10 @@ export class OffsetCommits {
     await this.#queue.add(async () => store.renew?.(renewals, deadline));
   }
 
-  /** Resolves when the commits that were requested so far have ended. Those of other partitions may follow without a gap. */
+  /**
+   * Resolves when all commits that were requested so far have ended. It does not wait for an empty queue, because other
+   * partitions may keep committing.
+   */
   async finished(): Promise<void> {
     await this.#queue.add(() => undefined);
   }
@@ -172,11 +194,13 @@ export class OffsetCommits {
         : commits.needs(nextOffset) || (store.forgets && nextOffset === commits.storedOffset),
     );
     const outcomes = new Map<PartitionTopicInfo, unknown>();
-    // A release waits for its commits, but an unavailable store must not hold up the group twice.
+    // If the previous commit has failed, skip the partitions that are being released. Their release waits for this
+    // commit, and an unavailable store must not delay the group twice.
     const claimed = needed.filter(
       (one) => !isNoLongerOwned(one) && (one.source.isOwned || batch.followsFailure !== true),
     );
-    // No fetch would have reported the deletion of these.
+    // Make sure that the topics of paused partitions are checked again, because no fetch would have noticed their
+    // deletion.
     for (const { source, identity } of claimed) if (source.isPaused) identity?.expireConfirmation();
     await cluster.confirmTopics(identitiesOf(claimed));
     const owned = new Set(claimed.filter((one) => !isNoLongerOwned(one)));
@@ -227,7 +251,10 @@ export class OffsetCommits {
   }
 }
 
-/** Confirms the topics of these positions again, once the last confirmation is too old. Callers share the requests. */
+/**
+ * Returns a function that checks whether the topics of these offsets have been recreated. It sends a request only if
+ * the last check is too old, and concurrent callers share that request.
+ */
 function confirmationOf(cluster: CommitTarget['cluster'], due: readonly WantedCommit[]): () => Promise<void> {
   let confirming = Promise.resolve();
   let confirmed = new Deadline(CONFIRMED_MS);
@@ -241,7 +268,10 @@ function confirmationOf(cluster: CommitTarget['cluster'], due: readonly WantedCo
   };
 }
 
-/** The errors of the positions that could not be stored, by {@link keyOf}. */
+/**
+ * Writes the offsets to the store. Returns the errors of those that could not be stored, by {@link keyOf}. Never
+ * rejects.
+ */
 async function errorsOf(
   store: OffsetStore,
   due: readonly WantedCommit[],
@@ -255,7 +285,10 @@ async function errorsOf(
   }
 }
 
-/** Publishes the write on its diagnostics channel, with the first of its errors. */
+/**
+ * Runs `write`, and publishes it on the diagnostics channel for commits. If several offsets fail, the channel gets the
+ * first error.
+ */
 function traced(
   groupId: string,
   due: readonly WantedCommit[],
@@ -275,7 +308,10 @@ function behind(offset: number | null): string {
   return `${offset} was committed before it, and commits never go back. To go back, call seek first`;
 }
 
-/** A commit that has not been sent yet must not go out after the next claim of its partition either. */
+/**
+ * Returns true if this member has lost or released the partition since the commit was requested. That holds even if it
+ * has got the partition back, because the commit is stale by then.
+ */
 function isNoLongerOwned({ source, claims }: Pick<WantedCommit, 'source' | 'claims'>): boolean {
   return claims !== source.claims || !(source.isOwned || source.state === 'releasing');
 }

@@ -2,22 +2,28 @@ import type { Logger } from '../common/logger';
 import { keyOf } from '../common/partitionNames';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
-/** The highest exact position that the application has committed since the last jump. */
+/** The highest offset that the application has committed explicitly since the partition's last seek or reset. */
 interface ExactCommit {
   readonly nextOffset: number;
   readonly jumps: number;
-  /** The end of the batch in progress, if the position lies inside it. */
+  /**
+   * If the committed offset lies inside the batch that was being processed, the offset after that batch. Otherwise
+   * null.
+   */
   batchEnd: number | null;
 }
 
 /**
- * Notices work that commits a part of its batch and then returns, as is usual with kafkajs. The whole batch counts as
- * processed here, so the next automatic commit skips the rest.
+ * Warns if the application commits an offset in the middle of a batch and then returns, as is common with kafkajs. This
+ * client counts the whole batch as processed, so the next automatic commit skips the rest of it.
  */
 export class PartialBatches {
   readonly #logger: Logger;
   readonly #commits = new WeakMap<PartitionTopicInfo, ExactCommit>();
-  /** The cause is in the program, so one warning is enough for all batches and partitions. */
+  /**
+   * True once the warning has been logged. One warning is enough for all batches and partitions, because the cause is
+   * in the application's code.
+   */
   #hasWarned = false;
 
   constructor(logger: Logger) {
@@ -27,9 +33,10 @@ export class PartialBatches {
   onExactCommit(partition: PartitionTopicInfo, nextOffset: number): void {
     const { jumps, processedOffset, receivedOffset } = partition.reader;
     const last = this.#commits.get(partition);
-    // Batches that run at the same time may end in any order.
+    // Ignore an offset that is not higher than the last one. Concurrent batches may finish in any order.
     if (last?.jumps === jumps && last.nextOffset >= nextOffset) return;
-    // A later batch must not hide that this one was left.
+    // Keep the record of a partly committed batch that has ended. A commit in a later batch must not suppress the
+    // warning.
     const leftEnd = last?.jumps === jumps ? (last.batchEnd ?? Infinity) : Infinity;
     if ((processedOffset ?? 0) >= leftEnd && nextOffset > leftEnd) return;
     const end = receivedOffset ?? 0;
@@ -37,7 +44,7 @@ export class PartialBatches {
     this.#commits.set(partition, { nextOffset, jumps, batchEnd: isInside ? end : null });
   }
 
-  /** The application itself commits all that it has received. */
+  /** Called when the application commits everything that it has received. No warning is needed after that. */
   onFullCommit(partition: PartitionTopicInfo): void {
     const last = this.#commits.get(partition);
     if (last !== undefined) last.batchEnd = null;

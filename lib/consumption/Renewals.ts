@@ -9,36 +9,47 @@ import type { ClaimedPartitions } from './ClaimedPartitions';
 import type { OffsetCommits } from './OffsetCommits';
 import type { Streams } from './Streams';
 
-/** The brokers' default for `transaction.max.timeout.ms`. */
+/** The longest time for which a transaction can stay open: the brokers' default for `transaction.max.timeout.ms`. */
 const LONGEST_TRANSACTION_MS = 15 * 60_000;
-/** Any rebalance can make a renewal fail. */
+/** A warning is logged only after this many failed renewals in a row, because any rebalance can make one fail. */
 const WARN_AT_FAILURES = 3;
-/** How long a message may wait for the read of a renewal, and then again for its write. */
+/**
+ * How long a renewal may delay a message while it reads the committed offset. The same limit applies again while it
+ * writes the offset.
+ */
 const MAX_HOLD_MS = 1_000;
-/** Each attempt may hold up its partition, so the pauses between failed ones grow. */
+/**
+ * The backoff between failed attempts to renew an offset. It grows because each attempt may delay the partition's
+ * messages.
+ */
 const ATTEMPT_BACKOFF = { firstMs: 500, maxMs: 60_000 };
-/** How often a held partition checks whether its work has ended. */
+/**
+ * The backoff between checks of whether the application has finished its current messages, so that the renewal can
+ * start.
+ */
 const WORK_BACKOFF = { firstMs: 5, maxMs: 200 };
 
-/** What the rounds have found for a partition since its stored offset last changed. */
+/** What the periodic renewal has observed for a partition since its committed offset last changed. */
 interface Seen {
   readonly nextOffset: number;
-  /** As of the last round. */
+  /** The partition's delivered offset at the last periodic check. */
   deliveredOffset: number | null;
-  /** When this is over, the offset is renewed although the partition is not quiet. */
+  /** After this deadline, the offset is renewed even if the partition is still delivering messages. */
   patience: Deadline;
-  /** Failed attempts since the last renewal. */
+  /** The number of failed attempts since the last successful renewal. */
   attempts: number;
-  /** No new attempt starts before this is over. */
+  /** The end of the backoff after a failed attempt. No new attempt starts before it. */
   pause: Deadline | null;
 }
 
 type IsDue = (partition: PartitionTopicInfo, found: FoundOffset) => boolean;
 
 /**
- * Stores offsets again as they are, so that Kafka does not delete them. Kafka has no conditional commit, and the application
- * may commit through another client, such as a transactional producer. A renewal would undo such a commit if it came between
- * the renewal's read and write. So no work runs on a partition from that read until the write has ended.
+ * Renews committed offsets: writes them again unchanged, so that Kafka does not expire them.
+ *
+ * Kafka has no conditional commit, and the application may commit through another client, such as a transactional
+ * producer. If such a commit came between the renewal's read and its write, the renewal would undo it. To prevent that,
+ * no message of the partition is processed from the read until the write has ended.
  */
 export class Renewals {
   readonly #context: Context;
@@ -46,7 +57,7 @@ export class Renewals {
   readonly #commits: OffsetCommits;
   readonly #streams: Pick<Streams, 'activityOf'>;
   readonly #seen = new WeakMap<PartitionTopicInfo, Seen>();
-  /** The partitions whose renewal has begun and not ended. Their hold may have timed out. */
+  /** The partitions whose renewal is in progress. Their delivery may already have resumed, if the renewal is slow. */
   readonly #renewing = new Set<PartitionTopicInfo>();
   #failures = 0;
 
@@ -63,11 +74,12 @@ export class Renewals {
   }
 
   /**
-   * Renews the offsets of the partitions in which nothing has happened since the last call, and those that have not changed
-   * for long. Never rejects.
+   * Renews the offsets of partitions that have been idle since the last call, and offsets that have not changed for a
+   * long time. Never rejects.
    */
   async renewQuiet(): Promise<void> {
-    // 1. Only read. Nothing is held yet, so an unavailable coordinator stops no partition.
+    // Step 1: read the committed offsets to find those that need renewal. Delivery continues meanwhile, so an
+    // unavailable coordinator does not stop any partition.
     const isOnlooker = this.#isOnlooker;
     const due: PartitionTopicInfo[] = [];
     const running = this.#partitions.owned.filter((one) => mayRenew(one) && !this.#renewing.has(one));
@@ -78,29 +90,36 @@ export class Renewals {
     const hasFailedWrite = running.some((one) => (this.#seen.get(one)?.attempts ?? 0) > 0);
     if (hasRead && !hasFailedWrite) this.#failures = 0;
 
-    // 2. Hold the due partitions, read again, and write. One that has work is renewed on its own, when that has ended.
+    // Step 2: suspend delivery for these partitions, read their offsets again, and write them. A partition whose
+    // messages are being processed is renewed separately, once that has ended.
     const idle = due.filter((partition) => this.#isIdle(partition));
     for (const partition of due) if (!this.#isIdle(partition)) void this.#renewSeen([partition]);
     await this.#renewSeen(idle);
   }
 
-  /** Leaves out the partitions that have work. Never rejects. */
+  /**
+   * Renews the offsets of these partitions immediately. Skips partitions whose messages are being processed. Never
+   * rejects.
+   */
   async renewNow(partitions: readonly PartitionTopicInfo[] = this.#partitions.owned): Promise<void> {
     if (this.#isOnlooker) return;
     const idle = partitions.filter((one) => this.#isIdle(one) && one.state !== 'awaitingListener');
     const isDue: IsDue = (partition, found) => !this.#mayBePending(partition, found);
-    // Partitions that have stopped get no more work.
+    // Delivery needs to be suspended only if a partition is still running. Stopped partitions deliver no more messages.
     if (idle.some(({ isRunning }) => isRunning)) await this.#renewHeld(idle, isDue);
     else await this.#exchange(idle, isDue);
   }
 
-  /** Resolves when no renewal of these partitions is in flight, or after the time that a message would wait for it. */
+  /** Resolves when no renewal of these partitions is in flight, or after `MAX_HOLD_MS` at the latest. */
   async untilEnded(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     if (!partitions.some((partition) => this.#renewing.has(partition))) return;
     await new Deadline(MAX_HOLD_MS).run(() => this.#commits.finished()).catch(() => undefined);
   }
 
-  /** A connector without a group that has committed nothing may only be looking at the messages of a group. */
+  /**
+   * True if this connector has no group membership and has committed nothing. It may then only be inspecting the
+   * messages of a group that others consume, and should leave that group's offsets alone.
+   */
   get #isOnlooker(): boolean {
     const hasGroup = this.#context.config['group.membership'] !== 'none';
     return !hasGroup && !this.#partitions.owned.some(({ commits }) => commits.isManual);
@@ -110,13 +129,16 @@ export class Renewals {
     return this.#streams.activityOf(partition) === 'idle';
   }
 
-  /** Only a message after the stored offset gives the application a reason to commit. */
+  /**
+   * Returns true if an open transaction may be about to commit a newer offset, and the broker cannot report that. The
+   * application has a reason for such a commit only if it has received a message after the committed offset.
+   */
   #mayBePending({ reader }: PartitionTopicInfo, { nextOffset, isStable }: FoundOffset): boolean {
     if (isStable || this.#context.config['auto.commit.enable']) return false;
     return (reader.deliveredOffset ?? 0) > reader.pastGap(nextOffset);
   }
 
-  /** Records what a round has read, and returns whether the offset is due. */
+  /** Records the committed offset that a periodic check has read. Returns true if the offset should be renewed now. */
   #review(partition: PartitionTopicInfo, found: FoundOffset, isOnlooker: boolean): boolean {
     const { reader } = partition;
     const { deliveredOffset } = reader;
@@ -128,7 +150,8 @@ export class Renewals {
     const isIdle = this.#isIdle(partition);
     const isQuiet = isIdle && seen.deliveredOffset === deliveredOffset;
     seen.deliveredOffset = deliveredOffset;
-    // The first uncommitted message is still being processed, and will probably be committed. So start the wait again.
+    // The first uncommitted message is still being processed, and the application will probably commit it. So restart
+    // the deadline for a forced renewal.
     if (!isIdle && (reader.processedOffset ?? 0) <= reader.pastGap(found.nextOffset))
       seen.patience = seen.patience.restarted();
     if (seen.pause?.isOver === false) return false;
@@ -141,7 +164,7 @@ export class Renewals {
     this.#seen.set(partition, { nextOffset, deliveredOffset, patience, attempts: 0, pause: null });
   }
 
-  /** Renews the offsets that `#review` has found due, unless they have changed since. */
+  /** Renews the offsets that `#review` has selected, unless they have changed since. */
   async #renewSeen(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     const isUnchanged: IsDue = (partition, { nextOffset }) =>
       mayRenew(partition) && this.#seen.get(partition)?.nextOffset === nextOffset;
@@ -158,7 +181,10 @@ export class Renewals {
     }
   }
 
-  /** Holds back new work, waits for the current work, and renews. Returns the partitions whose offsets were written. */
+  /**
+   * Suspends delivery, waits for the messages that are being processed, and renews the offsets. Returns the partitions
+   * whose offsets were written.
+   */
   async #renewHeld(
     wanted: readonly PartitionTopicInfo[],
     isDue: IsDue,
@@ -171,7 +197,8 @@ export class Renewals {
       partition.setHeld(true);
     }
     let limit: NodeJS.Timeout | undefined;
-    // Delivery matters more than the renewal. A partition without a waiting message can stay held.
+    // If the renewal is slow, resume delivery anyway, because delivery matters more. A partition without a waiting
+    // message can stay suspended.
     const restartLimit = (): void => {
       clearInterval(limit);
       limit = setInterval(() => {
@@ -183,7 +210,8 @@ export class Renewals {
       restartLimit();
       const hasSucceeded = await this.#exchange(partitions, (partition, found) => {
         if (!partition.isHeld || !isDue(partition, found)) return false;
-        // A write cannot be taken back, so it gets the full time, however slow the read was.
+        // Restart the time limit for the write. A write cannot be cancelled, so it gets the full time however slow the
+        // read was.
         if (written.size === 0) restartLimit();
         written.add(partition);
         return true;
@@ -199,7 +227,11 @@ export class Renewals {
     }
   }
 
-  /** If messages run one at a time, the next one must wait anyway, so this has no limit. Otherwise it gives up soon. */
+  /**
+   * Resolves with true once no message of the partition is being processed, or with false if it gives up. With
+   * concurrent processing it gives up after `MAX_HOLD_MS`. With sequential processing there is no time limit, because
+   * the next message has to wait anyway.
+   */
   async #untilIdle(partition: PartitionTopicInfo): Promise<boolean> {
     const { signal } = this.#context;
     const deadline = new Deadline(MAX_HOLD_MS);
@@ -212,12 +244,15 @@ export class Renewals {
     }
   }
 
-  /** Reads the offsets, and writes those that are due. Returns false if that has failed. */
+  /**
+   * Reads the committed offsets, and writes back those for which `isDue` returns true. Returns false if that fails, or
+   * if there is nothing to renew.
+   */
   async #exchange(partitions: readonly PartitionTopicInfo[], isDue: IsDue): Promise<boolean> {
     const { config, logger } = this.#context;
     const store = this.#partitions.claim?.store;
     if (store?.forgets !== true || partitions.length === 0) return false;
-    // The read and the write together take no longer than a commit.
+    // Allow half of the timeout each for the read and the write, so that together they take no longer than a commit.
     const deadline = new Deadline(config['offsets.channel.socket.timeout.ms'] / 2);
     try {
       await this.#commits.renew(store, partitions, isDue, deadline);
@@ -239,7 +274,10 @@ export class Renewals {
   }
 }
 
-/** In the other states, the rebalance listener may be committing through another client. */
+/**
+ * Returns true if the periodic renewal may handle a partition in this state. In other states, the rebalance listener
+ * may be committing through another client.
+ */
 function mayRenew({ state }: PartitionTopicInfo): boolean {
   return state === 'reading' || state === 'listenerFailed';
 }

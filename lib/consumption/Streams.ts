@@ -8,15 +8,15 @@ import type { Activity } from '../stream/Loop';
 import type { ConnectorStream } from '../stream/MessageStream';
 import type { Selection } from '../stream/partition/PartitionTopicInfo';
 
-/** Key for a stream that is not limited to one topic. No topic has this name. */
+/** Stands in for the topic in the key of a stream that reads several topics. It is not a valid topic name. */
 const ALL_TOPICS = '*';
 
-/** The streams of a connector. */
+/** Holds all streams of a connector. */
 export class Streams implements Iterable<ConnectorStream> {
   readonly #context: Context;
-  /** By topic (or {@link ALL_TOPICS}) and thread id. */
+  /** The streams, keyed by topic (or {@link ALL_TOPICS}) and thread id. */
   readonly #streams = new Map<string, ConnectorStream>();
-  /** What the removed ones have read. */
+  /** The number and size of the messages that were read by streams that have since been removed. */
   readonly #removed = { records: 0, bytes: 0 };
 
   constructor(context: Context) {
@@ -27,7 +27,7 @@ export class Streams implements Iterable<ConnectorStream> {
     return this.#streams.values();
   }
 
-  /** The messages that all streams have ever read, and the bytes of their keys and values. */
+  /** How many messages all streams have ever read, and the total size of their keys and values. */
   get totals(): { readonly records: number; readonly bytes: number } {
     let { records, bytes } = this.#removed;
     for (const { queue } of this) {
@@ -37,7 +37,10 @@ export class Streams implements Iterable<ConnectorStream> {
     return { records, bytes };
   }
 
-  /** Whether the member has left its group, because no stream has asked for a message within `max.poll.interval.ms`. */
+  /**
+   * True if the member has left its group because none of its streams has requested a message within
+   * `max.poll.interval.ms`.
+   */
   get areAllLeftOut(): boolean {
     return this.#streams.size > 0 && [...this].every(({ isLeftOut }) => isLeftOut);
   }
@@ -47,7 +50,7 @@ export class Streams implements Iterable<ConnectorStream> {
     this.#streams.set(`${stream.topic ?? ALL_TOPICS}/${stream.threadId}`, stream);
   }
 
-  /** Ends the loops of these streams, and forgets them. */
+  /** Closes and removes the streams that match the predicate. */
   remove(which: (stream: ConnectorStream) => boolean): void {
     for (const [key, stream] of this.#streams) {
       if (!which(stream)) continue;
@@ -58,7 +61,7 @@ export class Streams implements Iterable<ConnectorStream> {
     }
   }
 
-  /** Whether a stream may get partitions of this topic. */
+  /** Returns true if the connector has a stream that may be assigned partitions of this topic. */
   reads(topic: string): boolean {
     return [...this].some((stream) => (stream.topic ?? topic) === topic);
   }
@@ -70,7 +73,10 @@ export class Streams implements Iterable<ConnectorStream> {
     return stream.queue;
   }
 
-  /** Asks all streams, because work that has outlasted a rebalance may run in another one than the partition has now. */
+  /**
+   * Returns whether the application is processing messages of the partition. All streams are checked, because
+   * processing that began before a rebalance may run in another stream than the one that has the partition now.
+   */
   activityOf(at: TopicPartition): Activity {
     for (const stream of this) {
       const activity = (stream.topic ?? at.topic) === at.topic ? stream.activityOf(at) : 'idle';
@@ -79,15 +85,16 @@ export class Streams implements Iterable<ConnectorStream> {
     return 'idle';
   }
 
-  /** Ends all loops; with this error, if there is one. */
+  /** Closes all streams, which ends their loops. If `failure` is given, the loops throw it. */
   close(failure: ConnectorError | null): void {
     for (const stream of this) stream.close(failure);
   }
 
   /**
-   * Waits until the application has processed its current messages of these partitions, and gives up on the rest.
+   * Waits up to `rebalance.drain.timeout.ms` for the application to finish its current messages of the selected
+   * partitions. Then aborts any `forEach` work that is still running on them.
    *
-   * @param spentMs - the part of `rebalance.drain.timeout.ms` that has already passed
+   * @param spentMs - the part of that timeout that has already passed
    */
   async drain(isStopped: Selection, spentMs: number): Promise<void> {
     const streams = [...this];

@@ -4,25 +4,31 @@ import type { Logger } from '../common/logger';
 import type { Context } from '../config/Context';
 import type { Consumption } from './Consumption';
 
-/** A stream without a loop is logged after this time. */
+/** A warning is logged if a stream has partitions, but the application has not read it for this long. */
 const UNREAD_LIMIT_MS = 30_000;
-/** How often streams are checked for this. */
+/** The interval at which to check for streams that the application does not read. */
 const UNREAD_INTERVAL_MS = 5_000;
-/** How often manual commits are corrected, for example past a transaction marker that was read after them. */
+/**
+ * The interval at which manually committed offsets are corrected, for example to skip a transaction marker that was
+ * read after the commit.
+ */
 const CORRECT_INTERVAL_MS = 1_000;
-/** After a shorter time, a partition would look quiet while the application is still committing its last message. */
+/**
+ * The shortest interval between renewals of committed offsets. With a shorter one, a partition could look idle while
+ * the application is still committing its last message.
+ */
 const MIN_RENEW_INTERVAL_MS = 1_000;
-/** A task notices within this time that its interval has become shorter. */
+/** A periodic task sleeps at most this long at a time, so that it notices if its interval has been shortened. */
 const MAX_SLEEP_MS = 5_000;
 
 interface Member {
-  /** Compares the owned partitions with the group, in addition to the notifications. */
+  /** Checks whether the owned partitions still match the state of the group, in case a notification was missed. */
   readonly check: () => void;
-  /** Undefined while it is `auto.commit.interval.ms`. */
+  /** Returns the interval for automatic commits, or undefined to use `auto.commit.interval.ms`. */
   readonly commitIntervalMs: () => number | undefined;
 }
 
-/** Starts the periodic tasks of a member, from its first rebalance to its shutdown. */
+/** Starts the periodic tasks of a member. They run from its first rebalance until its shutdown. */
 export function startPeriodicTasks(
   { config, logger, signal }: Context,
   consumption: Consumption,
@@ -30,7 +36,7 @@ export function startPeriodicTasks(
 ): void {
   const { automaticCommits } = consumption;
   const commitIntervalMs = (): number => member.commitIntervalMs() ?? config['auto.commit.interval.ms'];
-  /** Logs a repeated problem only once, until a round succeeds without it. */
+  /** Runs `task` at the given interval. A recurring problem is logged only once, until a run succeeds without it. */
   const every = async (
     intervalMs: () => number,
     task: (log: Logger) => void | Promise<void>,
@@ -72,7 +78,10 @@ export function startPeriodicTasks(
   }
 }
 
-/** No other member can own these partitions, so without a loop nobody receives their messages. */
+/**
+ * Warns about streams that own partitions but are not being read. No other member can get those partitions, so nobody
+ * receives their messages.
+ */
 function warnOfUnread(consumption: Consumption, log: Logger): void {
   for (const { name, queue, unreadMs } of consumption.streams) {
     if (unreadMs < UNREAD_LIMIT_MS || queue.partitions.every(({ isPaused }) => isPaused)) continue;

@@ -9,14 +9,17 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 import type { Claim } from './Claim';
 
 const BACKOFF = { firstMs: 100, maxMs: 1_000 };
-/** Brokers log each refusal, and a permission is granted by hand. */
+/**
+ * The delay before reading an offset again after an authorization error. It is long because brokers log each denied
+ * request, and permissions are granted manually.
+ */
 const REFUSED_PAUSE_MS = 5_000;
 
 type Source = Pick<Claim, 'store' | 'cluster'>;
 
 /**
- * Reads stored positions, and binds each to the topic that had its name just before. If that topic is replaced at any later
- * moment, the position is dropped.
+ * Reads committed offsets, and tags each with the identity that its topic had just before the read. If the topic is
+ * recreated at any later time, the offset is recognized as stale and dropped.
  */
 export async function readPositions(
   { store, cluster }: Source,
@@ -33,11 +36,13 @@ export async function readPositions(
 }
 
 /**
- * Reads the positions that could not be read when these partitions were claimed, until all are known. Never rejects. Until
- * then they wait, while the others are read. A stream receives the error once for each topic for which a permission is
- * missing, and for each partition whose stored offset is invalid. Other reasons may pass, and are logged.
+ * Retries reading the committed offsets that could not be read during the rebalance, until all are known. The affected
+ * partitions wait meanwhile, and the others are consumed. Never rejects.
  *
- * @param onPosition - called when one of them can be fetched
+ * A stream receives an error once for each topic that it lacks permission for, and for each partition whose committed
+ * offset is invalid. Other errors may be temporary, and are only logged.
+ *
+ * @param onPosition - called when one of the waiting partitions can be fetched
  */
 export async function readPendingPositions(
   { logger, signal }: Pick<Context, 'logger' | 'signal'>,
@@ -45,7 +50,7 @@ export async function readPendingPositions(
   source: Source,
   onPosition: () => void,
 ): Promise<void> {
-  // A seek may set the position, and a rebalance may stop the partition.
+  // A partition no longer needs its committed offset if a seek has set its position, or if a rebalance has stopped it.
   const isOpen = ({ failure, isRunning }: PartitionTopicInfo): boolean =>
     failure !== null && isRunning && !signal.aborted;
   const reported = new Set<string>();

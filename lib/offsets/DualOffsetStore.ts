@@ -12,19 +12,23 @@ import {
   type WriteOptions,
 } from './OffsetStore';
 
-/** Knows which offsets belong to earlier topics. */
+/**
+ * The ZooKeeper store. `ignored` has the offsets that it has found to belong to a deleted topic of the same name, by
+ * partition key.
+ */
 type ZookeeperSide = OffsetStore & { readonly ignored?: ReadonlyMap<string, number> };
 
 /**
- * Stores offsets both in Kafka and in ZooKeeper (`dual.commit.enabled`), for a group that migrates from one to the
- * other.
+ * Stores offsets in both Kafka and ZooKeeper (`dual.commit.enabled`), for a group that is migrating between these two
+ * stores.
  */
 export class DualOffsetStore implements OffsetStore {
   readonly forgets: boolean;
   readonly #kafka: OffsetStore;
   readonly #zookeeper: ZookeeperSide;
   /**
-   * The positions in ZooKeeper, as far as we last read or wrote them. Unchanged positions are not written there again.
+   * The offsets in ZooKeeper, as this store last read or wrote them. An unchanged offset is not written to ZooKeeper
+   * again.
    */
   readonly #inZookeeper = new Map<string, number>();
 
@@ -35,8 +39,8 @@ export class DualOffsetStore implements OffsetStore {
   }
 
   /**
-   * Returns the larger position of each partition. So a group continues correctly whichever store its members last
-   * wrote to.
+   * Reads both stores, and returns the larger offset of each partition. The group therefore continues correctly
+   * whichever store its members last wrote to.
    */
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const [inKafka, inZookeeper] = await Promise.all([
@@ -53,7 +57,7 @@ export class DualOffsetStore implements OffsetStore {
     return positions;
   }
 
-  /** Writes to Kafka first. Positions that fail there are not written to ZooKeeper. */
+  /** Writes the offsets to Kafka, and then to ZooKeeper. An offset that fails in Kafka is not written to ZooKeeper. */
   async write(
     positions: readonly NewPosition[],
     options: WriteOptions,
@@ -64,7 +68,7 @@ export class DualOffsetStore implements OffsetStore {
       return !failedInKafka.has(key) && this.#inZookeeper.get(key) !== at.nextOffset;
     });
     if (changed.length === 0) return failedInKafka;
-    // If a write fails, we do not know whether it took effect.
+    // Clear the cached offsets first, because a write that fails may or may not have taken effect.
     for (const at of changed) this.#inZookeeper.delete(keyOf(at));
     const failedInZookeeper = await this.#zookeeper.write(changed, options);
     for (const at of changed) {
@@ -74,7 +78,10 @@ export class DualOffsetStore implements OffsetStore {
     return new Map([...failedInKafka, ...failedInZookeeper]);
   }
 
-  /** Leaves out the offsets of earlier topics, like `read`. */
+  /**
+   * Renews the offsets in Kafka, so that they do not expire. Skips offsets that belong to a deleted topic of the same
+   * name.
+   */
   async renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
     const current = partitions.map((at): Renewal => ({
       ...at,
@@ -89,13 +96,17 @@ export class DualOffsetStore implements OffsetStore {
   }
 }
 
-/** @param ignored - the offset of an earlier topic with this name that ZooKeeper holds, if any */
+/**
+ * Returns the larger of a partition's two committed offsets, or the error if one could not be read.
+ *
+ * @param ignored - the offset in ZooKeeper, if it belongs to a deleted topic of the same name
+ */
 export function largerOf<P extends StoredPosition | null | ConnectorError>(
   inKafka: P,
   inZookeeper: P,
   ignored: number | undefined,
 ): P | null {
-  // Brokers before 0.10.2 keep the offsets of a deleted topic, too.
+  // The same stale offset may be in Kafka, because brokers before 0.10.2 do not delete the offsets of a deleted topic.
   if (isPosition(inKafka) && inKafka.nextOffset === ignored) return null;
   if (ConnectorError.is(inKafka)) return inKafka;
   if (!isPosition(inKafka) || !isPosition(inZookeeper)) return inZookeeper ?? inKafka;

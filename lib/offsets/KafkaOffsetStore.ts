@@ -30,26 +30,46 @@ import {
   type WriteOptions,
 } from './OffsetStore';
 
-/** A commit becomes one batch in the offsets topic, which brokers limit to 1 MB. */
+/**
+ * The maximum number of offsets in one OffsetCommit request. Each request becomes one record batch in the offsets
+ * topic, and brokers limit a batch to 1 MB.
+ */
 export const OFFSETS_PER_COMMIT = 1_000;
-/** The metadata of offsets while a group that has left ZooKeeper can still go back. */
+/**
+ * The metadata that is committed with each offset while a group has moved from ZooKeeper to the coordinator, but can
+ * still be rolled back.
+ */
 export const COORDINATOR_MARK = 'migration:coordinator';
-/** The metadata of offsets after a migration from ZooKeeper. Nothing else shows that there was one, so all members keep it. */
+/**
+ * The metadata that is committed with each offset after a migration from ZooKeeper has finished. It is the only record
+ * of the migration, so every member preserves it.
+ */
 export const FINISHED_MARK = 'migration:finished';
-/** The newest OffsetFetch of Kafka 0.11 to 2.4, which have transactions but do not report their pending offsets. */
+/**
+ * The highest OffsetFetch versions of Kafka 0.11 to 2.4. These brokers support transactions, but do not report offsets
+ * that are pending in an open transaction.
+ */
 const HIDING_TRANSACTIONS: readonly unknown[] = [3, 4, 5, 6];
-/** Requests wait for `prepare`, so it gives up early. */
+/** The timeout for connecting in `prepare`. It is short, because other requests are queued behind that attempt. */
 const PREPARE_LIMIT_MS = 1_000;
-/** Until the member has its next generation. */
+/**
+ * The backoff between retries of a commit that was rejected because the member does not have its next generation yet.
+ */
 const JOIN_BACKOFF = { firstMs: 10, maxMs: 250 };
 
-/** The coordinator accepts commits of a managed group only from members of the current generation. */
+/**
+ * The group member on whose behalf offsets are committed. If the coordinator manages the group, it accepts commits only
+ * from members of the current generation.
+ */
 export interface CommittingMember {
   readonly generation: GenerationIdentity | null;
   readonly lease: Pick<SessionLease, 'untilDecided'>;
-  /** Whether this member has had its partitions without a break since that generation. */
+  /** Returns true if this member has owned its partitions without interruption since the given generation. */
   hasOwnedSince(generation: GenerationIdentity): boolean;
-  /** Whether a commit was refused only because this member was moving on to its next generation, with its partitions. */
+  /**
+   * Returns true if a commit that failed with this error may be retried: the member was only moving to its next
+   * generation, and keeps its partitions.
+   */
   mayRepeat(errorCode: number, generation: GenerationIdentity): boolean;
   commitRefused(errorCode: number, generation: GenerationIdentity): void;
 }
@@ -57,49 +77,51 @@ export interface CommittingMember {
 export interface KafkaOffsetStoreOptions {
   readonly group: string;
   readonly cluster: Pick<Cluster, 'pool' | 'brokers' | 'existingTopics' | 'confirmTopics'>;
-  /** Whether the lease of the claim is valid. If not, nothing is written. */
+  /** Returns true while this member's session cannot have expired. Nothing is committed if it returns false. */
   readonly isValid: () => boolean;
-  /** This member, if the coordinator manages the group. */
+  /** The committing group member. Present only if the coordinator manages the group. */
   readonly member?: CommittingMember;
-  /** What is stored with each offset. */
+  /** Returns the metadata string to commit with each offset. */
   readonly metadata?: (() => string) | undefined;
 }
 
-/** A partition to read or write. */
+/** A partition whose offset is to be read or written. */
 type Wanted = Omit<NewPosition, 'nextOffset'>;
 
 interface Written extends NewPosition {
-  /** What a renewal has found with the offset. */
+  /** For a renewal, the metadata that was read with the offset and is written back. */
   readonly metadata?: string | undefined;
 }
 
-/** How often, and for how long, a request is tried. */
+/** The limits for the attempts at a request: their number and their total time. */
 interface Tries {
   readonly maxTries: number;
   readonly deadline: Deadline;
 }
 
-/** A kind of request for a set of partitions. */
+/** Describes an OffsetFetch or OffsetCommit operation, so that both can use the same retry logic. */
 interface Exchange<P, A> {
   readonly name: GroupRequest;
   readonly turn: CoordinatorTurn;
-  /** For all tries together. */
+  /** The deadline for all attempts together. */
   readonly deadline: Deadline;
   /**
-   * Throws if nothing may be sent. Called before the coordinator is looked up, and again right before the request is
-   * sent.
+   * Throws if the request must not be sent. Called before the coordinator is looked up, and again right before sending.
    */
   readonly assertAllowed: (pending: readonly P[]) => void;
   readonly request: (pending: readonly P[]) => KafkaRequest<readonly A[]>;
-  /** The result for a partition that a response leaves out, as some servers do if there is nothing to report. */
+  /**
+   * Returns the result for a partition that is missing from the response. Some servers omit partitions for which there
+   * is nothing to report.
+   */
   readonly omitted: (at: TopicPartition) => A;
-  /** The result for a partition whose topic has been deleted. */
+  /** Returns the result for a partition whose topic has been deleted. */
   readonly deleted: (at: TopicPartition) => A | ConnectorError;
 }
 
 /**
- * Stores offsets with the group coordinator of the brokers (0.8.2 and later). It deletes them after
- * offsets.retention.minutes.
+ * Stores offsets in Kafka, through the group coordinator (Kafka 0.8.2 and later). The brokers expire them after
+ * `offsets.retention.minutes`.
  */
 export class KafkaOffsetStore implements OffsetStore {
   readonly forgets = true;
@@ -108,11 +130,13 @@ export class KafkaOffsetStore implements OffsetStore {
   readonly #coordinator: GroupCoordinator;
   readonly #closing = new AbortController();
   /**
-   * Partitions that were still unknown to the coordinator at the end of the last request. They do not delay another
-   * request.
+   * The keys of the partitions that the coordinator still did not know at the end of the last request. Later requests
+   * do not retry for these partitions.
    */
   readonly #unknown = new Set<string>();
-  /** Whether an offset with `FINISHED_MARK` was read. */
+  /**
+   * True once this store has read an offset whose metadata shows a finished migration from ZooKeeper (`FINISHED_MARK`).
+   */
   #isMigrated = false;
 
   constructor(context: Pick<Context, 'config' | 'logger'>, options: KafkaOffsetStoreOptions) {
@@ -121,14 +145,17 @@ export class KafkaOffsetStore implements OffsetStore {
     this.#coordinator = new GroupCoordinator(options.cluster, options.group);
   }
 
-  /** Connects in the background. If that fails, the next request tries again and reports why. */
+  /**
+   * Connects to the coordinator in the background. If that fails, the next request tries again and reports the error.
+   */
   prepare(): void {
     const deadline = new Deadline(PREPARE_LIMIT_MS, this.#closing.signal);
     this.#coordinator.prepare(deadline);
   }
 
   /**
-   * Retries as often as a write. Then it rejects with BROKER_UNREACHABLE, or with BROKER_ERROR for permanent errors.
+   * Reads committed offsets. Retries up to `offsets.commit.max.retries` times, and then rejects with
+   * BROKER_UNREACHABLE. Rejects with BROKER_ERROR for permanent errors.
    */
   read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     return this.#coordinator.inTurn((turn) =>
@@ -136,7 +163,11 @@ export class KafkaOffsetStore implements OffsetStore {
     );
   }
 
-  /** The coordinator refuses commits while a member changes its generation or epoch. Those of a cooperative one are repeated. */
+  /**
+   * Commits offsets, and returns the errors by partition key. The coordinator rejects commits while a member is
+   * changing its generation or epoch. If a cooperative member keeps its partitions in that change, the commit is
+   * retried.
+   */
   async write(
     positions: readonly NewPosition[],
     { retryOnFailure }: WriteOptions,
@@ -148,7 +179,8 @@ export class KafkaOffsetStore implements OffsetStore {
     const errors = new Map<string, ConnectorError>();
     let pending = positions;
     const attempt = async (): Promise<void> => {
-      // One turn at a time: the leader may have to read offsets before it can end the join.
+      // Queue each attempt separately, so that other requests can run in between. The group leader may have to read
+      // offsets before it can complete the rebalance that this commit is waiting for.
       const { results, generation } = await this.#coordinator.inTurn((turn) =>
         this.#commit(turn, pending, first, { maxTries, deadline: this.#deadline(this.#closing.signal) }),
       );
@@ -171,14 +203,18 @@ export class KafkaOffsetStore implements OffsetStore {
       });
       if (generation !== null) for (const code of refusals) member?.commitRefused(code, generation);
     };
-    // Only an attempt can report a position as failed, so the last one comes after the deadline.
+    // `retry` gets no deadline. Only `attempt` can record an offset as failed, so one more attempt must run after the
+    // deadline has passed.
     const pauseMs = (_: unknown, retries: number): number | null =>
       pending.length === 0 ? null : backoff(retries, JOIN_BACKOFF);
     await retry(new Deadline(Infinity), attempt, { pauseMs });
     return errors;
   }
 
-  /** A refused write is not repeated, because what was read may be outdated by then. */
+  /**
+   * Reads committed offsets and writes them again, so that they do not expire. A rejected write is not retried, because
+   * the offsets that were read may be stale by then.
+   */
   renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
     const { signal } = this.#closing;
     const first = this.#options.member?.generation ?? null;
@@ -207,7 +243,7 @@ export class KafkaOffsetStore implements OffsetStore {
     });
   }
 
-  /** Cancels running requests at once. */
+  /** Closes the connection to the coordinator, and cancels the requests in flight. */
   close(): void {
     this.#closing.abort();
     this.#coordinator.close();
@@ -221,7 +257,10 @@ export class KafkaOffsetStore implements OffsetStore {
     return 1 + this.#context.config['offsets.commit.max.retries'];
   }
 
-  /** For all tries of a read or write together, because a rebalance or shutdown may be waiting. */
+  /**
+   * Returns the deadline for a whole read or write, including its retries. There is a total limit because a rebalance
+   * or shutdown may be waiting.
+   */
   #deadline(signal: AbortSignal): Deadline {
     return new Deadline(this.#context.config['offsets.channel.socket.timeout.ms'], signal);
   }
@@ -253,7 +292,8 @@ export class KafkaOffsetStore implements OffsetStore {
     return this.#settle<TopicPartition, StoredPartition>(partitions, maxTries, {
       name: 'OffsetFetch',
       assertAllowed: () => undefined,
-      // The previous owner may have put its position into a transaction that is still open (KIP-447).
+      // Require stable offsets, because the previous owner may have committed its offset in a transaction that is still
+      // open (KIP-447).
       request: (pending) => offsetFetchRequest(this.#options.group, pending, { requireStable: true }),
       omitted: nothingStored,
       deleted: nothingStored,
@@ -263,9 +303,10 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 
   /**
-   * Returns the results with the generation of the last request.
+   * Sends an OffsetCommit request, with retries. Returns the result for each partition, and the generation with which
+   * the last request was sent.
    *
-   * @param first - the generation in which the commit began
+   * @param first - the member's generation when the commit was requested
    */
   async #commit(
     turn: CoordinatorTurn,
@@ -286,7 +327,8 @@ export class KafkaOffsetStore implements OffsetStore {
           if (first === null || !member.hasOwnedSince(first)) throw rebalanced();
           generation = member.generation;
         }
-        // The lease covers all partitions, but a single one can be lost with its owner node or its topic.
+        // The session may be valid although a single partition is lost, because its owner znode or its topic was
+        // deleted.
         assertNoneLost(pending);
       },
       request: (pending) =>
@@ -306,7 +348,10 @@ export class KafkaOffsetStore implements OffsetStore {
     return { results, generation };
   }
 
-  /** Tries until each partition has a result or a permanent error, or until the tries or their time are used up. */
+  /**
+   * Sends a request, and retries it until each partition has a result or a permanent error, or until the attempts or
+   * the time are used up.
+   */
   async #settle<P extends Wanted, A extends PartitionResponse>(
     wanted: readonly P[],
     maxTries: number,
@@ -316,10 +361,10 @@ export class KafkaOffsetStore implements OffsetStore {
     const { name, deadline, deleted } = exchange;
     const results = new Map<string, A | ConnectorError>();
     let pending = wanted;
-    /** Returns the first partition that needs another try. */
+    /** Makes one attempt. Returns the first partition that needs a retry, or undefined if none does. */
     const attempt = async (retries: number): Promise<P | undefined> => {
       if (retries > 0) {
-        // A topic that was unknown may be back as a new one.
+        // Check the topics again before a retry, because a topic that was unknown may have been recreated.
         await this.#options.cluster.confirmTopics(identitiesOf(pending));
         pending = pending.filter((at) => !isObsolete(at));
       }
@@ -347,13 +392,14 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 
   /**
-   * Decides whether partitions that the coordinator does not know are worth another try.
+   * Returns the pending partitions that are worth a retry. It leaves out some of those that the coordinator does not
+   * know.
    *
-   * A topic is unknown for a moment when it is new or the coordinator has just started, and also while it is being
-   * deleted. A requested deletion may never happen (`delete.topic.enable`), so the stored offsets are gone only when
-   * the topic is. Until then we do not wait for it.
+   * A topic is briefly unknown when it is new or the coordinator has just started, so that is retried. A topic is also
+   * unknown while it is marked for deletion. That deletion may never happen (`delete.topic.enable`), so such a topic is
+   * not waited for, and its offsets count as deleted only once the topic itself is.
    *
-   * @param deletedResult - the result for a partition that has been deleted
+   * @param deletedResult - returns the result for a partition whose topic has been deleted
    */
   async #toRetry<P extends Wanted, A>(
     pending: readonly P[],
@@ -381,7 +427,7 @@ export class KafkaOffsetStore implements OffsetStore {
     );
   }
 
-  /** One try. If the coordinator has moved, it continues at once with the new one. */
+  /** Makes one attempt. If the coordinator has moved, the request is immediately sent again to the new coordinator. */
   async #try<P extends TopicPartition, A extends PartitionResponse>(
     pending: readonly P[],
     exchange: Exchange<P, A>,
@@ -425,7 +471,10 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 }
 
-/** A negative offset means that none is stored. */
+/**
+ * Converts a partition of an OffsetFetch response to a position. Returns null for a negative offset, which means that
+ * none is committed.
+ */
 export function positionIn({
   topic,
   partition,
@@ -451,13 +500,16 @@ function isObsolete({ identity, isNoLongerOwned }: Wanted): boolean {
   return identity?.isGone === true || identity?.isContested === true || isNoLongerOwned?.() === true;
 }
 
-/** The next try leaves them out. */
+/**
+ * Throws if any of the partitions has been lost, or if its topic may have been recreated. The retry leaves those
+ * partitions out.
+ */
 function assertNoneLost(pending: readonly NewPosition[]): void {
   const lost = pending.filter(isObsolete);
   if (lost.length > 0) throw new PartitionsLost(lost);
 }
 
-/** Nothing is committed for an earlier generation. */
+/** Returns the error for a commit that is not sent because the group has rebalanced since it was requested. */
 function rebalanced(): ConnectorError {
   const text = 'the group has rebalanced since the commit was requested, so it is not sent';
   return new ConnectorError('NOT_OWNED', text);
@@ -466,7 +518,7 @@ function rebalanced(): ConnectorError {
 /** The result or error of each partition, by {@link keyOf}. */
 type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;
 
-/** Whether another try may succeed soon. */
+/** Returns true if the result is an error for which an immediate retry of this request may succeed. */
 function isRetriable(result: unknown, request: GroupRequest): boolean {
   switch (failureReason(result)) {
     case 'partitions lost':

@@ -9,71 +9,82 @@ import {
   UNSTABLE_OFFSET_COMMIT,
 } from '../kafka/protocol/errorCodes';
 
-/** Stored positions by {@link keyOf}: null if there is none, an error if it cannot be read or is not a position. */
+/**
+ * The committed offsets, by {@link keyOf}. A value is null if no offset is committed, and an error if the offset could
+ * not be read or is invalid.
+ */
 export type StoredPositions = ReadonlyMap<string, StoredPosition | null | ConnectorError>;
 
-/** A position to store. Tools know only its offset. */
+/** An offset to commit. The optional fields are missing if it comes from an admin tool. */
 export interface NewPosition extends NextOffset {
-  /** The epoch of the message before it. */
+  /** The leader epoch of the message before the committed offset. */
   readonly leaderEpoch?: number;
-  /** The topic that it was read from. */
+  /** The incarnation of the topic that the offset belongs to. It shows whether the topic has been recreated since. */
   readonly identity?: TopicIdentity | null;
-  /** Whether its partition was lost since the write began. */
+  /** Returns true if this member has lost the partition since the commit was requested. */
   readonly isNoLongerOwned?: () => boolean;
 }
 
-/** What a renewal has read. */
+/** A committed offset that `OffsetStore.renew` has read. */
 export interface FoundOffset {
   readonly nextOffset: number;
-  /** False if the store cannot tell whether an open transaction is about to replace it. */
+  /** False if the store cannot tell whether an open transaction is about to replace the offset. */
   readonly isStable: boolean;
 }
 
-/** A partition whose offset may have to be stored again. */
+/** A partition whose committed offset may have to be written again, so that it does not expire. */
 export interface Renewal extends Omit<NewPosition, 'nextOffset' | 'leaderEpoch'> {
-  /** Called between the read and the write. */
+  /** Called with the committed offset that was read. Returns true if the offset should be written again. */
   readonly isDue: (found: FoundOffset) => boolean;
 }
 
 export interface WriteOptions {
   /**
-   * Whether failed writes are retried (the JVM's `retryOnFailure`). An automatic commit is not, because the next
-   * interval follows.
+   * True if a failed write is retried (like the JVM client's `retryOnFailure`). Periodic commits are not retried,
+   * because the next one follows soon.
    */
   readonly retryOnFailure: boolean;
-  /** For a write that has had to wait: checks again whether its topics are gone. Costs nothing if that was just done. */
+  /**
+   * Checks again whether the topics have been deleted or recreated. A store calls this if a write has had to wait. It
+   * sends no request if the last check is recent.
+   */
   readonly confirmTopics?: () => Promise<void>;
 }
 
 /**
- * Stores the positions of a group. One instance belongs to one claim, and writes only while its lease is valid.
+ * Reads and writes the committed offsets of a group. An instance belongs to one group session, and writes only while
+ * that session cannot have expired.
  */
 export interface OffsetStore {
-  /** Whether the store deletes positions after a time, so that unchanged ones must be stored again, too. */
+  /** True if the store expires offsets after some time, so that even unchanged offsets must be written again. */
   readonly forgets: boolean;
-  /** Whether the positions that were read may be copies from ZooKeeper, which has no leader epochs. */
+  /** True if the committed offsets may have been copied from ZooKeeper, in which case they have no leader epochs. */
   readonly mayHaveCopies?: boolean;
-  /** Rejects if the store is unavailable, or soon after the signal is aborted. */
+  /**
+   * Reads the committed offsets of these partitions. Rejects if the store is unavailable, and soon after the signal is
+   * aborted.
+   */
   read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions>;
   /**
-   * Stores positions, at most one per partition. Returns the errors of those that could not be stored, by {@link
-   * keyOf}.
+   * Commits offsets, at most one per partition. Returns the errors of the offsets that could not be stored, by
+   * {@link keyOf}.
    */
   write(
     positions: readonly NewPosition[],
     options: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>>;
   /**
-   * For a store that forgets: reads offsets, and writes those that are due as they are. Tries once, and rejects if that fails.
+   * Reads committed offsets, and writes back unchanged those for which `isDue` returns true, so that they do not
+   * expire. Only stores that expire offsets have this method. It makes one attempt, and rejects if that fails.
    *
-   * @param deadline - for the read. The write gets the same time again.
+   * @param deadline - the deadline for the read. The write gets the same amount of time again.
    */
   renew?(partitions: readonly Renewal[], deadline: Deadline): Promise<void>;
-  /** Closes its connections. */
+  /** Closes the store's connections. */
   close(): void;
 }
 
-/** Stands for a position that a later read will tell. */
+/** The error that stands in for a committed offset that is not available yet, but will be in a later read. */
 export class NotKnownYet extends ConnectorError {
   constructor(why: string) {
     super('BROKER_UNREACHABLE', why);
@@ -83,14 +94,17 @@ export class NotKnownYet extends ConnectorError {
 const AUTHORIZATION_ERRORS: readonly unknown[] = [TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED];
 
 /**
- * Whether a stored position cannot be read yet, but may be later: the topic is new, a transaction is open, or a missing
- * permission may still be granted.
+ * Returns true if the error means that a committed offset cannot be read now, but may be readable later: the topic is
+ * new, a transaction is open, or a missing permission may still be granted.
  */
 export function isPending(error: ConnectorError): boolean {
   return isTemporary(error) || AUTHORIZATION_ERRORS.includes(error.context.brokerCode);
 }
 
-/** Whether it is pending for a reason that usually passes by itself. */
+/**
+ * Returns true if the error from reading a committed offset usually goes away by itself, as for a new topic or an open
+ * transaction.
+ */
 export function isTemporary(error: ConnectorError): boolean {
   const { brokerCode } = error.context;
   return (
@@ -106,7 +120,7 @@ export function isPosition(
   return stored != null && !ConnectorError.is(stored);
 }
 
-/** Why nothing can be committed while a topic's identity is contested. */
+/** Returns the error for a commit that is refused because it is not yet clear whether the topic has been recreated. */
 export function contested({ topic, partition }: TopicPartition): ConnectorError {
   const text =
     `nothing is committed for ${topic}/${partition} at the moment: the topic may have been created again, ` +
@@ -114,7 +128,7 @@ export function contested({ topic, partition }: TopicPartition): ConnectorError 
   return new ConnectorError('BROKER_UNREACHABLE', text, { topic, partition });
 }
 
-/** The topics that these positions were read from, by name. */
+/** Returns the identity of each topic that these offsets belong to, by topic name. */
 export function identitiesOf(
   positions: readonly Pick<NewPosition, 'topic' | 'identity'>[],
 ): ReadonlyMap<string, TopicIdentity> {

@@ -18,35 +18,42 @@ import {
 } from './OffsetStore';
 
 interface OffsetNode extends NextOffset {
-  /** The transaction that last wrote it. */
+  /** The zxid of the transaction that last wrote the znode. */
   readonly updatedBy: bigint;
 }
 
-/** Told of topics that are newer than their offsets. */
+/** Callbacks for topics that were created after their offsets had been committed. */
 export interface OutdatedOffsets {
-  /** The offsets are those of an earlier topic with this name, so they count as none. */
+  /** Called if the offsets belong to a deleted topic of the same name. They are treated as missing. */
   readonly onRecreated: (topic: string) => void;
-  /** They may be, but ZooKeeper's data may also have been copied. They still count. */
+  /**
+   * Called if it is unclear whether the topic was recreated or ZooKeeper's data was only copied. The offsets are still
+   * used.
+   */
   readonly onDoubt: (topic: string) => void;
 }
 
-/** Rejects if the partition was lost while its commit waited for a connection. */
+/** Rejects if this member has lost the partition, as may happen while a commit waits for a connection to ZooKeeper. */
 export type AssertOwned = (at: TopicPartition) => Promise<void>;
 
 /**
- * Stores offsets in `/consumers/[group]/offsets/[topic]/[partition]`: persistent nodes with the decimal offset of the
- * next message. The node of the topic has data only after `topicRecreated`.
+ * Stores offsets in ZooKeeper, in the persistent znodes `/consumers/[group]/offsets/[topic]/[partition]`. Each holds
+ * the offset of the next message as a decimal number. The parent znode for the topic has data only after
+ * `topicRecreated`.
  */
 export class ZookeeperOffsetStore implements OffsetStore {
   readonly forgets = false;
-  /** The session of the claim. An offset is never written in a later session. */
+  /** The session in which this member acquired its partitions. An offset is never written in a later session. */
   readonly #session: ZookeeperSession;
   readonly #paths: GroupPaths;
   readonly #outdated: OutdatedOffsets | undefined;
   readonly #assertOwned: AssertOwned | undefined;
-  /** The ids from `topicRecreated` that may not be in ZooKeeper yet, by topic. */
+  /** The new ids of recreated topics that may not have been written to ZooKeeper yet, by topic name. */
   readonly #unmarked = new Map<string, string>();
-  /** The offsets that were older than the node of their topic at the last read, by {@link keyOf}. */
+  /**
+   * The offsets that the last read has ignored because they were written before their topic's znode was created, by
+   * {@link keyOf}.
+   */
   readonly ignored = new Map<string, number>();
 
   constructor(
@@ -90,7 +97,10 @@ export class ZookeeperOffsetStore implements OffsetStore {
     return positions;
   }
 
-  /** Does not retry: the session has already waited for its connection. */
+  /**
+   * Writes offsets, and returns the errors by partition key. It does not retry, because the session already waits for a
+   * reconnection.
+   */
   async write(
     positions: readonly NewPosition[],
     { confirmTopics }: Partial<WriteOptions> = {},
@@ -108,17 +118,18 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * For brokers in KRaft mode, which have no topic nodes: the offsets that are stored now no longer count. The first member
-   * that notices leaves a mark, so that one that notices later does not discard the offsets of the new topic.
+   * Invalidates the offsets that are currently stored for a recreated topic. This is needed for brokers in KRaft mode,
+   * which have no topic znodes that would show the recreation. The first member that notices it writes the new topic id
+   * to ZooKeeper, so that a member that notices it later does not discard offsets of the new topic.
    */
   topicRecreated(topic: string, id: string): void {
     this.#unmarked.set(topic, id);
-    // If this fails, the next read or write tries again, and reports why.
+    // If writing the topic id fails, the next read or write tries again and reports the error.
     this.#mark(topic).catch(() => undefined);
   }
 
   close(): void {
-    // The session does not belong to this store.
+    // There is nothing to close, because this store does not own the ZooKeeper session.
   }
 
   async #mark(topic: string): Promise<void> {
@@ -130,13 +141,16 @@ export class ZookeeperOffsetStore implements OffsetStore {
       this.#session.children(BROKER_IDS_PATH),
     ]);
     const isKraft = (brokers ?? []).length === 0;
-    // If the node changes in between, somebody else has left the mark.
+    // If the znode changes between the read and this write, another member has already written the topic id.
     if (isKraft && node !== null && decodeId(node.data, 'topic_id') !== id)
       await this.#session.replace(path, Buffer.from(JSON.stringify({ topic_id: id })), node.version);
     if (this.#unmarked.get(topic) === id) this.#unmarked.delete(topic);
   }
 
-  /** Brokers leave the offsets in ZooKeeper alone when they delete a topic. */
+  /**
+   * Returns the offsets that belong to a deleted topic of the same name, as determined by `select`. Such offsets exist
+   * because brokers do not remove offsets from ZooKeeper when they delete a topic.
+   */
   async #ofEarlierTopics(
     stored: readonly OffsetNode[],
     select: (topic: string, offsets: readonly OffsetNode[]) => Promise<OffsetNode[]>,
@@ -161,8 +175,9 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * An offset that was last written before its topic was created is of an earlier topic, unless both are copies. So a topic
-   * must also have been deleted in this ensemble, below a parent that is older than the offset.
+   * Returns the offsets that were last written before the topic's znode was created, and so belong to an earlier topic.
+   * Copying ZooKeeper's data can produce the same order of writes. To rule that out, some topic must have been deleted
+   * in this ensemble, and `/brokers/topics` must be older than the offset.
    */
   async #olderThanNode(topic: string, offsets: readonly OffsetNode[]): Promise<OffsetNode[]> {
     const node = await this.#session.exists(topicPath(topic));
@@ -194,7 +209,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
         throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
       }
       if (identity?.isContested === true) throw contested({ topic, partition });
-      // The lost owner node may have been forgotten, or claimed again.
+      // Check the ownership separately, because `#assertOwned` misses a lost owner znode that has since been forgotten
+      // or acquired again.
       if (isNoLongerOwned?.() !== true) return;
       const text = `${topic}/${partition} was lost, so nothing is committed for it`;
       throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
@@ -206,7 +222,10 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 }
 
-/** A negative number means that no offset is stored, as for the Scala connector. */
+/**
+ * Parses the data of an offset znode. Returns null for a negative number, which means that no offset is committed, as
+ * it does for the Scala connector. Returns an error for invalid data.
+ */
 export function positionIn(data: Buffer, path: string): number | null | ConnectorError {
   try {
     const offset = decodeOffset(data, path);

@@ -11,7 +11,7 @@ import {
 
 /** Why an OffsetFetch or OffsetCommit request has failed for a partition. `KafkaOffsetStore` reacts to these reasons. */
 export type FailureReason =
-  /** The request was not sent, because this member has lost one of the partitions in it. */
+  /** The request was not sent, because one of its partitions was lost or may belong to a recreated topic. */
   | 'partitions lost'
   /** Another broker is now the coordinator of the group. */
   | 'coordinator moved'
@@ -28,7 +28,10 @@ export type FailureReason =
   /** A permanent error concerns the whole request, such as an expired session or a missing permission for the group. */
   | 'request refused';
 
-/** The error for a commit that was not sent because some of its partitions were lost. The retry leaves them out. */
+/**
+ * The error for a commit that was not sent because some of its partitions were lost. The retry leaves those partitions
+ * out.
+ */
 export class PartitionsLost extends ConnectorError {
   constructor(lost: readonly TopicPartition[]) {
     super('BROKER_UNREACHABLE', `${namesOf(lost)} was lost before the coordinator was reached`);

@@ -7,12 +7,15 @@ import { KafkaOffsetStore } from './KafkaOffsetStore';
 import type { OffsetStore } from './OffsetStore';
 import { ZookeeperOffsetStore, type AssertOwned, type OutdatedOffsets } from './ZookeeperOffsetStore';
 
-/** The offsets of `group.id` during one ZooKeeper session. */
+/** The offset stores for the connector's group during one ZooKeeper session. */
 export interface SessionOffsets {
-  /** The one that `offsets.storage` and `dual.commit.enabled` select. */
+  /** The store that the settings `offsets.storage` and `dual.commit.enabled` select. */
   readonly store: OffsetStore;
   readonly inZookeeper: OffsetStore;
-  /** In ZooKeeper, nothing shows that brokers in KRaft mode have created a topic again. */
+  /**
+   * Records in ZooKeeper that a topic was recreated. Brokers in KRaft mode leave no trace of that in ZooKeeper
+   * themselves.
+   */
   readonly topicRecreated: (topic: string) => void;
 }
 
