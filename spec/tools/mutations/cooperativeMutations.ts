@@ -57,7 +57,7 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a commit that overlaps the own join is not repeated',
-    edits: [edit('offsets/KafkaOffsetStore', '!deadline.isOver && ', 'deadline.isOver && ')],
+    edits: [edit('offsets/KafkaOffsetStore', '!deadline.isOver &&', 'deadline.isOver &&')],
     spec: faults('on Kafka 3.9.1, a cooperative member repeats a commit that its own join has overtaken'),
   },
   {
