@@ -16,7 +16,7 @@ const STEPS = 8;
 export class ResponseTimer {
   readonly #stepMs: number;
   readonly #onOver: () => void;
-  /** The time that is left after the current step. */
+  /** The time that will remain of the timeout after the current step has ended. */
   #restMs: number;
   #stepEndMs: MonotonicMs = 0;
   #timer: NodeJS.Timeout | undefined;

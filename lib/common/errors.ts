@@ -47,7 +47,7 @@ export interface ErrorContext {
   readonly topic?: string;
   /** The partition that the error concerns. */
   readonly partition?: number;
-  /** The offset of the message that could not be delivered, or the position that is out of range. */
+  /** The offset of the message that could not be delivered, or the offset that is out of range. */
   readonly offset?: number;
   /**
    * The offset to pass to `seek` in order to skip the message that could not be delivered, or to continue at the

@@ -21,7 +21,7 @@ export interface NextOffset extends TopicPartition {
 export interface OwnedPartition extends NextOffset {
   /** The id of the consumer thread whose stream receives the partition's messages, in the form `<consumer id>-<n>`. */
   readonly threadId: string;
-  /** The offset after the last message of the partition, as of the last fetch; -1 before the first fetch. */
+  /** The partition's high watermark as of the most recent fetch, or -1 before the first fetch. */
   readonly highWatermark: number;
   /** True if the partition has been paused with the connector's `pause` method. */
   readonly paused: boolean;

@@ -89,7 +89,7 @@ export function isTopicFilter(value: unknown): value is TopicFilter {
   return isKnown && typeof regex === 'string' && !isOverridden(value, 'isTopicAllowed');
 }
 
-/** Whether a subclass, or the object itself, overrides the method of the base class. */
+/** Returns true if a subclass, or the object itself, overrides the base class's method with this name. */
 function isOverridden(value: object, method: string): boolean {
   const owners: object[] = [];
   for (let at: object | null = value; at !== null; at = Object.getPrototypeOf(at) as object | null) {

@@ -15,7 +15,7 @@ export interface ConnectString {
   readonly servers: readonly ZooKeeperServer[];
   /** The chroot path, which starts with a slash and does not end with one. Empty if there is no chroot. */
   readonly chroot: string;
-  /** All servers without the chroot, such as `h1:2181,h2:2181`. */
+  /** The comma-separated servers without the chroot, such as `h1:2181,h2:2181`. */
   readonly hosts: string;
 }
 

@@ -35,7 +35,7 @@ export class GroupPaths {
   readonly root: string;
   /** The parent of the ephemeral znodes with which the members register. */
   readonly ids: string;
-  /** The parent of the ephemeral owner nodes, with one child per topic. */
+  /** The parent of the ephemeral znodes that record which member owns each partition. It has one child per topic. */
   readonly owners: string;
   /** The parent of the stored offsets, with one child per topic. */
   readonly offsets: string;

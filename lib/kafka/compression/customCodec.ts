@@ -10,7 +10,10 @@ export class CustomCodecError extends Error {
   override readonly name = 'CustomCodecError';
 }
 
-/** Wraps an application's codec, with a clear error if it throws or returns anything but bytes. */
+/**
+ * Wraps an application's decompression function, so that a clear error is thrown if the function throws or returns
+ * anything other than bytes.
+ */
 export function checkedCodec(name: CodecName, codec: Decompressor): Inflate {
   return (compressed, maxBytes) => {
     // Pass a copy, because the input buffer will be reused, and the application may keep it or return a view of it.

@@ -110,7 +110,10 @@ function overflowError({ contentBytes, start }: ZstdFrame, maxBytes: number): Er
     : new DamagedError(`a zstd frame contains more than its ${contentBytes} bytes`, start);
 }
 
-/** Copies the bytes if they would keep a much larger buffer in memory. */
+/**
+ * Returns a copy of `bytes` if it is a view that would keep a much larger buffer in memory, and `bytes` itself
+ * otherwise.
+ */
 function slim(bytes: Buffer): Buffer {
   return bytes.buffer.byteLength > 2 * bytes.length ? Buffer.from(bytes) : bytes;
 }

@@ -194,7 +194,7 @@ export class BrokerConnection {
   /**
    * Sends a request and resolves with its response. Rejects with BROKER_UNREACHABLE after a network error, a timeout or
    * an abort, or if the connection is closed. Rejects with BROKER_ERROR if the response is malformed, or if client and
-   * broker have no common version of the request. Only in that last case is the connection unaffected.
+   * broker have no common version of the request. A missing common version does not close the connection.
    */
   request<T>(request: KafkaRequest<T>, options?: RequestOptions): Promise<T> {
     return (this.#login ?? this.#requests).request(request, options);

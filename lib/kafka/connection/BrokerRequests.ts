@@ -79,17 +79,17 @@ export class BrokerRequests implements LoginConnection {
   #responses = 0;
   /** Number of bytes received. */
   #receivedBytes = 0;
-  /** The longest response accepted at the moment. */
+  /** The current size limit for responses. It is low until `open` is called after authentication. */
   #maxFrameBytes = MAX_LOGIN_BYTES;
   /** True if the broker, rather than this client, has closed the connection. */
   #isHungUp = false;
-  /** Why the connection was closed; null while it is open. */
+  /** The error that closed the connection, or null while the connection is open. */
   #closedBy: ConnectorError | null = null;
   readonly #closing = new AbortController();
   /** Closes the connection when it has been idle for `maxIdleMs`. Every response restarts the timer. */
   #idleTimer: NodeJS.Timeout | undefined;
 
-  /** @param socket - from `openBrokerSocket` */
+  /** @param socket - an open connection from `openBrokerSocket` */
   constructor({ socket, readInto }: BrokerSocket, options: BrokerRequestsOptions) {
     this.address = options.address;
     this.#options = options;
@@ -306,7 +306,7 @@ export class BrokerRequests implements LoginConnection {
       return `${always} the broker rejects this client's certificate or requires one: check ssl.keystore.location`;
     if (this.#responses === 0)
       return `${always} this is not the port of a broker, or the listener requires TLS: check security.protocol`;
-    // A listener with SASL responds only to ApiVersions before authentication.
+    // Before authentication, a SASL listener responds to ApiVersions, and closes the connection on other requests.
     if (this.#responses === 1 && !sasl)
       return `${always} the listener requires SASL: check security.protocol`;
     return '';

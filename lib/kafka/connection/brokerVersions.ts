@@ -49,7 +49,9 @@ export function knownBroker(
   return { registrationVersion, ...known.find(({ id }) => id === address.id), ...address };
 }
 
-/** True if the registration shows that the broker supports ApiVersions (0.10.0 and later). */
+/**
+ * Returns true if the broker's registration in ZooKeeper shows that it supports ApiVersions (Kafka 0.10.0 and later).
+ */
 export function supportsApiVersions({ registrationVersion = 1 }: BrokerEndpoint): boolean {
   return registrationVersion >= 3;
 }

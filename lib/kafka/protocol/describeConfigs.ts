@@ -62,13 +62,13 @@ export const DESCRIBE_CONFIGS = {
 
 export interface DescribedConfig {
   readonly errorCode: number;
-  /** Null if the broker does not know the setting. */
+  /** The value of the setting, or null if the broker does not know the setting. */
   readonly value: string | null;
   /** True if the value was configured for this group, and false if it comes from the broker's configuration. */
   readonly isOfGroup: boolean;
 }
 
-/** Reads a setting of a group (Kafka 4 and later), or of the broker that gets the request. */
+/** Reads one setting of a group (Kafka 4 and later), or one setting of the broker to which the request is sent. */
 export function describeConfigRequest(
   of: { readonly group: string } | { readonly brokerId: number },
   name: string,

@@ -130,7 +130,7 @@ export interface FetchPosition {
   readonly topicId?: string | null;
 }
 
-/** A fetch session (KIP-227, version 7). */
+/** The fields of a Fetch request that control its incremental fetch session (KIP-227, since Fetch v7). */
 export interface FetchSessionArguments {
   /** The session id, or 0 if there is no session. */
   readonly id: number;

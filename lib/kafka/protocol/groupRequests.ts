@@ -128,7 +128,7 @@ export interface MemberIdentity {
   readonly group: string;
   /** The member id, which is empty until the coordinator has assigned an id. */
   readonly memberId: string;
-  /** `group.instance.id`; null for a dynamic member. */
+  /** The member's `group.instance.id`, or null if it is not a static member. */
   readonly instanceId: string | null;
 }
 

@@ -18,7 +18,10 @@ export const OFFSET_DELETE = {
   }),
 } satisfies Api;
 
-/** Deletes offsets in topics that no member subscribes to (Kafka 2.4 and later). */
+/**
+ * Deletes committed offsets of a group (Kafka 2.4 and later). Brokers refuse this for topics that a member subscribes
+ * to.
+ */
 export function offsetDeleteRequest(
   group: string,
   partitions: readonly TopicPartition[],

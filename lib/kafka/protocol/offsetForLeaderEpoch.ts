@@ -68,7 +68,7 @@ export interface EpochEnd extends PartitionResponse {
 /** The replica id that identifies a request as coming from a consumer rather than a broker. */
 const CONSUMER = -1;
 
-/** Asks a leader where epochs end in its log, which shows whether the log was truncated (KIP-320). */
+/** Asks a partition leader for the end offsets of leader epochs, which show whether its log was truncated (KIP-320). */
 export function offsetForLeaderEpochRequest(
   queries: readonly EpochQuery[],
 ): KafkaRequest<readonly EpochEnd[]> {

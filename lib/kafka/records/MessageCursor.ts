@@ -194,7 +194,8 @@ export class MessageCursor extends CurrentMessage {
   /** Returns true if an entry of format 0 or 1 can be skipped because all its messages are below `#nextOffset`. */
   #isOld(at: number, offset: number): boolean {
     if (offset >= this.#nextOffset) return false;
-    // A compressed set has the offset of its last message, but some old producers always set it to 0.
+    // An entry with offset 0 cannot be skipped if it is compressed. A compressed wrapper normally has the offset of its
+    // last message, but some old producers always write 0.
     return offset !== 0 || (this.#set.view.getInt8(at + ATTRIBUTES_AT) & CODEC_BITS) === 0;
   }
 

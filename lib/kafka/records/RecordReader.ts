@@ -23,7 +23,10 @@ export interface RecordBase {
 const MIN_HEADER_BYTES = 2;
 const SEVEN_BITS = 0x7f;
 const MORE_BIT = 0x80;
-/** A 32-bit varint has at most 5 bytes, a 64-bit one 10. The last byte holds only the remaining bits. */
+/**
+ * The size limits of varints: a 32-bit varint has at most 5 bytes, and a 64-bit varint at most 10. In a varint of
+ * maximum length, the last byte may use only the bits that still fit into the number.
+ */
 const MAX_BYTES_32 = 5;
 const LAST_SHIFT_32 = 28;
 const LAST_BITS_32 = 0x0f;
@@ -134,7 +137,7 @@ export class RecordReader implements MessageRun {
       const lengthBytes = this.#varint(this.#end);
       if (set?.lacks(this.#at + lengthBytes)) this.#follow(set, set.restore());
       const end = this.#at + lengthBytes;
-      // The last record must end exactly where the records end.
+      // Check that the record fits into the batch. The last record must end exactly at the end of the batch.
       if (lengthBytes < 0 || end > this.#end || (this.#left === 1 && end !== this.#end)) {
         throw this.#brokenBatch(
           `a record claims ${lengthBytes} bytes, but ${this.#end - this.#at} bytes are left for ${this.#left} records`,
@@ -230,7 +233,10 @@ export class RecordReader implements MessageRun {
     return count === 0 ? NO_HEADERS : headers;
   }
 
-  /** Reads a 32-bit varint: seven bits per byte, lowest first, zigzag encoded (0, -1, 1, -2 … are stored as 0, 1, 2, 3 …). */
+  /**
+   * Reads a 32-bit varint. It has seven bits per byte, lowest bits first, and is zigzag encoded: 0, -1, 1, -2 … are
+   * stored as 0, 1, 2, 3 ….
+   */
   #varint(end: number): number {
     const bytes = this.#bytes;
     let at = this.#at;

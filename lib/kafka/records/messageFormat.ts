@@ -6,7 +6,7 @@
 export const ENTRY_HEADER_BYTES = 12;
 export const SIZE_AT = 8;
 export const MAGIC_AT = 16;
-/** The magic number of format 2. */
+/** The value of the magic byte in a record batch (message format 2). */
 export const RECORD_BATCH = 2;
 /**
  * The size of the smallest possible message: format 0 with a null key and a null value. It consists of the CRC, magic

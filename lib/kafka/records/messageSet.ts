@@ -26,7 +26,9 @@ export interface EpochRange {
 export interface MessageSetScan {
   /** The total size of the complete, valid entries at the start of the data. */
   readonly validBytes: number;
-  /** The offset after the complete entries, where the next fetch starts; -1 if there is no complete entry. */
+  /**
+   * The offset after the last complete entry, at which the next fetch starts. It is -1 if there is no complete entry.
+   */
   readonly nextOffset: number;
   /** True if the data ends with an entry that the broker truncated because of the fetch size limit. */
   readonly partial: boolean;

@@ -86,7 +86,9 @@ function lastOffsetOfDamaged(source: SetBytes, at: number, end: number, from: nu
   return Math.max(firstOffset, counted >= from ? Math.min(declared, counted) : declared);
 }
 
-/* A control batch has one record. Its key is a version (int16) and a type (int16). */
+/*
+ * The layout of a transaction marker: its only record has a key that consists of a version (int16) and a type (int16).
+ */
 const MARKER_KEY_BYTES = 4;
 const MARKER_TYPE_AT = 2;
 const ABORT = 0;

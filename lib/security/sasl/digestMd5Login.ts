@@ -35,7 +35,7 @@ class DigestMd5Exchange implements SaslExchange {
   }
 
   #step(challenge: Buffer | null): Buffer | null {
-    // An empty token asks the server for its challenge.
+    // The client starts with an empty token, which asks the server to send its challenge.
     if (challenge === null) return Buffer.alloc(0);
     const directives = parseDirectives(challenge);
     if (this.#expectedRspauth === undefined) return this.#respond(directives);

@@ -49,12 +49,12 @@ export interface RepeatNode {
   readonly text: string;
 }
 
-/** Whether the quantifier is `?`, which Java treats as a choice and not as a loop. */
+/** Returns true if the quantifier is `?`. Java implements that quantifier as an alternation rather than as a loop. */
 export function isOptional({ min, max }: RepeatNode): boolean {
   return min === 0 && max === 1;
 }
 
-/** Whether the node may match without consuming a character. */
+/** Returns true if the node can match without consuming a character. */
 export function mayBeEmpty(node: RegexNode): boolean {
   switch (node.kind) {
     case 'chars':
@@ -74,7 +74,10 @@ export function mayBeEmpty(node: RegexNode): boolean {
   }
 }
 
-/** Whether the node contains an anchor or a look-around, so that an empty match depends on the position. */
+/**
+ * Returns true if the node contains an anchor or a look-around. Whether such a node can match an empty string depends
+ * on the position in the name.
+ */
 export function looksAround(node: RegexNode): boolean {
   switch (node.kind) {
     case 'chars':

@@ -4,11 +4,11 @@
  */
 export type TopicChars = string;
 
-/** All characters of topic names, ordered by their code. */
+/** All characters that are allowed in topic names, sorted by character code. */
 export const ALL_TOPIC_CHARS: TopicChars =
   '-.0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
 
-/** The length of the longest topic name. */
+/** The maximum length of a topic name in any Kafka release. */
 export const MAX_TOPIC_LENGTH = 255;
 
 export function topicChars(isIn: (char: string) => boolean): TopicChars {

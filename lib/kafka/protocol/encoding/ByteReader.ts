@@ -6,10 +6,11 @@ const UUID_BYTES = 16;
 const EMPTY = Buffer.alloc(0);
 
 /**
- * Reads a request or a response. Every read is checked: a truncated or malformed message throws a RangeError.
+ * Reads the fields of a request or a response. Every read is bounds-checked, and throws a RangeError if the data is
+ * truncated or malformed.
  *
- * If a response exceeded the connection's limit, only its start is available (`isCut`). Byte fields and arrays then end where
- * the data ends.
+ * If a response exceeded the connection's size limit, only its beginning is available (`isCut`). Byte fields and arrays
+ * then end with the available data instead of causing an error.
  */
 export class ByteReader {
   readonly #bytes: Buffer;

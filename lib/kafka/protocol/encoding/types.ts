@@ -109,7 +109,7 @@ export const bytes: Type<Buffer> = {
 export const lenientString: Type<string> = { ...string, read: (reader) => reader.nullableString() ?? '' };
 export const lenientBytes: Type<Buffer> = { ...bytes, read: (reader) => reader.bytes() };
 
-/** The type of an array. */
+/** The protocol type of an array. `item` is the type of its elements. */
 export interface Items<T, W, N = never> extends Type<readonly T[] | N, readonly W[] | N> {
   readonly item: Type<T, W>;
 }
