@@ -790,6 +790,11 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work'>, Cases> = {
       },
     ],
   },
+  'delays hold': {
+    'a message that is not due yet': [
+      { delay: { atMs: 150, member: 'A', type: 'delayed', partition, offset: 1, untilMs: 300 } },
+    ],
+  },
   'pauses hold': {
     'a message of a paused partition': [{ pause: pause(150, 300, { partition }) }],
     'a message of a partition that is paused again at the moment of its resume': [

@@ -79,6 +79,13 @@ export type MemberFact =
       readonly offset: number;
       readonly deliveredMs: number;
     }
+  /** `notBefore` has given this message a time in the future. */
+  | {
+      readonly type: 'delayed';
+      readonly partition: string;
+      readonly offset: number;
+      readonly untilMs: number;
+    }
   | { readonly type: 'work retried'; readonly partition: string; readonly offset: number }
   | { readonly type: 'call'; readonly id: number; readonly origin: Origin; readonly request: Request }
   /** After a call about one partition, `position` is what `ownedPartitions()` shows, if it still has the partition. */

@@ -20,6 +20,7 @@ export type Rule =
   | 'commits are stored'
   | 'no call holds up a rebalance'
   | 'pauses hold'
+  | 'delays hold'
   | 'nothing is skipped'
   | 'nothing is replayed'
   | 'calls succeed'

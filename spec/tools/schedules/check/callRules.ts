@@ -25,6 +25,18 @@ export function* pausesHold(history: History, { name, deliveries }: PartitionHis
   }
 }
 
+export function* delaysHold(history: History): Iterable<Violation> {
+  for (const { member, partition, offset, atMs, untilMs } of history.all('delayed')) {
+    const early = history
+      .all('delivered')
+      .filter((one) => one.member === member && one.partition === partition && one.offset === offset)
+      .find((one) => one.atMs >= atMs && one.atMs < untilMs);
+    if (early === undefined) continue;
+    const text = `${member} delivered ${partition} at offset ${offset} ${Math.ceil(untilMs - early.atMs)} ms before it was due`;
+    yield { rule: 'delays hold', atMs: early.atMs, text };
+  }
+}
+
 export function* commitsAreStored(
   history: History,
   partitions: readonly PartitionHistory[],

@@ -1,4 +1,10 @@
-import { commitsAreStored, noCallHoldsUpARebalance, nothingElseIsCommitted, pausesHold } from './callRules';
+import {
+  commitsAreStored,
+  delaysHold,
+  noCallHoldsUpARebalance,
+  nothingElseIsCommitted,
+  pausesHold,
+} from './callRules';
 import { failedClaims, heartbeatsTellWhatIsOwned, joinsTellWhatIsOwned } from './claimRules';
 import {
   lastOwnerCommits,
@@ -34,6 +40,7 @@ const GROUP_RULES = [
   partitionsTakeTurns,
   callsSucceed,
   commitsAreStored,
+  delaysHold,
   noCallHoldsUpARebalance,
   shutdownInTime,
   cleanProcesses,

@@ -231,7 +231,7 @@ function mayLeaveWorkOpen(history: History, owner: Tenure): boolean {
   if (order === 'none' && marks) return true;
   return restsOf(history, owner).some(
     ({ cause, fromMs, toMs }) =>
-      (cause === 'no loop' || order !== 'partition') &&
+      (cause === 'no loop' || (cause === 'pause' && order !== 'partition')) &&
       fromMs <= owner.toMs &&
       toMs >= Math.min(owner.stopMs, owner.toMs),
   );

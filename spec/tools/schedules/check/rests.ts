@@ -3,7 +3,7 @@ import type { History, Period, Scope } from './History';
 import type { Tenure } from './partitionHistories';
 
 export interface Rest extends Period {
-  readonly cause: 'pause' | 'no loop';
+  readonly cause: 'pause' | 'no loop' | 'delay';
 }
 
 interface Switch {
@@ -37,6 +37,10 @@ export function restsOf(history: History, owner: Tenure): Rest[] {
     ...periods('pause', switches('pause', 'resume', false)),
     ...periods('pause', switches('pause', 'resume', true)),
     ...periods('no loop', switches('loop ending', 'loop starting', true)),
+    ...history
+      .all('delayed')
+      .filter((one) => one.member === member && one.partition === owner.partition)
+      .map(({ atMs, untilMs }): Rest => ({ fromMs: atMs, toMs: untilMs, cause: 'delay' })),
   ];
 }
 

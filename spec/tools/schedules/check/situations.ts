@@ -16,6 +16,7 @@ export function situationsOf(history: History): Record<string, number> {
     'aborted messages': gapsCrossed(history, 'aborted'),
     'a compaction gap': gapsCrossed(history, 'compacted'),
     'work that fails and is retried': history.all('work retried').length,
+    'a partition that is released while a message is delayed': releasesDuringDelays(history),
     'a start in old history': startsInOldHistory(history),
     'an address that hangs up': badAddresses(history, 'hangs up'),
     'an address that is silent': badAddresses(history, 'is silent'),
@@ -48,6 +49,22 @@ function gapsCrossed(history: History, kind: GapKind): number {
     .filter((gap) => gap.kind === kind)
     .filter(({ partition, offset }) =>
       [offset - 1, offset].every((one) => delivered.has(`${partition} ${one}`)),
+    ).length;
+}
+
+function releasesDuringDelays(history: History): number {
+  return history
+    .all('delayed')
+    .filter(({ member, partition, atMs, untilMs }) =>
+      history
+        .all('released')
+        .some(
+          (one) =>
+            one.member === member &&
+            one.partitions.includes(partition) &&
+            one.atMs > atMs &&
+            one.atMs < untilMs,
+        ),
     ).length;
 }
 

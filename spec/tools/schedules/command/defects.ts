@@ -401,6 +401,18 @@ export const DEFECTS: readonly Defect[] = [
     ],
   },
   {
+    name: 'short delays are ignored',
+    searchFrom: 12,
+    rule: 'delays hold',
+    edits: [
+      {
+        file: 'lib/stream/forEach/DueTimes.ts',
+        find: 'dueMs > Date.now()',
+        replace: 'dueMs > Date.now() + 1000',
+      },
+    ],
+  },
+  {
     name: 'added partition starts at its end',
     searchFrom: 2,
     rule: 'nothing is skipped',

@@ -15,6 +15,7 @@ import { Draw } from '../../../support/Draw';
 import { TOPICS, type MemberPlan, type StreamChange } from '../plan/Schedule';
 import { Calls, type Stream } from './Calls';
 import { listenerOf } from './listenerOf';
+import { Delays } from './Delays';
 import { Loops, type Messages } from './Loops';
 import { recordEvents, recordingLogger, type Recorder } from './recordEvents';
 import { Tasks } from './Tasks';
@@ -50,6 +51,7 @@ export class Application {
   #mustHold: ((messages: Messages) => boolean) | null = null;
   readonly #held: (() => void)[] = [];
   readonly #tasks = new Tasks();
+  readonly #delays: Delays | null;
   #isLeaving = false;
   /** Resolves when the first streams exist, and all changes that were asked for so far are made. */
   #changes = Promise.resolve();
@@ -63,6 +65,9 @@ export class Application {
     this.#record = record;
     this.#draw = new Draw(plan.seed);
     this.#workMs = plan.workMs;
+    const { delayShare } = plan.habits;
+    this.#delays =
+      delayShare === undefined ? null : new Delays(delayShare, this.#draw, record, this.#tasks.calm);
   }
 
   /** Resolves after `leave`, when all work has ended, with the objects that must not stay in memory. */
@@ -183,6 +188,7 @@ export class Application {
       tasks: this.#tasks,
       draw: this.#draw,
       record: this.#record,
+      delays: this.#delays,
       spendTime: this.#spendTime,
     };
     for (const [topic, streams] of streamsByTopic) {

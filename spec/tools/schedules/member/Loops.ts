@@ -5,6 +5,7 @@ import type { Draw } from '../../../support/Draw';
 import { nowMs } from '../check/History';
 import { LARGEST_BATCH, type MemberPlan } from '../plan/Schedule';
 import { scopeOf, type Calls, type Stream } from './Calls';
+import type { Delays } from './Delays';
 import type { Recorder } from './recordEvents';
 import type { Tasks } from './Tasks';
 
@@ -23,6 +24,7 @@ export interface Surroundings {
   readonly tasks: Tasks;
   readonly draw: Draw;
   readonly record: Recorder;
+  readonly delays: Delays | null;
   /** Takes as long as the work for a message or batch. */
   readonly spendTime: (messages: Messages) => Promise<void>;
 }
@@ -102,6 +104,7 @@ export class Loops {
       concurrency,
       order,
       ...(habits.failShare !== undefined && { retries: Infinity, retryDelayMs }),
+      ...(this.#around.delays !== null && { notBefore: this.#around.delays.notBefore }),
     };
     if (loop === 'forEach') {
       await stream.forEach((message, { attempt }) => work([message], attempt), { ...options, ...calls });

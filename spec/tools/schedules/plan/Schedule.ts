@@ -63,6 +63,8 @@ export interface Habits {
   readonly endsLoops: boolean;
   /** The share of its work that fails, and is retried. */
   readonly failShare?: number;
+  /** The share of its messages that `notBefore` delays. */
+  readonly delayShare?: number;
 }
 
 /** The longest delays of a member without a fault. They widen the gaps between its steps, until all is healed. */

@@ -27,6 +27,15 @@ export function withFailingWork(draw: Draw, schedule: Schedule): Schedule {
   });
 }
 
+/** Lets the loops of `forEach` and `forEachBatch` delay some messages with `notBefore`. */
+export function withDelays(draw: Draw, schedule: Schedule): Schedule {
+  return withEachMember(schedule, (plan) =>
+    plan.loop.startsWith('forEach')
+      ? { ...plan, habits: { ...plan.habits, delayShare: draw.one([0.05, 0.3]) } }
+      : plan,
+  );
+}
+
 /** Makes the first messages older than all the margins with which members judge the age of a partition. */
 export function withOldHistory(draw: Draw, schedule: Schedule): Schedule {
   return { ...schedule, historyMs: draw.between(HOUR_MS / 4, 2 * HOUR_MS) };

@@ -5,7 +5,7 @@ import { drawFaults } from './drawFaults';
 import { habitsOf } from './drawHabits';
 import { drawMigration } from './drawMigration';
 import { drawScene } from './drawScene';
-import { withFailingWork, withGaps, withOldHistory } from './drawSituations';
+import { withDelays, withFailingWork, withGaps, withOldHistory } from './drawSituations';
 import {
   DEFAULT_GROUP,
   GROUP,
@@ -78,6 +78,8 @@ const SITUATIONS = 0x205c_ee00;
 const SCENES = 0x5ce0_36c0;
 /** With this one, some of the first 40 seeds have names, but none that finds other planted defects. */
 const NAMES = 0x6e61_0340;
+/** Likewise for delays. */
+const DELAYS = 0x6470_d900;
 
 type KindOfGroup = Omit<GroupPlan, 'reset' | 'commits'>;
 
@@ -87,6 +89,8 @@ export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
   const [hasGaps, fails, isOld] = [draw.chance(0.25), draw.chance(0.15), draw.chance(0.15)];
   let schedule = variedScheduleOf(seed, cluster);
   if (fails) schedule = withFailingWork(draw, schedule);
+  const forDelays = new Draw(seed ^ DELAYS);
+  if (forDelays.chance(0.2)) schedule = withDelays(forDelays, schedule);
   if (cluster === 'real') return schedule;
   if (hasGaps) schedule = withGaps(draw, schedule);
   if (isOld) schedule = withOldHistory(draw, schedule);

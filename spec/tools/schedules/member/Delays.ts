@@ -1,0 +1,41 @@
+import type { Message } from '../../../../lib';
+import { keyOf } from '../../../../lib/common/partitionNames';
+import type { Draw } from '../../../support/Draw';
+import { nowMs } from '../check/History';
+import type { Recorder } from './recordEvents';
+
+/** The longer limit exceeds every drain timeout of the schedules, but not the time that a group has to settle. */
+const LONGEST_DELAYS_MS = [300, 3_000];
+
+/** A member's `notBefore`, which delays a share of the messages until the application stops its habits. */
+export class Delays {
+  readonly #share: number;
+  readonly #draw: Draw;
+  readonly #record: Recorder;
+  readonly #calm: AbortSignal;
+  /** By partition and offset, so that a message keeps its time after a seek, a rebalance or a new loop. */
+  readonly #dueTimes = new Map<string, number>();
+
+  constructor(share: number, draw: Draw, record: Recorder, calm: AbortSignal) {
+    this.#share = share;
+    this.#draw = draw;
+    this.#record = record;
+    this.#calm = calm;
+  }
+
+  readonly notBefore = (raw: Message): number => {
+    const key = `${keyOf(raw)} ${raw.offset}`;
+    const known = this.#dueTimes.get(key);
+    if (known !== undefined) return known;
+    if (this.#calm.aborted || !this.#draw.chance(this.#share)) {
+      this.#dueTimes.set(key, 0);
+      return 0;
+    }
+    const delayMs = this.#draw.number(this.#draw.one(LONGEST_DELAYS_MS));
+    this.#record({ type: 'delayed', partition: keyOf(raw), offset: raw.offset, untilMs: nowMs() + delayMs });
+    // Date.now() rounds down, and the history's clock does not.
+    const dueMs = Date.now() + delayMs + 1;
+    this.#dueTimes.set(key, dueMs);
+    return dueMs;
+  };
+}
