@@ -92,7 +92,7 @@ export const OWNERSHIP_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'an owner node that blocked an earlier claim shortens all later pauses',
-    edits: [{ file: FILE, find: 'this.#conflicts = []; //', replace: '//' }],
+    edits: [{ file: FILE, find: 'this.#conflicts = [];', replace: '' }],
     spec: SPECS.pauseAfterOtherFailure,
   },
   {

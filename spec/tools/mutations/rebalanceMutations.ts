@@ -175,7 +175,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a trigger before the first attempt shortens the pause after it',
-    edits: [inRuns('this.#retryNow = new Wakeup(); //', '//')],
+    edits: [inRuns('this.#retryNow = new Wakeup();', '')],
     spec: SPECS.retryPause,
   },
   {
