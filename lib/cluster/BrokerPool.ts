@@ -59,7 +59,7 @@ export class BrokerPool {
    * to respond are then no longer suspected of running 0.9.
    */
   #hasNewBroker = false;
-  /** Why the pool was closed; null while it is open. */
+  /** The error that the pool was closed with, or null while it is open. */
   #closedBy: Error | null = null;
 
   constructor(options: BrokerPoolOptions) {

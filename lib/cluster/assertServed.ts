@@ -39,7 +39,7 @@ export async function assertServed(cluster: Cluster, { config, logger, signal }:
     return;
   }
   const { areRegistered } = cluster.brokers;
-  // Registered brokers with a plaintext listener need no check.
+  // Skip the connection test for registered brokers with PLAINTEXT, because there is no login that could fail.
   if (areRegistered && config['security.protocol'] === 'PLAINTEXT') return;
   if (brokers.some((broker) => cluster.pool.isConnected(broker))) return;
   const failures = await connectionErrors(

@@ -25,7 +25,7 @@ export class GroupSubscriptions {
   readonly #subscribersOf = new Map<string, string>();
   /** Caches the thread ids for each string in `#subscribersOf`, because most topics have the same subscribers. */
   readonly #threads = new Map<string, readonly string[]>();
-  /** Cancels the evaluation. */
+  /** Aborts the evaluation of the subscriptions. */
   readonly #signal: AbortSignal;
 
   /**

@@ -28,7 +28,10 @@ export interface MarkedOffsetsOptions {
 export class MarkedOffsets implements OffsetStore {
   readonly forgets = true;
   readonly #options: MarkedOffsetsOptions;
-  /** The partitions whose offsets this store has committed with a migration mark, by {@link keyOf}. */
+  /**
+   * The partitions for which this store has already committed the migration mark in the offset metadata, by
+   * {@link keyOf}.
+   */
   readonly #marked = new Set<string>();
 
   constructor(options: MarkedOffsetsOptions) {
@@ -36,8 +39,8 @@ export class MarkedOffsets implements OffsetStore {
   }
 
   /**
-   * Reads the offsets, and commits them again with a migration mark. Because it writes, call it only for partitions
-   * that this member owns and has not started yet.
+   * Reads the offsets, and commits them again with the migration mark in their metadata. Because this method writes,
+   * call it only for partitions that this member owns and has not started yet.
    */
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const { kafka, cluster } = this.#options;
@@ -54,7 +57,7 @@ export class MarkedOffsets implements OffsetStore {
       if (this.#marked.has(key) || ConnectorError.is(stored)) return [];
       return { nextOffset: NO_OFFSET, ...stored, topic, partition };
     });
-    // Errors are tolerated here, because the partition's next commit writes the migration mark too.
+    // Tolerate errors here, because the partition's next regular commit also has the migration mark in its metadata.
     const errors = await kafka.write(unmarked, { retryOnFailure: false });
     for (const key of unmarked.map(keyOf)) if (!errors.has(key)) this.#marked.add(key);
     return positions;

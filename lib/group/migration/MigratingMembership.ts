@@ -68,8 +68,8 @@ export class MigratingMembership implements GroupMembership {
     this.#options = options;
     this.#coordinatorCommitMs = atCoordinator.config['auto.commit.interval.ms'];
     this.#log = new LogDeduplicator(logger);
-    // Use ZooKeeper for cluster metadata only while consuming through ZooKeeper. The coordinator membership, and
-    // reading the migration marks in Kafka, must work without it.
+    // Use ZooKeeper for cluster metadata only while consuming through ZooKeeper. Consuming through the coordinator, and
+    // reading the migration phase from Kafka's offset metadata, must work without ZooKeeper.
     cluster.readsZookeeper = (session) => session?.error === null && this.#sides.zookeeper.turn !== 'waiting';
     this.#kafka = new KafkaGroup(cluster, config['group.id'], this.#closed.signal);
     this.#readiness = new OwnReadiness(context, cluster, this.#kafka, home);
@@ -81,8 +81,8 @@ export class MigratingMembership implements GroupMembership {
       generation: () => this.#sides.coordinator.membership?.generation ?? null,
       onChange: () => {
         this.#follow();
-        // Commit the `finished` mark to Kafka now, because ZooKeeper may be shut down long before the next regular
-        // commit.
+        // Commit now, so that the offset metadata in Kafka records that the migration is finished. ZooKeeper may be
+        // shut down long before the next regular commit.
         if (this.#watch.phase === 'finished' && this.#reader === this.#sides.coordinator)
           void options.consumption.automaticCommits.renewals.renewNow();
       },
@@ -146,7 +146,7 @@ export class MigratingMembership implements GroupMembership {
     this.#watch.start();
     while (this.#watch.phase === null && !signal.aborted) {
       const { error, nodes } = this.#watch;
-      // Do not fail early if ZooKeeper is unreachable, because the migration marks in Kafka may still reveal the phase.
+      // Do not fail early if ZooKeeper is unreachable, because the offset metadata in Kafka may still reveal the phase.
       const isFinal = error !== null && nodes !== null && kindOfFailure(error) === 'permanent';
       if (error !== null && (isFinal || deadline.isOver)) throw withAdvice(error, nodes);
       await this.#changed();

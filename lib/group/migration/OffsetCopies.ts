@@ -24,7 +24,7 @@ interface Row extends TopicPartition {
   /** The larger of the ZooKeeper offset and the Kafka offset. */
   readonly both: StoredPosition | null;
   readonly isMarked: boolean;
-  /** The metadata string of the Kafka offset. Undefined if that string is a migration mark. */
+  /** The metadata string of the Kafka offset. Undefined if that string is one of the migration's own `MARKS`. */
   readonly metadata: string | undefined;
 }
 
@@ -67,9 +67,8 @@ export class OffsetCopies {
   }
 
   /**
-   * Tests that the brokers accept offset metadata as long as a migration mark, and rejects otherwise. The test
-   * recommits one offset unchanged, so the coordinator's group must be empty, and nobody else may commit to Kafka
-   * meanwhile.
+   * Rejects unless the brokers accept offset metadata of the length that the migration will write. The test recommits
+   * one offset unchanged, so the coordinator's group must be empty, and nobody else may commit to Kafka meanwhile.
    */
   async tryMark([first]: readonly TopicPartition[]): Promise<void> {
     if (first === undefined) return;
@@ -129,8 +128,10 @@ export class OffsetCopies {
 
   /**
    * Copies the offsets from Kafka to ZooKeeper, keeping ZooKeeper's offset where Kafka has deleted its own. The
-   * coordinator's group must be empty. First erases all migration marks in Kafka: that commit fails if a member has
-   * joined, and a member that joins afterwards finds no mark and does not consume.
+   * coordinator's group must be empty.
+   *
+   * It first erases the migration marks, the offset metadata that says that the group has moved to the coordinator.
+   * That commit fails if a member has joined, and a member that joins afterwards finds no mark and does not consume.
    */
   async kafkaToZookeeper(existing: readonly TopicPartition[]): Promise<void> {
     const rows = await this.#read(existing);

@@ -21,8 +21,8 @@ import { Steward, type StewardOptions } from './Steward';
 
 const AFTER_FAILURE = { firstMs: 50, maxMs: 2_000 };
 /**
- * How often the migration marks in Kafka are polled while ZooKeeper is not connected. The first poll waits this long
- * too, because ZooKeeper has more precise information.
+ * How often the phase is read from Kafka's offset metadata while ZooKeeper is not connected. The first read waits this
+ * long too, because ZooKeeper has more precise information.
  */
 const MARKS_INTERVAL_MS = 1_000;
 
@@ -138,8 +138,8 @@ export class PhaseWatch {
   }
 
   /**
-   * Reads the phase, and performs a migration step if this member is the steward. Returns the time in ms until the next
-   * read, unless a watch fires earlier.
+   * Reads the phase, and performs a migration step if this member holds the `steward` lock. Returns the time in ms
+   * until the next read, unless a watch fires earlier.
    */
   async #look(): Promise<number> {
     const { config, logger, signal } = this.#context;
@@ -170,8 +170,8 @@ export class PhaseWatch {
     this.#enter(state.phase, state.calledOff);
     if (state.phase === 'finished' || !(await nodes.claimSteward())) return config['metadata.max.age.ms'];
     if (this.#steward !== null) return this.#steward.step(state);
-    // This member has just become the steward. Read the state again before acting, because the previous steward may
-    // have changed it.
+    // This member has just taken over performing the migration. Read the state again before acting, because the
+    // previous `Steward` may have changed it.
     this.#steward = new Steward({ config, logger, signal, nodes, kafka, cluster, generation });
     return 0;
   }
@@ -225,7 +225,7 @@ export class PhaseWatch {
 
   #failed(error: ConnectorError): void {
     this.error = error;
-    // Forget the phase if the cluster ids do not match, because it may come from migration marks in the wrong cluster.
+    // Forget the phase if the cluster ids do not match, because it may have been read from the wrong cluster's offsets.
     if (isMismatch(error)) this.#enter(null);
     // Do not warn about an outage while consuming through ZooKeeper, because that membership's session already reports
     // it.

@@ -39,8 +39,8 @@ const GIVE_UP_AFTER_MS = 30_000;
 type Parts = Pick<DriverParts, 'cluster' | 'oldPartitions'>;
 
 /**
- * The result of checking Kafka for a past migration: the group's offsets if they have a migration mark, null if they
- * have none, or the error if the check failed.
+ * The result of checking Kafka for a past migration: the group's offsets if their metadata shows that it has migrated,
+ * null if it has not, or the error if the check failed.
  */
 type Look = StoredPositions | null | ConnectorError;
 
@@ -55,7 +55,7 @@ export class RolledBackOffsets implements OffsetStore {
   readonly #parts: Parts;
   readonly #store: OffsetStore;
   #group: 'unknown' | 'moved' | 'ordinary' = 'unknown';
-  /** The partitions that have offsets in Kafka although the group has no migration mark, by {@link keyOf}. */
+  /** The partitions that have offsets in Kafka although no offset metadata shows a migration, by {@link keyOf}. */
   readonly #unmarked = new Set<string>();
   #looking: Promise<Look> | null = null;
   /** When to stop waiting for the coordinator. Set while the brokers respond but the coordinator does not. */
@@ -118,8 +118,8 @@ export class RolledBackOffsets implements OffsetStore {
   }
 
   /**
-   * Warns if partitions have offsets only in Kafka, without a migration mark. Another client may have erased the marks,
-   * but the offsets may also be stale leftovers, so they are not used.
+   * Warns if partitions have offsets only in Kafka, but no offset metadata shows a migration. Another client may have
+   * overwritten that metadata, but the offsets may also be stale leftovers, so they are not used.
    */
   #warnOfUnmarked(missing: readonly TopicPartition[]): void {
     const { config, logger } = this.#context;

@@ -367,7 +367,10 @@ export class Steward {
   }
 }
 
-/** What this steward remembers about the current combination of phase and goal. It is replaced when either changes. */
+/**
+ * What the `Steward` remembers while the migration stays in one phase with one goal. It is replaced when either
+ * changes.
+ */
 interface Visit extends Pick<MigrationState, 'phase' | 'goal'> {
   readonly sinceMs: MonotonicMs;
   steps: number;

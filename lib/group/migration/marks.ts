@@ -20,8 +20,8 @@ export const MARKS: Readonly<Record<MovedPhase, string>> = {
 };
 
 /**
- * A dummy metadata string as long as the longest migration mark, to test that the brokers accept that length. A real
- * mark would let members start consuming before the group has moved.
+ * Dummy offset metadata for testing that the brokers accept the length of the longest string in `MARKS`. Testing with a
+ * real mark would let members start consuming before the group has moved.
  */
 export const TRIAL_MARK = 'migration:trial'.padEnd(COORDINATOR_MARK.length, '.');
 

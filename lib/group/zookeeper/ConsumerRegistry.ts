@@ -12,8 +12,9 @@ import { decodeRegistration, encodeRegistration } from './registration';
 const ID_RETRY_MS = 200;
 
 /**
- * The minimum time to wait for an old session to expire, beyond its timeout. ZooKeeper expires sessions only once per
- * tick (3 s unless `tickTime` is set), and a follower may report activity up to half a tick late.
+ * How long to wait for an old session to expire beyond its timeout: this long, or one more session timeout if that is
+ * longer. ZooKeeper expires sessions only once per tick (3 s unless `tickTime` is set), and a follower may report
+ * activity up to half a tick late.
  */
 const MIN_DELAY_MS = 5_000;
 

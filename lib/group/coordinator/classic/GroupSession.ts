@@ -235,7 +235,8 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Marks the generation as stable after a successful SyncGroup, and extends the lease.
+   * Marks the generation as stable after a successful SyncGroup, and extends the time for which the session is known to
+   * be valid.
    *
    * @param sentAt - when the SyncGroup request was sent
    */
@@ -245,8 +246,8 @@ export class GroupSession implements CommittingMember {
     generation.phase = 'stable';
     generation.isOwner = true;
     this.#extendLease(sentAt, true);
-    // The SyncGroup response had to wait for the leader, so little of the lease may be left. If so, renew it with a
-    // heartbeat.
+    // SyncGroup may have waited long for the leader, and the session counts from when it was sent. If less than half of
+    // the session is left, renew it with a heartbeat.
     const { config } = this.#context;
     const fullMs = Math.min(config['session.timeout.ms'], rebalanceTimeoutOf(config));
     if (!this.lease.isValid || this.lease.validUntilMs - performance.now() < fullMs / 2)
@@ -439,9 +440,9 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Extends the lease up to the earliest time at which the coordinator could remove this member. That is either the
-   * session timeout after `sentAt`, or the rebalance timeout after the group was last seen stable, regardless of
-   * heartbeats.
+   * Extends the lease, the time until which the coordinator cannot have removed this member. It ends at the session
+   * timeout after `sentAt`, or at the rebalance timeout after the group was last seen stable, whichever is earlier.
+   * Heartbeats do not extend the rebalance timeout.
    */
   #extendLease(sentAt: Moment, isSettled: boolean): void {
     const { config } = this.#context;
@@ -466,7 +467,7 @@ export class GroupSession implements CommittingMember {
       this.#options.onRebalance();
     }
     // Ignore ILLEGAL_GENERATION while rejoining, because the new generation may include this member. If it does not,
-    // the lease expires.
+    // the session times out.
     if (reaction === 'rejoin without partitions' && generation.phase === 'rejoining') return;
     if (reaction === 'join as a new member') {
       this.#refusedId = this.#isStatic ? '' : this.#memberId;
@@ -483,8 +484,8 @@ export class GroupSession implements CommittingMember {
     const setting = isSessionShorter ? 'session.timeout.ms' : 'max.poll.interval.ms';
     const syncing = this.#generation?.phase === 'syncing' ? this.#generation : null;
     this.#lose(whyExpired(this.lease, setting, config[setting]), syncing !== null);
-    // The expired lease covered the previous generation's partitions. Stay in the new generation, and let SyncGroup
-    // show whether this member still belongs to it.
+    // Only the previous generation's partitions have timed out. Stay in the new generation, and let SyncGroup show
+    // whether this member still belongs to it.
     if (syncing !== null) this.enter({ ...syncing.identity });
   }
 

@@ -8,8 +8,9 @@ import type { GroupSession } from './GroupSession';
 import { isOfInstance } from './joinGroup';
 
 /**
- * A static member that joins without a member id inherits the assignment of its predecessor, even if it subscribes to other
- * topics. This finds out when that assignment is outdated, and makes the next join start a rebalance.
+ * Detects when a restarted static member has inherited an outdated assignment, and then makes the next join start a
+ * rebalance. The coordinator gives such a member the assignment of the previous process with its instance id, even if
+ * it now subscribes to different topics.
  */
 export class InheritedAssignment {
   /**

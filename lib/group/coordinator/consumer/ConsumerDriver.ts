@@ -42,7 +42,9 @@ export class ConsumerDriver extends CoordinatorDriver {
   #wanted: Promise<WantedTopics> | null = null;
   /** The topics that this member sends to the coordinator as its subscription. */
   #topics: readonly string[] = [];
-  /** The coordinator's grant for each partition at the time this member started it, by {@link keyOf}. */
+  /**
+   * The `Grant` (the coordinator's assignment of a partition) under which each partition was started, by {@link keyOf}.
+   */
   #claimed: ReadonlyMap<string, Grant> = new Map();
   #expected: ExpectedAssignment | null = null;
   /**

@@ -378,9 +378,9 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * Extends the lease up to the earliest time at which the coordinator could remove this member. That is either the
-   * session timeout after `sentAt`, or the rebalance timeout for releasing revoked partitions, regardless of
-   * heartbeats.
+   * Extends the lease, the time until which the coordinator cannot have removed this member. It ends at the session
+   * timeout after `sentAt`, or when the rebalance timeout for releasing revoked partitions expires, whichever is
+   * earlier. Heartbeats do not extend the rebalance timeout.
    */
   #extendLease({ settledMs }: MemberState, sentAt: Moment): void {
     const releaseByMs = settledMs + rebalanceTimeoutOf(this.#context.config);
