@@ -6,7 +6,8 @@
  */
 export interface ConnectorConfig {
   /**
-   * The group to join. With `group.membership=none` it is optional, and only says where offsets are stored.
+   * The consumer group to join. With `group.membership=none` it is optional, and only names the group under
+   * which offsets are stored.
    * - Allowed: one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."
    * - Allowed in coordinator groups: any text that is not empty
    * - Default: none, this setting is required
@@ -14,16 +15,18 @@ export interface ConnectorConfig {
   readonly 'group.id': string;
 
   /**
-   * Where the members meet: in ZooKeeper or at a broker, the coordinator. All must use the same value, except
-   * while `migrating` moves a running group. `none` reads without a group. See docs/reference/groups.md.
+   * What manages the group's membership: ZooKeeper (`zookeeper`) or a broker (`coordinator`). All members
+   * must use the same value, except while you move a running group from ZooKeeper to the coordinator with
+   * `migrating`. With `none`, the connector reads without joining a group. See docs/reference/groups.md.
    * - Allowed: "zookeeper", "coordinator", "migrating" or "none"
    * - Default: zookeeper
    */
   readonly 'group.membership'?: 'zookeeper' | 'coordinator' | 'migrating' | 'none';
 
   /**
-   * With `consumer` (KIP-848, Kafka 4), the coordinator assigns the partitions, and only those that move are
-   * stopped. A member that cannot use it warns and falls back to `classic`.
+   * The rebalance protocol of a coordinator group. With `consumer` (KIP-848, Kafka 4), the coordinator
+   * assigns the partitions, and a rebalance stops only the partitions that move. If a member cannot use
+   * `consumer`, it logs a warning and falls back to `classic`.
    * - Allowed: "classic" or "consumer"
    * - Default: classic
    * - Only for coordinator groups
@@ -31,8 +34,9 @@ export interface ConnectorConfig {
   readonly 'group.protocol'?: 'classic' | 'consumer';
 
   /**
-   * The assignor to ask for with `group.protocol=consumer`. The majority decides. If nobody asks, the brokers
-   * use their first, usually `uniform`.
+   * The server-side assignor that this member requests with `group.protocol=consumer`. The coordinator uses
+   * the assignor that most members request. If no member requests one, it uses the first in the brokers'
+   * list, usually `uniform`.
    * - Allowed: the name of one of the brokers' group.consumer.assignors, such as uniform or range
    * - Default: none
    * - Only for coordinator groups
@@ -40,8 +44,8 @@ export interface ConnectorConfig {
   readonly 'group.remote.assignor'?: string;
 
   /**
-   * A unique name that makes this a static member, which can restart within its session timeout without a
-   * rebalance (Kafka 2.3 and later).
+   * A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member that
+   * restarts within its session timeout keeps its partitions and causes no rebalance.
    * - Allowed: one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."
    * - Default: none
    * - Only for coordinator groups
@@ -50,8 +54,9 @@ export interface ConnectorConfig {
 
   /**
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
-   * least 6 s, and before 0.10.1 at most 30 s, which rules out Java's default of 45 s. With
-   * `group.protocol=consumer` the brokers decide, and a lower value only stops delivery sooner.
+   * least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30
+   * s. With `group.protocol=consumer`, the brokers set the session timeout. A lower value here then only
+   * makes this member stop delivering messages sooner when its heartbeats fail.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -59,8 +64,9 @@ export interface ConnectorConfig {
   readonly 'session.timeout.ms'?: number | string;
 
   /**
-   * How often to send heartbeats, whose responses announce rebalances. Use at most a third of
-   * `session.timeout.ms`, so that one may be lost. With `group.protocol=consumer` the brokers decide.
+   * How often to send a heartbeat to the coordinator. The member also learns of rebalances from the
+   * responses. Use at most a third of `session.timeout.ms`, so that the session survives a lost heartbeat.
+   * With `group.protocol=consumer`, the brokers set the interval.
    * - Allowed: a whole number from 1 to 2147483647 (ms), less than the value of `session.timeout.ms`
    * - Default: 1/3 of the value of `session.timeout.ms`, but at most 3000
    * - Only for coordinator groups
@@ -68,8 +74,8 @@ export interface ConnectorConfig {
   readonly 'heartbeat.interval.ms'?: number | string;
 
   /**
-   * How long a stream may take between two messages before it loses its partitions, and how long a rebalance
-   * waits for this member.
+   * The longest time that your code may take before it asks a stream for the next message. A stream that
+   * exceeds it loses its partitions. It is also the longest time that a rebalance waits for this member.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 300000
    * - Only for coordinator groups
@@ -77,16 +83,17 @@ export interface ConnectorConfig {
   readonly 'max.poll.interval.ms'?: number | string;
 
   /**
-   * The unique name of this member, by default made of host, time and a random number. After a crash, a fixed
-   * name has to wait for its old ZooKeeper session to end.
+   * The unique name of this member. By default, it is generated from the host name, the time and a random
+   * number. If you set a fixed name, a member that restarts after a crash cannot join until its old ZooKeeper
+   * session has expired.
    * - Allowed: text that is allowed in the name of a ZooKeeper node
    * - Default: generated
    */
   readonly 'consumer.id'?: string;
 
   /**
-   * The name that brokers use for logs, metrics and quotas. Without a `group.id`, the default is
-   * `zookeeper-consumer-connector`.
+   * The name under which brokers record this client in their logs, metrics and quotas. If there is no
+   * `group.id`, the default is `zookeeper-consumer-connector`.
    * - Allowed: any of the characters a-z A-Z 0-9 . _ -
    * - Allowed in coordinator groups: any text
    * - Default: the value of `group.id`
@@ -95,15 +102,15 @@ export interface ConnectorConfig {
 
   /**
    * Whether topic filters ignore `__consumer_offsets`, `__transaction_state`, `__share_group_state` and other
-   * topics marked as internal. All members must agree.
+   * topics marked as internal. All members must use the same value.
    * - Allowed: true or false
    * - Default: true
    */
   readonly 'exclude.internal.topics'?: boolean | 'true' | 'false';
 
   /**
-   * The ZooKeeper servers, followed once by Kafka's chroot if it has one. The default port is 2181, and IPv6
-   * addresses need brackets.
+   * The ZooKeeper servers, separated by commas. If Kafka uses a chroot, add it once, after the last server.
+   * The default port is 2181, and IPv6 addresses need brackets.
    * - Allowed: host1:port1,host2:port2/chroot
    * - Default: none, this setting is required
    * - Only for ZooKeeper groups
@@ -111,8 +118,9 @@ export interface ConnectorConfig {
   readonly 'zookeeper.connect': string;
 
   /**
-   * How long ZooKeeper waits for a heartbeat before it removes this member, within the servers' own limits. A
-   * longer time tolerates longer outages and pauses, but delays the takeover after a crash.
+   * How long ZooKeeper waits for a heartbeat before it removes this member. The servers adjust the value to
+   * their own minimum and maximum. A longer timeout tolerates longer outages and pauses, but other members
+   * take longer to take over after a crash.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 6000
    * - Only for ZooKeeper groups
@@ -129,7 +137,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.connection.timeout.ms'?: number | string;
 
   /**
-   * Serves only as the default of `rebalance.backoff.ms`.
+   * This setting only provides the default of `rebalance.backoff.ms`, and has no other effect.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 2000
    * - Only for ZooKeeper groups
@@ -137,8 +145,8 @@ export interface ConnectorConfig {
   readonly 'zookeeper.sync.time.ms'?: number | string;
 
   /**
-   * Credentials for nodes with ACLs. The password may contain colons, and is sent unencrypted without
-   * `zookeeper.ssl.client.enable`.
+   * The credentials for znodes that have ACLs. The password may contain colons. It is sent unencrypted unless
+   * `zookeeper.ssl.client.enable` is true.
    * - Allowed: digest:user:password
    * - Default: none
    * - Only for ZooKeeper groups
@@ -146,8 +154,9 @@ export interface ConnectorConfig {
   readonly 'zookeeper.auth'?: string;
 
   /**
-   * Whether the nodes that this member creates are read-only for other identities, as with brokers. All
-   * members need one in common: a SASL login, a client certificate or `zookeeper.auth`.
+   * Whether to make the znodes that this member creates read-only for other identities, as the broker setting
+   * of the same name does. All members must then share an identity: a SASL login, a client certificate or
+   * `zookeeper.auth`.
    * - Allowed: true or false
    * - Default: false
    * - Only for ZooKeeper groups
@@ -155,7 +164,9 @@ export interface ConnectorConfig {
   readonly 'zookeeper.set.acl'?: boolean | 'true' | 'false';
 
   /**
-   * Whether to use TLS, at the servers' `secureClientPort`. The `ssl.*` settings do not apply to ZooKeeper.
+   * Whether to connect to ZooKeeper with TLS. If it is true, `zookeeper.connect` must name the servers'
+   * `secureClientPort`. Configure TLS with the `zookeeper.ssl.*` settings, because the `ssl.*` settings do
+   * not apply to ZooKeeper.
    * - Allowed: true or false
    * - Default: false
    * - Only for ZooKeeper groups
@@ -163,7 +174,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.client.enable'?: boolean | 'true' | 'false';
 
   /**
-   * Has no effect. Only the JVM needs it for TLS.
+   * This setting has no effect. It is accepted because JVM clients need it for TLS.
    * - Allowed: any text
    * - Default: none
    * - Only for ZooKeeper groups
@@ -203,7 +214,7 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * Like `ssl.keystore.location`. By default, ZooKeeper requires a client certificate.
+   * Like `ssl.keystore.location`, for ZooKeeper. By default, ZooKeeper servers require a client certificate.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    * - Only for ZooKeeper groups
@@ -259,7 +270,8 @@ export interface ConnectorConfig {
   readonly 'zookeeper.sasl.clientconfig'?: string;
 
   /**
-   * The first part of the servers' Kerberos principals.
+   * The service name in the ZooKeeper servers' Kerberos principals, such as `zookeeper` in
+   * `zookeeper/host@REALM`.
    * - Allowed: the name of a Kerberos service
    * - Default: zookeeper
    * - Only for ZooKeeper groups
@@ -267,12 +279,12 @@ export interface ConnectorConfig {
   readonly 'zookeeper.sasl.client.username'?: string;
 
   /**
-   * Brokers from which the client learns the addresses of the others. A ZooKeeper group needs it only with
-   * KRaft, or if the registered addresses cannot be reached.
+   * The brokers to contact first, to discover the rest of the cluster. A ZooKeeper group needs this setting
+   * only if the brokers run in KRaft mode, or if the broker addresses in ZooKeeper cannot be reached.
    * - Allowed: host1:port1,host2:port2 (IPv6 addresses in brackets)
    * - Default: none
    * - Default in coordinator groups: none, this setting is required
-   * - Where it is needed and missing, librdkafka's `metadata.broker.list` is used
+   * - If this setting is needed but not set, librdkafka's `metadata.broker.list` is used
    */
   readonly 'bootstrap.servers'?: string;
 
@@ -280,7 +292,8 @@ export interface ConnectorConfig {
   readonly 'metadata.broker.list'?: string;
 
   /**
-   * How long to wait for a broker to connect or respond. A response that is still arriving gets more time.
+   * How long to wait for a broker to accept a connection or to respond. The timeout is extended while a
+   * response is still arriving.
    * - Allowed: a whole number from 1 to 2147483647 (ms), at least the value of `fetch.wait.max.ms`
    * - Default: 30000
    * - Name in the Java consumer: `request.timeout.ms`
@@ -291,16 +304,16 @@ export interface ConnectorConfig {
   readonly 'request.timeout.ms'?: number | string;
 
   /**
-   * A connection to a broker is closed after this long without a request, and opened again when it is needed.
-   * Keep it below the time after which a load balancer or firewall forgets idle connections. With -1 or 0
-   * they stay open. Values from 1 to 999 count as 1000, and values above 2147483647 as 2147483647.
+   * A connection to a broker is closed after this long without a request, and reopened when it is needed.
+   * Keep the value below the idle timeout of any load balancer or firewall in between. With -1 or 0, idle
+   * connections stay open. Values from 1 to 999 count as 1000, and values above 2147483647 as 2147483647.
    * - Allowed: a whole number from -1 to 2147483647 (ms)
    * - Default: 540000
    */
   readonly 'connections.max.idle.ms'?: number | string;
 
   /**
-   * Has no effect, because Node cannot set the receive buffer of a socket.
+   * This setting has no effect, because Node cannot set the receive buffer of a TCP socket.
    * - Allowed: a whole number from -1 to 2147483647 (bytes)
    * - Default: 65536
    * - Name in the Java consumer: `receive.buffer.bytes`
@@ -311,9 +324,11 @@ export interface ConnectorConfig {
   readonly 'receive.buffer.bytes'?: number | string;
 
   /**
-   * How much to fetch from one partition in one request. It grows up to `fetch.max.bytes` if a message does
-   * not fit and, unless you set it, up to 8 MiB for a backlog.
+   * How many bytes to fetch from one partition in one request. If a message does not fit, the connector
+   * raises the size as far as `fetch.max.bytes`. If you leave this setting unset, it also raises the size as
+   * far as 8 MiB while a partition has a backlog.
    * - Allowed: a whole number from 1 to 2147483647 (bytes)
+   * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (bytes)
    * - Default: 1048576
    * - Name in the Java consumer: `max.partition.fetch.bytes`
    */
@@ -323,23 +338,27 @@ export interface ConnectorConfig {
   readonly 'max.partition.fetch.bytes'?: number | string;
 
   /**
-   * How much to fetch from one broker in one request. Raise it after MESSAGE_TOO_LARGE. In a coordinator
-   * group, a value below `fetch.message.max.bytes` lowers that setting. The JVM connector ignores it.
+   * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a
+   * coordinator group, it may be less than `fetch.message.max.bytes`, which is then lowered to match. The JVM
+   * connector ignores this setting.
    * - Allowed: a whole number from 1 to 2147483647 (bytes), at least the value of `fetch.message.max.bytes`
+   * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (bytes)
    * - Default: the value of `fetch.message.max.bytes`, but at least 52428800
    */
   readonly 'fetch.max.bytes'?: number | string;
 
   /**
-   * How many connections fetch from each broker. Raise it if a single one limits the throughput.
+   * The number of connections that fetch from each broker. Raise it if a single connection limits the
+   * throughput.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 1
    */
   readonly 'num.consumer.fetchers'?: number | string;
 
   /**
-   * How much data a broker collects before it responds. More means fewer requests but higher latency, and 0
-   * keeps both sides busy with empty responses.
+   * How many bytes a broker collects before it responds to a fetch. A larger value means fewer requests but
+   * higher latency. With 0, the broker responds immediately even if it has no data, which wastes CPU time on
+   * both sides.
    * - Allowed: a whole number from 0 to 2147483647 (bytes)
    * - Default: 1
    */
@@ -358,39 +377,42 @@ export interface ConnectorConfig {
   readonly 'fetch.max.wait.ms'?: number | string;
 
   /**
-   * `read_committed` skips aborted transactions and stops before the first open one (Kafka 0.11 and later).
-   * `auto.offset.reset=largest` then starts there too, so that it misses nothing that is committed later.
+   * With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up
+   * to the first open transaction. `auto.offset.reset=largest` then also starts before that transaction, so
+   * that its messages are not missed when it commits.
    * - Allowed: "read_uncommitted" or "read_committed"
    * - Default: read_uncommitted
    */
   readonly 'isolation.level'?: 'read_uncommitted' | 'read_committed';
 
   /**
-   * Reads from a replica with this `broker.rack` instead of the leader. It needs Kafka 2.4 and
-   * `replica.selector.class` on the brokers.
+   * This client's rack. If it is set, the client fetches from a replica whose `broker.rack` matches, instead
+   * of from the leader. This needs Kafka 2.4 or later, and `replica.selector.class` on the brokers.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'client.rack'?: string;
 
   /**
-   * How many chunks, each one fetch of one partition, to keep ready for a stream. Unless you set it, a fast
-   * stream keeps up to 8 MiB.
+   * How many chunks to prefetch for each stream. A chunk is the data that one fetch returned for one
+   * partition. If you leave this setting unset, a stream that is read quickly may prefetch more chunks, up to
+   * 8 MiB.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 2
    */
   readonly 'queued.max.message.chunks'?: number | string;
 
   /**
-   * How much memory all streams together use for fetched and decompressed messages. The process needs more:
-   * see docs/reference/performance.md.
+   * A soft limit on the memory that all of a connector's streams together use for fetched and decompressed
+   * messages. The process as a whole needs more than this: see docs/reference/performance.md.
    * - Allowed: a whole number from 1 to 2147483647 (bytes)
    * - Default: 268435456
    */
   readonly 'queued.max.bytes'?: number | string;
 
   /**
-   * The default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.
+   * This setting provides the default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and
+   * `rebalance.backoff.ms`.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 100
    * - Only for coordinator groups
@@ -398,7 +420,8 @@ export interface ConnectorConfig {
   readonly 'retry.backoff.ms'?: number | string;
 
   /**
-   * How long to wait before looking up leaders again. While a partition has none, the pause grows to 1 s.
+   * How long to wait before looking up partition leaders again. While a partition has no leader, the backoff
+   * grows up to 1 s.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 200
    * - Default in coordinator groups: the value of `retry.backoff.ms`
@@ -406,8 +429,9 @@ export interface ConnectorConfig {
   readonly 'refresh.leader.backoff.ms'?: number | string;
 
   /**
-   * The default of `maxMessages` in `batches` and `forEachBatch`, unless `minMessages` is larger. Other loops
-   * deliver one message at a time.
+   * The maximum number of messages in a batch of `batches` or `forEachBatch`, if you do not pass
+   * `maxMessages`. A larger `minMessages` takes precedence. Loops that deliver one message at a time are not
+   * affected.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 1000
    */
@@ -421,8 +445,9 @@ export interface ConnectorConfig {
   readonly 'consumer.timeout.ms'?: number | string;
 
   /**
-   * Whether to commit processed messages periodically, in each rebalance and at shutdown. Otherwise call
-   * `commitOffsets`. Without a `group.id` it is off, and cannot be turned on.
+   * Whether to commit the offsets of processed messages automatically: periodically, in each rebalance and at
+   * shutdown. If it is false, call `commitOffsets` yourself. Without a `group.id`, automatic commits are off
+   * and cannot be turned on.
    * - Allowed: true or false
    * - Default: true
    * - Name in the Java consumer: `enable.auto.commit`
@@ -433,18 +458,21 @@ export interface ConnectorConfig {
   readonly 'enable.auto.commit'?: boolean | 'true' | 'false';
 
   /**
-   * The time between automatic commits: a shorter one repeats fewer messages after a crash. With manual
-   * commits, offsets in Kafka are renewed this often (at most once a second), so keep it well below the
-   * brokers' `offsets.retention.minutes`.
+   * The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash.
+   * If you commit manually, the connector rewrites unchanged offsets in Kafka at this interval (at most once
+   * a second), so that they do not expire. Keep it well below the brokers' `offsets.retention.minutes`.
+   * Coordinator groups also accept 0, which counts as 1.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
+   * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms)
    * - Default: 60000
    * - Default in coordinator groups: 5000
    */
   readonly 'auto.commit.interval.ms'?: number | string;
 
   /**
-   * Where to start if the stored offset is missing or out of range. `none` stops the partition with an error
-   * until you seek. Otherwise new partitions start at their first message: see docs/reference/delivery.md.
+   * Where to start reading a partition whose committed offset is missing or out of range. With `none`, the
+   * partition stops with an error until you call `seek`. With any other value, a partition that was created
+   * after the group began to read the topic starts at its first message: see docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
    * - Default: largest
@@ -452,8 +480,8 @@ export interface ConnectorConfig {
   readonly 'auto.offset.reset'?: 'smallest' | 'largest' | 'none' | `by_duration:${string}`;
 
   /**
-   * Where to commit offsets. All members must agree, and `kafka` needs Kafka 0.8.2. Coordinator groups always
-   * use Kafka.
+   * Where a ZooKeeper group commits its offsets. All members must use the same value, and `kafka` needs Kafka
+   * 0.8.2 or later. Coordinator groups always commit to Kafka.
    * - Allowed: "zookeeper" or "kafka"
    * - Default: zookeeper
    * - Only for ZooKeeper groups
@@ -461,8 +489,8 @@ export interface ConnectorConfig {
   readonly 'offsets.storage'?: 'zookeeper' | 'kafka';
 
   /**
-   * Whether `offsets.storage=kafka` also commits to ZooKeeper, for a move between the two. The larger offset
-   * counts.
+   * Whether to commit to ZooKeeper as well when `offsets.storage` is `kafka`. Use it while you move offsets
+   * from one store to the other. If the stores hold different offsets, the larger one is used.
    * - Allowed: true or false
    * - Default: true if `offsets.storage` is `kafka`, otherwise false
    * - Only for ZooKeeper groups
@@ -470,7 +498,8 @@ export interface ConnectorConfig {
   readonly 'dual.commit.enabled'?: boolean | 'true' | 'false';
 
   /**
-   * How long to wait before trying again to find the coordinator, or to commit or read offsets.
+   * How long to wait before retrying a failed request to find the coordinator, to commit offsets or to read
+   * them.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 1000
    * - Default in coordinator groups: the value of `retry.backoff.ms`
@@ -478,9 +507,9 @@ export interface ConnectorConfig {
   readonly 'offsets.channel.backoff.ms'?: number | string;
 
   /**
-   * How long committing or reading offsets in Kafka may take, including connecting and retries. A rebalance
-   * or shutdown then continues without the commit. In a coordinator group, waiting beyond the session timeout
-   * is useless, since the partitions are lost.
+   * The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit
+   * times out, a rebalance or shutdown continues without it. In a coordinator group, a value above the
+   * session timeout does not help, because the member has lost its partitions by then.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 10000
    * - Default in coordinator groups: the value of `session.timeout.ms`
@@ -492,8 +521,9 @@ export interface ConnectorConfig {
   readonly 'default.api.timeout.ms'?: number | string;
 
   /**
-   * How often to retry committing or reading offsets in Kafka, within `offsets.channel.socket.timeout.ms`.
-   * Periodic commits wait for the next interval instead.
+   * How many times to retry committing or reading offsets in Kafka, within
+   * `offsets.channel.socket.timeout.ms`. A failed periodic commit is not retried: the next periodic commit
+   * takes its place.
    * - Allowed: a whole number from 0 to 2147483647
    * - Default: 5
    * - Default in coordinator groups: 2147483647
@@ -501,9 +531,9 @@ export interface ConnectorConfig {
   readonly 'offsets.commit.max.retries'?: number | string;
 
   /**
-   * After this many failed attempts of a rebalance, `createMessageStreams` stops waiting, and the connector
-   * keeps trying with a backoff that doubles up to 30 s. Coordinator groups need more, because their backoff
-   * is short and a new coordinator takes seconds to start.
+   * The number of failed rebalance attempts after which `createMessageStreams` stops waiting and resolves.
+   * The connector keeps retrying, with a backoff that doubles up to 30 s. Coordinator groups have a higher
+   * default, because their backoff is short and a new coordinator takes seconds to start.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 4
    * - Default in coordinator groups: 50
@@ -511,8 +541,9 @@ export interface ConnectorConfig {
   readonly 'rebalance.max.retries'?: number | string;
 
   /**
-   * How long to wait after a failed rebalance, unless the group changes or the missing partition is released
-   * first. While servers are unavailable, it is at most 500 ms.
+   * How long to wait before retrying a failed rebalance. The retry comes sooner if the group changes, or if
+   * another member releases the partition that this member was waiting for. While servers are unavailable,
+   * the backoff is at most 500 ms.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: the value of `zookeeper.sync.time.ms`, but at least 1
    * - Default in coordinator groups: the value of `retry.backoff.ms`
@@ -520,18 +551,20 @@ export interface ConnectorConfig {
   readonly 'rebalance.backoff.ms'?: number | string;
 
   /**
-   * How often to look for new topics, partitions and leaders. Java's 5 minutes would keep messages in new
-   * partitions waiting.
+   * How often to check for new topics, partitions and leaders. The default is shorter than Java's 5 minutes,
+   * so that messages in new partitions are read sooner. Values below 1000 count as 1000.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 30000
    */
   readonly 'metadata.max.age.ms'?: number | string;
 
   /**
-   * `range` assigns consecutive partitions, topic by topic, and `roundrobin` those of all topics in turn. The
-   * sticky strategies move as few as possible. In a ZooKeeper group, all members must agree. A coordinator
-   * group takes names or Java classes in order of preference, skips unsupported ones, and uses one that all
-   * members list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.
+   * How partitions are divided among the members. `range` gives each member consecutive partitions of each
+   * topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky`
+   * move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a
+   * coordinator group, you can list names or Java classes in order of preference: unsupported ones are
+   * skipped, and the group uses a strategy that all members list. With `group.protocol=consumer`,
+   * `group.remote.assignor` applies instead.
    * - Allowed: "range" or "roundrobin"
    * - Allowed in coordinator groups: "range", "roundrobin", "sticky" or "cooperative-sticky", or a list of
    *   them, separated by commas
@@ -540,17 +573,19 @@ export interface ConnectorConfig {
   readonly 'partition.assignment.strategy'?: 'range' | 'roundrobin';
 
   /**
-   * Whether a member of a ZooKeeper group releases all partitions in a rebalance (`eager`) or only those that
-   * move. With `group.protocol=consumer`, `cooperative` confirms that your rebalance listener expects the
-   * latter. Other coordinator groups follow `partition.assignment.strategy`.
+   * Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those
+   * that move (`cooperative`). In a classic coordinator group, `partition.assignment.strategy` decides this
+   * instead. To use a rebalance listener with `group.protocol=consumer`, set `cooperative`, which confirms
+   * that the listener expects only the partitions that move.
    * - Allowed: "eager" or "cooperative"
    * - Default: eager
    */
   readonly 'rebalance.protocol'?: 'eager' | 'cooperative';
 
   /**
-   * The order in which `roundrobin` assigns: `0.8` matches JVM members up to 0.11, and `1.0` later ones. All
-   * members must agree.
+   * The order in which `roundrobin` assigns partitions in a ZooKeeper group. The order of the JVM connector
+   * changed in Kafka 1.0: use `0.8` to match JVM members up to 0.11, and `1.0` to match later ones. All
+   * members must use the same value.
    * - Allowed: "0.8" or "1.0"
    * - Default: 0.8
    * - Only for ZooKeeper groups
@@ -558,41 +593,44 @@ export interface ConnectorConfig {
   readonly 'roundrobin.text.order'?: '0.8' | '1.0';
 
   /**
-   * How long a rebalance or shutdown waits for running work, and for the rebalance listener. The next owner
-   * repeats unfinished messages. Beside JVM members of a ZooKeeper group, stay well below 8 s, when they give
-   * up. The default of coordinator groups fits into Kubernetes' grace period of 30 s, and leaves time for the
-   * listener and the commit.
+   * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
+   * listener. The partition's next owner gets unfinished messages again. If a ZooKeeper group also has JVM
+   * members, stay well below 8 s, because they give up the rebalance after that time. The default in
+   * coordinator groups leaves time for the listener and the commit within Kubernetes' grace period of 30 s.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
+   * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms), less than the value of
+   *   `max.poll.interval.ms`
    * - Default: 2000
    * - Default in coordinator groups: 1/3 of the value of `max.poll.interval.ms`, but at most 25000
    */
   readonly 'rebalance.drain.timeout.ms'?: number | string;
 
   /**
-   * `SSL` encrypts with TLS, `SASL_PLAINTEXT` logs in, and `SASL_SSL` does both. The brokers need a matching
-   * listener.
+   * How connections to brokers are secured. `SSL` encrypts them with TLS, `SASL_PLAINTEXT` logs in with SASL,
+   * and `SASL_SSL` does both. The brokers need a listener with the same protocol.
    * - Allowed: "PLAINTEXT", "SSL", "SASL_PLAINTEXT" or "SASL_SSL"
    * - Default: PLAINTEXT
    */
   readonly 'security.protocol'?: 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
 
   /**
-   * Not needed, since the format is detected.
+   * The format of the trust store. You do not need to set it, because the format is detected from the file's
+   * content.
    * - Allowed: "JKS", "PKCS12" or "PEM"
    * - Default: none
    */
   readonly 'ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * The certificates to trust instead of Node's own. An intermediate issuer is enough, but Node before 20.18
-   * or 22.9 needs the root.
+   * A file with the certificates to trust instead of Node's default CAs. An intermediate CA certificate is
+   * enough, except that Node versions before 20.18 and 22.9 need the root certificate.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
   readonly 'ssl.truststore.location'?: string;
 
   /**
-   * The trusted certificates, instead of `ssl.truststore.location`.
+   * The trusted certificates as PEM text, as an alternative to `ssl.truststore.location`.
    * - Allowed: PEM text with certificates
    * - Default: none
    */
@@ -607,29 +645,32 @@ export interface ConnectorConfig {
   readonly 'ssl.truststore.password'?: string;
 
   /**
-   * Not needed, since the format is detected. With `PKCS12` and no trust store, the issuers in the key store
-   * are trusted besides Node's own.
+   * The format of the key store. You do not need to set it, because the format is detected from the file's
+   * content. If you set it to `PKCS12` and have no trust store, the CA certificates in the key store are
+   * trusted in addition to Node's default CAs.
    * - Allowed: "JKS", "PKCS12" or "PEM"
    * - Default: none
    */
   readonly 'ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * This client's private key and certificate. In PEM, the issuers' certificates follow the client's.
+   * A file with this client's private key and certificate. In a PEM file, the client's certificate must come
+   * first, followed by those of its issuers.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
   readonly 'ssl.keystore.location'?: string;
 
   /**
-   * Password of a JKS or PKCS12 key store. Not allowed for PEM.
+   * The password of a JKS or PKCS12 key store. It is not allowed for a PEM key store.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'ssl.keystore.password'?: string;
 
   /**
-   * This client's key, instead of `ssl.keystore.location`. It requires `ssl.keystore.certificate.chain`.
+   * This client's private key as PEM text, as an alternative to `ssl.keystore.location`. It requires
+   * `ssl.keystore.certificate.chain`.
    * - Allowed: PEM text with a private key
    * - Default: none
    */
@@ -643,41 +684,45 @@ export interface ConnectorConfig {
   readonly 'ssl.keystore.certificate.chain'?: string;
 
   /**
-   * The password of an encrypted PEM key, or of a key whose store has another one.
+   * The password of the private key. You need it for an encrypted PEM key, and for a key whose password
+   * differs from the key store's.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'ssl.key.password'?: string;
 
   /**
-   * The list must include TLSv1.2 or TLSv1.3. SSL versions, and versions below a gap in the list, are left
-   * out.
+   * The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. SSL versions are ignored. Node
+   * supports only a continuous range of versions, so if the list skips a version, the older ones are ignored
+   * too.
    * - Allowed: TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"
    * - Default: TLSv1.2,TLSv1.3
    */
   readonly 'ssl.enabled.protocols'?: string;
 
   /**
-   * Replaces Node's list, in order of preference. Unknown suites are skipped with a warning. A TLS version
-   * without a suite is not used, and one must remain.
+   * The cipher suites to use instead of Node's defaults, in order of preference. Unknown suites are skipped
+   * with a warning. A TLS version is disabled if the list has no suite for it, and at least one version must
+   * remain.
    * - Allowed: names of cipher suites, from Java or OpenSSL, separated by commas
    * - Default: none
    */
   readonly 'ssl.cipher.suites'?: string;
 
   /**
-   * With `https`, a broker's certificate must match its host name. An empty value turns off only this check.
+   * With `https`, a broker's certificate must match its host name. An empty value turns off the host name
+   * check, but the certificate must still be trusted.
    * - Allowed: "https" or ""
    * - Default: https
    */
   readonly 'ssl.endpoint.identification.algorithm'?: 'https' | '';
 
   /**
-   * How to log in to brokers. If omitted, it is the mechanism of the constructor option `sasl`, or else
-   * GSSAPI, as in Java. See docs/reference/security.md.
+   * The SASL mechanism for logging in to brokers. If you omit it, the mechanism of the constructor option
+   * `sasl` is used. Without that option, GSSAPI is used, as in Java. See docs/reference/security.md.
    * - Allowed: "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI" or "OAUTHBEARER"
    * - Default: none
-   * - Where it is needed and missing, librdkafka's `sasl.mechanisms` is used
+   * - If this setting is needed but not set, librdkafka's `sasl.mechanisms` is used
    */
   readonly 'sasl.mechanism'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
 
@@ -685,7 +730,7 @@ export interface ConnectorConfig {
   readonly 'sasl.mechanisms'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
 
   /**
-   * The user for PLAIN and SCRAM, as in librdkafka. `sasl.jaas.config` wins if both are set.
+   * The user name for PLAIN and SCRAM, as in librdkafka. It is ignored if `sasl.jaas.config` is set.
    * - Allowed: any text
    * - Default: none
    */
@@ -699,8 +744,8 @@ export interface ConnectorConfig {
   readonly 'sasl.password'?: string;
 
   /**
-   * The login to brokers, with PlainLoginModule, ScramLoginModule, Krb5LoginModule or OAuthBearerLoginModule
-   * to match the mechanism.
+   * The JAAS entry for logging in to brokers. Its login module must match `sasl.mechanism`: PlainLoginModule,
+   * ScramLoginModule, Krb5LoginModule or OAuthBearerLoginModule.
    * - Allowed: a login module with its options, such as
    *   org.apache.kafka.common.security.plain.PlainLoginModule required username="…" password="…";
    * - Default: none
@@ -708,50 +753,53 @@ export interface ConnectorConfig {
   readonly 'sasl.jaas.config'?: string;
 
   /**
-   * A JAAS file, which the constructor reads. Its section `Client` logs in to ZooKeeper, and `KafkaClient` to
-   * brokers unless `sasl.jaas.config` or `sasl.username` is set.
+   * A JAAS file, which the constructor reads. Its `Client` section is used to log in to ZooKeeper. Its
+   * `KafkaClient` section is used to log in to brokers, unless `sasl.jaas.config` or `sasl.username` is set.
    * - Allowed: the path of a JAAS file
    * - Default: none
    */
   readonly 'java.security.auth.login.config'?: string;
 
   /**
-   * The first part of the brokers' principals. GSSAPI needs it, or the JAAS option `serviceName`.
+   * The service name in the brokers' Kerberos principals, such as `kafka` in `kafka/host@REALM`. GSSAPI needs
+   * either this setting or the JAAS option `serviceName`.
    * - Allowed: a name such as "kafka"
    * - Default: none
    */
   readonly 'sasl.kerberos.service.name'?: string;
 
   /**
-   * An OAuth server that issues tokens for client credentials, or a file that contains a token.
+   * The URL of an OAuth server that issues tokens in exchange for client credentials, or a `file:` URL of a
+   * file that contains a token.
    * - Allowed: a URL that starts with https:, http: or file:
    * - Default: none
    */
   readonly 'sasl.oauthbearer.token.endpoint.url'?: string;
 
   /**
-   * Replaces the option `clientId` in `sasl.jaas.config`.
+   * The OAuth client id. It overrides the option `clientId` in `sasl.jaas.config`.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'sasl.oauthbearer.client.credentials.client.id'?: string;
 
   /**
-   * Replaces the option `clientSecret` in `sasl.jaas.config`.
+   * The OAuth client secret. It overrides the option `clientSecret` in `sasl.jaas.config`.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'sasl.oauthbearer.client.credentials.client.secret'?: string;
 
   /**
-   * Replaces the option `scope` in `sasl.jaas.config`.
+   * The OAuth scope to request. It overrides the option `scope` in `sasl.jaas.config`.
    * - Allowed: any text
    * - Default: none
    */
   readonly 'sasl.oauthbearer.scope'?: string;
 
   /**
-   * Whether to URL-encode the client id and secret, which some token endpoints need for `+` or `%`.
+   * Whether to URL-encode the client id and secret. Some token endpoints need this if the values contain `+`
+   * or `%`.
    * - Allowed: true or false
    * - Default: false
    */

@@ -13,8 +13,11 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['reconnect.backoff.ms', '`retry.backoff.ms` applies to connecting, too.'],
   ['reconnect.backoff.max.ms', '`retry.backoff.ms` applies to connecting, too.'],
   ['retry.backoff.max.ms', 'The maximum backoff is fixed.'],
-  ['socket.keepalive.enable', 'From librdkafka. Requests have time limits, which reveal a dead connection.'],
-  ['send.buffer.bytes', 'Requests of a consumer are small.'],
+  [
+    'socket.keepalive.enable',
+    'This librdkafka property is not needed, because request timeouts detect a dead connection.',
+  ],
+  ['send.buffer.bytes', 'A consumer sends only small requests, so the buffer size does not matter.'],
   ['metadata.cluster.check.enable', 'The client finds brokers again by itself.'],
   [
     'metadata.recovery.*',
@@ -24,18 +27,21 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['enable.metrics.push', 'This client sends no metrics to brokers.'],
   ['metric.reporters', 'Read metrics with `metrics()`, or export them with `registerMetrics`.'],
   ['metrics.*', 'Read metrics with `metrics()`, or export them with `registerMetrics`.'],
-  ['share.*', 'Only for share groups.'],
-  ['internal.throw.on.fetch.stable.offset.unsupported', 'Only for Kafka Streams.'],
-  ['sasl.kerberos.kinit.cmd', 'This client does not run kinit; with a keytab, it needs none.'],
+  ['share.*', 'These apply only to share groups.'],
+  ['internal.throw.on.fetch.stable.offset.unsupported', 'This applies only to Kafka Streams.'],
+  ['sasl.kerberos.kinit.cmd', 'This client never runs kinit. With a keytab, it gets its tickets by itself.'],
   ['sasl.kerberos.min.time.before.relogin', 'With a keytab, a login gets a new ticket if it needs one.'],
   ['sasl.kerberos.ticket.renew.*', 'With a keytab, a login gets a new ticket if it needs one.'],
-  ['sasl.login.connect.timeout.ms', 'Getting a token from the endpoint may take 9 s in all.'],
-  ['sasl.login.read.timeout.ms', 'Getting a token from the endpoint may take 9 s in all.'],
-  ['sasl.login.refresh.*', 'A login gets a new token after 80% of the lifetime of the last one.'],
-  ['sasl.login.retry.*', 'A request for a token is repeated up to five times, with a fixed backoff.'],
+  ['sasl.login.connect.timeout.ms', 'Getting a token from the endpoint has a fixed timeout of 9 s in total.'],
+  ['sasl.login.read.timeout.ms', 'Getting a token from the endpoint has a fixed timeout of 9 s in total.'],
+  [
+    'sasl.login.refresh.*',
+    'A login requests a new token once 80% of the lifetime of the current token has passed.',
+  ],
+  ['sasl.login.retry.*', 'A request for a token is retried up to five times, with a fixed backoff.'],
   [
     'sasl.oauthbearer.*',
-    'Except those above, they are for checking tokens, or for assertions, which need `oauthBearer`.',
+    'Apart from the settings listed above, these configure token validation or assertions. To log in with an assertion, use `oauthBearer`.',
   ],
 ]);
 

@@ -14,7 +14,7 @@ export const FETCH_SETTINGS = {
     expected: 'host1:port1,host2:port2 (IPv6 addresses in brackets)',
     problem: problemOf(parseBootstrapServers),
     inCoordinatorGroups: { default: 'required' },
-    doc: 'Brokers from which the client learns the addresses of the others. A ZooKeeper group needs it only with KRaft, or if the registered addresses cannot be reached.',
+    doc: 'The brokers to contact first, to discover the rest of the cluster. A ZooKeeper group needs this setting only if the brokers run in KRaft mode, or if the broker addresses in ZooKeeper cannot be reached.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'socket.timeout.ms': {
@@ -24,7 +24,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     notBelow: 'fetch.wait.max.ms',
     javaName: 'request.timeout.ms',
-    doc: 'How long to wait for a broker to connect or respond. A response that is still arriving gets more time.',
+    doc: 'How long to wait for a broker to accept a connection or to respond. The timeout is extended while a response is still arriving.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'connections.max.idle.ms': {
@@ -33,7 +33,7 @@ export const FETCH_SETTINGS = {
     default: 540_000,
     min: -1,
     isLong: true,
-    doc: 'A connection to a broker is closed after this long without a request, and opened again when it is needed. Keep it below the time after which a load balancer or firewall forgets idle connections. With -1 or 0 they stay open. Values from 1 to 999 count as 1000, and values above 2147483647 as 2147483647.',
+    doc: 'A connection to a broker is closed after this long without a request, and reopened when it is needed. Keep the value below the idle timeout of any load balancer or firewall in between. With -1 or 0, idle connections stay open. Values from 1 to 999 count as 1000, and values above 2147483647 as 2147483647.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'socket.receive.buffer.bytes': {
@@ -42,7 +42,7 @@ export const FETCH_SETTINGS = {
     default: 65_536,
     min: -1,
     javaName: 'receive.buffer.bytes',
-    doc: 'Has no effect, because Node cannot set the receive buffer of a socket.',
+    doc: 'This setting has no effect, because Node cannot set the receive buffer of a TCP socket.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.message.max.bytes': {
@@ -52,7 +52,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     javaName: 'max.partition.fetch.bytes',
     inCoordinatorGroups: { min: 0, raisedTo: 1 },
-    doc: 'How much to fetch from one partition in one request. It grows up to `fetch.max.bytes` if a message does not fit and, unless you set it, up to 8 MiB for a backlog.',
+    doc: 'How many bytes to fetch from one partition in one request. If a message does not fit, the connector raises the size as far as `fetch.max.bytes`. If you leave this setting unset, it also raises the size as far as 8 MiB while a partition has a backlog.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.max.bytes': {
@@ -62,14 +62,14 @@ export const FETCH_SETTINGS = {
     min: 1,
     notBelow: 'fetch.message.max.bytes',
     inCoordinatorGroups: { min: 0, raisedTo: 1, lowersOther: true },
-    doc: 'How much to fetch from one broker in one request. Raise it after MESSAGE_TOO_LARGE. In a coordinator group, a value below `fetch.message.max.bytes` lowers that setting. The JVM connector ignores it.',
+    doc: 'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a coordinator group, it may be less than `fetch.message.max.bytes`, which is then lowered to match. The JVM connector ignores this setting.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'num.consumer.fetchers': {
     type: 'int',
     default: 1,
     min: 1,
-    doc: 'How many connections fetch from each broker. Raise it if a single one limits the throughput.',
+    doc: 'The number of connections that fetch from each broker. Raise it if a single connection limits the throughput.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.min.bytes': {
@@ -77,7 +77,7 @@ export const FETCH_SETTINGS = {
     unit: 'bytes',
     default: 1,
     min: 0,
-    doc: 'How much data a broker collects before it responds. More means fewer requests but higher latency, and 0 keeps both sides busy with empty responses.',
+    doc: 'How many bytes a broker collects before it responds to a fetch. A larger value means fewer requests but higher latency. With 0, the broker responds immediately even if it has no data, which wastes CPU time on both sides.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.wait.max.ms': {
@@ -94,7 +94,7 @@ export const FETCH_SETTINGS = {
     type: 'choice',
     choices: ['read_uncommitted', 'read_committed'],
     default: 'read_uncommitted',
-    doc: '`read_committed` skips aborted transactions and stops before the first open one (Kafka 0.11 and later). `auto.offset.reset=largest` then starts there too, so that it misses nothing that is committed later.',
+    doc: 'With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up to the first open transaction. `auto.offset.reset=largest` then also starts before that transaction, so that its messages are not missed when it commits.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'client.rack': {
@@ -102,14 +102,14 @@ export const FETCH_SETTINGS = {
     default: 'none',
     expected: 'any text',
     problem: () => undefined,
-    doc: 'Reads from a replica with this `broker.rack` instead of the leader. It needs Kafka 2.4 and `replica.selector.class` on the brokers.',
+    doc: "This client's rack. If it is set, the client fetches from a replica whose `broker.rack` matches, instead of from the leader. This needs Kafka 2.4 or later, and `replica.selector.class` on the brokers.",
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'queued.max.message.chunks': {
     type: 'int',
     default: 2,
     min: 1,
-    doc: 'How many chunks, each one fetch of one partition, to keep ready for a stream. Unless you set it, a fast stream keeps up to 8 MiB.',
+    doc: 'How many chunks to prefetch for each stream. A chunk is the data that one fetch returned for one partition. If you leave this setting unset, a stream that is read quickly may prefetch more chunks, up to 8 MiB.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'queued.max.bytes': {
@@ -117,7 +117,7 @@ export const FETCH_SETTINGS = {
     unit: 'bytes',
     default: 268_435_456,
     min: 1,
-    doc: 'How much memory all streams together use for fetched and decompressed messages. The process needs more: see docs/reference/performance.md.',
+    doc: "A soft limit on the memory that all of a connector's streams together use for fetched and decompressed messages. The process as a whole needs more than this: see docs/reference/performance.md.",
     source: 'this package',
   },
   'retry.backoff.ms': {
@@ -127,7 +127,7 @@ export const FETCH_SETTINGS = {
     min: 0,
     raisedTo: 1,
     kinds: WITHOUT_ZOOKEEPER,
-    doc: 'The default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.',
+    doc: 'This setting provides the default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and `rebalance.backoff.ms`.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'refresh.leader.backoff.ms': {
@@ -137,7 +137,7 @@ export const FETCH_SETTINGS = {
     // The minimum is 1, because 0 would cause a busy loop of lookups while a partition has no leader.
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
-    doc: 'How long to wait before looking up leaders again. While a partition has none, the pause grows to 1 s.',
+    doc: 'How long to wait before looking up partition leaders again. While a partition has no leader, the backoff grows up to 1 s.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'max.poll.records': {
@@ -146,7 +146,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     // Version 1.0 ignored this setting, so a file with a blank value must keep working.
     emptyIsUnset: true,
-    doc: 'The default of `maxMessages` in `batches` and `forEachBatch`, unless `minMessages` is larger. Other loops deliver one message at a time.',
+    doc: 'The maximum number of messages in a batch of `batches` or `forEachBatch`, if you do not pass `maxMessages`. A larger `minMessages` takes precedence. Loops that deliver one message at a time are not affected.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.timeout.ms': {

@@ -13,7 +13,7 @@ export const GROUP_SETTINGS = {
       expected: 'any text that is not empty',
       problem: (text) => (text === '' ? 'it is empty' : textProblem(text)),
     },
-    doc: 'The group to join. With `group.membership=none` it is optional, and only says where offsets are stored.',
+    doc: 'The consumer group to join. With `group.membership=none` it is optional, and only names the group under which offsets are stored.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'group.membership': {
@@ -21,7 +21,7 @@ export const GROUP_SETTINGS = {
     choices: ['zookeeper', 'coordinator', 'migrating', 'none'],
     default: 'zookeeper',
     hints: { migrate: 'that value is called migrating', migration: 'that value is called migrating' },
-    doc: 'Where the members meet: in ZooKeeper or at a broker, the coordinator. All must use the same value, except while `migrating` moves a running group. `none` reads without a group. See docs/reference/groups.md.',
+    doc: "What manages the group's membership: ZooKeeper (`zookeeper`) or a broker (`coordinator`). All members must use the same value, except while you move a running group from ZooKeeper to the coordinator with `migrating`. With `none`, the connector reads without joining a group. See docs/reference/groups.md.",
     source: 'this package',
   },
   'group.protocol': {
@@ -36,7 +36,7 @@ export const GROUP_SETTINGS = {
         'consumer is cooperative; with classic, set partition.assignment.strategy=cooperative-sticky',
     },
     kinds: ONLY_COORDINATOR,
-    doc: 'With `consumer` (KIP-848, Kafka 4), the coordinator assigns the partitions, and only those that move are stopped. A member that cannot use it warns and falls back to `classic`.',
+    doc: 'The rebalance protocol of a coordinator group. With `consumer` (KIP-848, Kafka 4), the coordinator assigns the partitions, and a rebalance stops only the partitions that move. If a member cannot use `consumer`, it logs a warning and falls back to `classic`.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'group.remote.assignor': {
@@ -46,7 +46,7 @@ export const GROUP_SETTINGS = {
     problem: textProblem,
     emptyIsUnset: true,
     kinds: ONLY_COORDINATOR,
-    doc: 'The assignor to ask for with `group.protocol=consumer`. The majority decides. If nobody asks, the brokers use their first, usually `uniform`.',
+    doc: "The server-side assignor that this member requests with `group.protocol=consumer`. The coordinator uses the assignor that most members request. If no member requests one, it uses the first in the brokers' list, usually `uniform`.",
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'group.instance.id': {
@@ -55,7 +55,7 @@ export const GROUP_SETTINGS = {
     expected: 'one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."',
     problem: (text) => nameProblem(text, { mayBeEmpty: false }),
     kinds: ONLY_COORDINATOR,
-    doc: 'A unique name that makes this a static member, which can restart within its session timeout without a rebalance (Kafka 2.3 and later).',
+    doc: 'A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member that restarts within its session timeout keeps its partitions and causes no rebalance.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'session.timeout.ms': {
@@ -65,7 +65,7 @@ export const GROUP_SETTINGS = {
     // The minimum is 3, because the default heartbeat interval is a third of this value and must be at least 1.
     min: 3,
     kinds: IN_COORDINATOR_GROUP,
-    doc: "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s, and before 0.10.1 at most 30 s, which rules out Java's default of 45 s. With `group.protocol=consumer` the brokers decide, and a lower value only stops delivery sooner.",
+    doc: "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30 s. With `group.protocol=consumer`, the brokers set the session timeout. A lower value here then only makes this member stop delivering messages sooner when its heartbeats fail.",
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'heartbeat.interval.ms': {
@@ -75,7 +75,7 @@ export const GROUP_SETTINGS = {
     min: 1,
     below: 'session.timeout.ms',
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'How often to send heartbeats, whose responses announce rebalances. Use at most a third of `session.timeout.ms`, so that one may be lost. With `group.protocol=consumer` the brokers decide.',
+    doc: 'How often to send a heartbeat to the coordinator. The member also learns of rebalances from the responses. Use at most a third of `session.timeout.ms`, so that the session survives a lost heartbeat. With `group.protocol=consumer`, the brokers set the interval.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'max.poll.interval.ms': {
@@ -84,7 +84,7 @@ export const GROUP_SETTINGS = {
     default: 300_000,
     min: 1,
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'How long a stream may take between two messages before it loses its partitions, and how long a rebalance waits for this member.',
+    doc: 'The longest time that your code may take before it asks a stream for the next message. A stream that exceeds it loses its partitions. It is also the longest time that a rebalance waits for this member.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.id': {
@@ -92,7 +92,7 @@ export const GROUP_SETTINGS = {
     default: 'generated',
     expected: 'text that is allowed in the name of a ZooKeeper node',
     problem: idProblem,
-    doc: 'The unique name of this member, by default made of host, time and a random number. After a crash, a fixed name has to wait for its old ZooKeeper session to end.',
+    doc: 'The unique name of this member. By default, it is generated from the host name, the time and a random number. If you set a fixed name, a member that restarts after a crash cannot join until its old ZooKeeper session has expired.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'client.id': {
@@ -101,13 +101,13 @@ export const GROUP_SETTINGS = {
     expected: 'any of the characters a-z A-Z 0-9 . _ -',
     problem: (text) => nameProblem(text, { mayBeEmpty: true }),
     inCoordinatorGroups: { expected: 'any text', problem: textProblem },
-    doc: 'The name that brokers use for logs, metrics and quotas. Without a `group.id`, the default is `zookeeper-consumer-connector`.',
+    doc: 'The name under which brokers record this client in their logs, metrics and quotas. If there is no `group.id`, the default is `zookeeper-consumer-connector`.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'exclude.internal.topics': {
     type: 'boolean',
     default: true,
-    doc: 'Whether topic filters ignore `__consumer_offsets`, `__transaction_state`, `__share_group_state` and other topics marked as internal. All members must agree.',
+    doc: 'Whether topic filters ignore `__consumer_offsets`, `__transaction_state`, `__share_group_state` and other topics marked as internal. All members must use the same value.',
     source: 'kafka.consumer.ConsumerConfig',
   },
 } as const satisfies Settings;

@@ -18,7 +18,7 @@ export const OFFSET_SETTINGS = {
     type: 'boolean',
     default: true,
     javaName: 'enable.auto.commit',
-    doc: 'Whether to commit processed messages periodically, in each rebalance and at shutdown. Otherwise call `commitOffsets`. Without a `group.id` it is off, and cannot be turned on.',
+    doc: 'Whether to commit the offsets of processed messages automatically: periodically, in each rebalance and at shutdown. If it is false, call `commitOffsets` yourself. Without a `group.id`, automatic commits are off and cannot be turned on.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'auto.commit.interval.ms': {
@@ -27,7 +27,7 @@ export const OFFSET_SETTINGS = {
     default: 60_000,
     min: 1,
     inCoordinatorGroups: { default: 5000, min: 0, raisedTo: 1 },
-    doc: "The time between automatic commits: a shorter one repeats fewer messages after a crash. With manual commits, offsets in Kafka are renewed this often (at most once a second), so keep it well below the brokers' `offsets.retention.minutes`.",
+    doc: "The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash. If you commit manually, the connector rewrites unchanged offsets in Kafka at this interval (at most once a second), so that they do not expire. Keep it well below the brokers' `offsets.retention.minutes`. Coordinator groups also accept 0, which counts as 1.",
     source: 'kafka.consumer.ConsumerConfig',
   },
   'auto.offset.reset': {
@@ -41,7 +41,7 @@ export const OFFSET_SETTINGS = {
       problem: durationProblem,
     },
     hints: { by_duration: 'write it in lower case and with a duration, as in "by_duration:PT1H"' },
-    doc: 'Where to start if the stored offset is missing or out of range. `none` stops the partition with an error until you seek. Otherwise new partitions start at their first message: see docs/reference/delivery.md.',
+    doc: 'Where to start reading a partition whose committed offset is missing or out of range. With `none`, the partition stops with an error until you call `seek`. With any other value, a partition that was created after the group began to read the topic starts at its first message: see docs/reference/delivery.md.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.storage': {
@@ -51,7 +51,7 @@ export const OFFSET_SETTINGS = {
     ignoreCase: true,
     kinds: WITH_ZOOKEEPER,
     inCoordinatorGroups: { default: 'kafka' },
-    doc: 'Where to commit offsets. All members must agree, and `kafka` needs Kafka 0.8.2. Coordinator groups always use Kafka.',
+    doc: 'Where a ZooKeeper group commits its offsets. All members must use the same value, and `kafka` needs Kafka 0.8.2 or later. Coordinator groups always commit to Kafka.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'dual.commit.enabled': {
@@ -59,7 +59,7 @@ export const OFFSET_SETTINGS = {
     default: { trueIf: 'offsets.storage', is: 'kafka' },
     kinds: WITH_ZOOKEEPER,
     inCoordinatorGroups: { default: false },
-    doc: 'Whether `offsets.storage=kafka` also commits to ZooKeeper, for a move between the two. The larger offset counts.',
+    doc: 'Whether to commit to ZooKeeper as well when `offsets.storage` is `kafka`. Use it while you move offsets from one store to the other. If the stores hold different offsets, the larger one is used.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.channel.backoff.ms': {
@@ -69,7 +69,7 @@ export const OFFSET_SETTINGS = {
     // The minimum is 1, because 0 would cause a busy loop of retries while the coordinator responds with errors.
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
-    doc: 'How long to wait before trying again to find the coordinator, or to commit or read offsets.',
+    doc: 'How long to wait before retrying a failed request to find the coordinator, to commit offsets or to read them.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.channel.socket.timeout.ms': {
@@ -79,7 +79,7 @@ export const OFFSET_SETTINGS = {
     min: 1,
     javaName: 'default.api.timeout.ms',
     inCoordinatorGroups: { default: { from: 'session.timeout.ms' } },
-    doc: 'How long committing or reading offsets in Kafka may take, including connecting and retries. A rebalance or shutdown then continues without the commit. In a coordinator group, waiting beyond the session timeout is useless, since the partitions are lost.',
+    doc: 'The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit times out, a rebalance or shutdown continues without it. In a coordinator group, a value above the session timeout does not help, because the member has lost its partitions by then.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.commit.max.retries': {
@@ -87,7 +87,7 @@ export const OFFSET_SETTINGS = {
     default: 5,
     min: 0,
     inCoordinatorGroups: { default: MAX_INT },
-    doc: 'How often to retry committing or reading offsets in Kafka, within `offsets.channel.socket.timeout.ms`. Periodic commits wait for the next interval instead.',
+    doc: 'How many times to retry committing or reading offsets in Kafka, within `offsets.channel.socket.timeout.ms`. A failed periodic commit is not retried: the next periodic commit takes its place.',
     source: 'kafka.consumer.ConsumerConfig',
   },
 } as const satisfies Settings;

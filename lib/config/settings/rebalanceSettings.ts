@@ -16,7 +16,7 @@ export const REBALANCE_SETTINGS = {
     default: 4,
     min: 1,
     inCoordinatorGroups: { default: 50 },
-    doc: 'After this many failed attempts of a rebalance, `createMessageStreams` stops waiting, and the connector keeps trying with a backoff that doubles up to 30 s. Coordinator groups need more, because their backoff is short and a new coordinator takes seconds to start.',
+    doc: 'The number of failed rebalance attempts after which `createMessageStreams` stops waiting and resolves. The connector keeps retrying, with a backoff that doubles up to 30 s. Coordinator groups have a higher default, because their backoff is short and a new coordinator takes seconds to start.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.backoff.ms': {
@@ -26,7 +26,7 @@ export const REBALANCE_SETTINGS = {
     default: { from: 'zookeeper.sync.time.ms', atLeast: 1 },
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
-    doc: 'How long to wait after a failed rebalance, unless the group changes or the missing partition is released first. While servers are unavailable, it is at most 500 ms.',
+    doc: 'How long to wait before retrying a failed rebalance. The retry comes sooner if the group changes, or if another member releases the partition that this member was waiting for. While servers are unavailable, the backoff is at most 500 ms.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'metadata.max.age.ms': {
@@ -35,7 +35,7 @@ export const REBALANCE_SETTINGS = {
     default: 30_000,
     min: 0,
     raisedTo: 1000,
-    doc: "How often to look for new topics, partitions and leaders. Java's 5 minutes would keep messages in new partitions waiting.",
+    doc: "How often to check for new topics, partitions and leaders. The default is shorter than Java's 5 minutes, so that messages in new partitions are read sooner. Values below 1000 count as 1000.",
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'partition.assignment.strategy': {
@@ -62,7 +62,7 @@ export const REBALANCE_SETTINGS = {
       sticky: STICKY,
       'org.apache.kafka.clients.consumer.StickyAssignor': STICKY,
     },
-    doc: '`range` assigns consecutive partitions, topic by topic, and `roundrobin` those of all topics in turn. The sticky strategies move as few as possible. In a ZooKeeper group, all members must agree. A coordinator group takes names or Java classes in order of preference, skips unsupported ones, and uses one that all members list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.',
+    doc: 'How partitions are divided among the members. `range` gives each member consecutive partitions of each topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky` move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a coordinator group, you can list names or Java classes in order of preference: unsupported ones are skipped, and the group uses a strategy that all members list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.protocol': {
@@ -72,7 +72,7 @@ export const REBALANCE_SETTINGS = {
     kinds: IN_ANY_GROUP,
     ignoreCase: true,
     hints: { 'cooperative-sticky': 'that is a value of partition.assignment.strategy' },
-    doc: 'Whether a member of a ZooKeeper group releases all partitions in a rebalance (`eager`) or only those that move. With `group.protocol=consumer`, `cooperative` confirms that your rebalance listener expects the latter. Other coordinator groups follow `partition.assignment.strategy`.',
+    doc: 'Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those that move (`cooperative`). In a classic coordinator group, `partition.assignment.strategy` decides this instead. To use a rebalance listener with `group.protocol=consumer`, set `cooperative`, which confirms that the listener expects only the partitions that move.',
     source: 'this package',
   },
   'roundrobin.text.order': {
@@ -81,7 +81,7 @@ export const REBALANCE_SETTINGS = {
     default: '0.8',
     kinds: IN_ZOOKEEPER_GROUP,
     inCoordinatorGroups: { default: '1.0' },
-    doc: 'The order in which `roundrobin` assigns: `0.8` matches JVM members up to 0.11, and `1.0` later ones. All members must agree.',
+    doc: 'The order in which `roundrobin` assigns partitions in a ZooKeeper group. The order of the JVM connector changed in Kafka 1.0: use `0.8` to match JVM members up to 0.11, and `1.0` to match later ones. All members must use the same value.',
     source: 'this package',
   },
   'rebalance.drain.timeout.ms': {
@@ -93,7 +93,7 @@ export const REBALANCE_SETTINGS = {
       default: { from: 'max.poll.interval.ms', dividedBy: 3, atMost: 25_000 },
       below: 'max.poll.interval.ms',
     },
-    doc: "How long a rebalance or shutdown waits for running work, and for the rebalance listener. The next owner repeats unfinished messages. Beside JVM members of a ZooKeeper group, stay well below 8 s, when they give up. The default of coordinator groups fits into Kubernetes' grace period of 30 s, and leaves time for the listener and the commit.",
+    doc: "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. The partition's next owner gets unfinished messages again. If a ZooKeeper group also has JVM members, stay well below 8 s, because they give up the rebalance after that time. The default in coordinator groups leaves time for the listener and the commit within Kubernetes' grace period of 30 s.",
     source: 'this package',
   },
 } as const satisfies Settings;

@@ -22,12 +22,12 @@ export const SASL_SETTINGS = {
       AWS_MSK_IAM: 'MSK accepts the same identities with OAUTHBEARER and the option sasl',
       kerberos: 'its mechanism is called GSSAPI',
     },
-    doc: 'How to log in to brokers. If omitted, it is the mechanism of the constructor option `sasl`, or else GSSAPI, as in Java. See docs/reference/security.md.',
+    doc: 'The SASL mechanism for logging in to brokers. If you omit it, the mechanism of the constructor option `sasl` is used. Without that option, GSSAPI is used, as in Java. See docs/reference/security.md.',
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },
   'sasl.username': {
     ...OPTIONAL_TEXT,
-    doc: 'The user for PLAIN and SCRAM, as in librdkafka. `sasl.jaas.config` wins if both are set.',
+    doc: 'The user name for PLAIN and SCRAM, as in librdkafka. It is ignored if `sasl.jaas.config` is set.',
     source: 'this package',
   },
   'sasl.password': {
@@ -43,7 +43,7 @@ export const SASL_SETTINGS = {
     expected:
       'a login module with its options, such as org.apache.kafka.common.security.plain.PlainLoginModule required username="…" password="…";',
     problem: problemOf(parseJaasEntry),
-    doc: 'The login to brokers, with PlainLoginModule, ScramLoginModule, Krb5LoginModule or OAuthBearerLoginModule to match the mechanism.',
+    doc: 'The JAAS entry for logging in to brokers. Its login module must match `sasl.mechanism`: PlainLoginModule, ScramLoginModule, Krb5LoginModule or OAuthBearerLoginModule.',
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },
   'java.security.auth.login.config': {
@@ -52,7 +52,7 @@ export const SASL_SETTINGS = {
     emptyIsUnset: true,
     expected: 'the path of a JAAS file',
     problem: checkedWhenUsed,
-    doc: 'A JAAS file, which the constructor reads. Its section `Client` logs in to ZooKeeper, and `KafkaClient` to brokers unless `sasl.jaas.config` or `sasl.username` is set.',
+    doc: 'A JAAS file, which the constructor reads. Its `Client` section is used to log in to ZooKeeper. Its `KafkaClient` section is used to log in to brokers, unless `sasl.jaas.config` or `sasl.username` is set.',
     source: 'this package',
   },
   'sasl.kerberos.service.name': {
@@ -61,32 +61,32 @@ export const SASL_SETTINGS = {
     emptyIsUnset: true,
     expected: 'a name such as "kafka"',
     problem: checkedWhenUsed,
-    doc: "The first part of the brokers' principals. GSSAPI needs it, or the JAAS option `serviceName`.",
+    doc: "The service name in the brokers' Kerberos principals, such as `kafka` in `kafka/host@REALM`. GSSAPI needs either this setting or the JAAS option `serviceName`.",
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },
   'sasl.oauthbearer.token.endpoint.url': {
     ...OPTIONAL_TEXT,
     expected: 'a URL that starts with https:, http: or file:',
-    doc: 'An OAuth server that issues tokens for client credentials, or a file that contains a token.',
+    doc: 'The URL of an OAuth server that issues tokens in exchange for client credentials, or a `file:` URL of a file that contains a token.',
   },
   'sasl.oauthbearer.client.credentials.client.id': {
     ...OPTIONAL_TEXT,
-    doc: 'Replaces the option `clientId` in `sasl.jaas.config`.',
+    doc: 'The OAuth client id. It overrides the option `clientId` in `sasl.jaas.config`.',
   },
   'sasl.oauthbearer.client.credentials.client.secret': {
     ...OPTIONAL_TEXT,
     secret: true,
-    doc: 'Replaces the option `clientSecret` in `sasl.jaas.config`.',
+    doc: 'The OAuth client secret. It overrides the option `clientSecret` in `sasl.jaas.config`.',
   },
   'sasl.oauthbearer.scope': {
     ...OPTIONAL_TEXT,
-    doc: 'Replaces the option `scope` in `sasl.jaas.config`.',
+    doc: 'The OAuth scope to request. It overrides the option `scope` in `sasl.jaas.config`.',
   },
   'sasl.oauthbearer.header.urlencode': {
     type: 'boolean',
     default: false,
     emptyIsUnset: true,
-    doc: 'Whether to URL-encode the client id and secret, which some token endpoints need for `+` or `%`.',
+    doc: 'Whether to URL-encode the client id and secret. Some token endpoints need this if the values contain `+` or `%`.',
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },
 } as const satisfies Settings;

@@ -9,7 +9,7 @@ export const TLS_SETTINGS = {
     choices: ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'],
     default: 'PLAINTEXT',
     ignoreCase: true,
-    doc: '`SSL` encrypts with TLS, `SASL_PLAINTEXT` logs in, and `SASL_SSL` does both. The brokers need a matching listener.',
+    doc: 'How connections to brokers are secured. `SSL` encrypts them with TLS, `SASL_PLAINTEXT` logs in with SASL, and `SASL_SSL` does both. The brokers need a listener with the same protocol.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'ssl.truststore.type': {
@@ -18,7 +18,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     emptyIsUnset: true,
     ignoreCase: true,
-    doc: 'Not needed, since the format is detected.',
+    doc: "The format of the trust store. You do not need to set it, because the format is detected from the file's content.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.truststore.location': {
@@ -26,7 +26,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     expected: 'the path of a JKS, PKCS12 or PEM file',
     problem: pathProblem,
-    doc: "The certificates to trust instead of Node's own. An intermediate issuer is enough, but Node before 20.18 or 22.9 needs the root.",
+    doc: "A file with the certificates to trust instead of Node's default CAs. An intermediate CA certificate is enough, except that Node versions before 20.18 and 22.9 need the root certificate.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.truststore.certificates': {
@@ -36,7 +36,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'PEM text with certificates',
     problem: emptyProblem,
-    doc: 'The trusted certificates, instead of `ssl.truststore.location`.',
+    doc: 'The trusted certificates as PEM text, as an alternative to `ssl.truststore.location`.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.truststore.password': {
@@ -54,7 +54,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     emptyIsUnset: true,
     ignoreCase: true,
-    doc: "Not needed, since the format is detected. With `PKCS12` and no trust store, the issuers in the key store are trusted besides Node's own.",
+    doc: "The format of the key store. You do not need to set it, because the format is detected from the file's content. If you set it to `PKCS12` and have no trust store, the CA certificates in the key store are trusted in addition to Node's default CAs.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.location': {
@@ -62,7 +62,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     expected: 'the path of a JKS, PKCS12 or PEM file',
     problem: pathProblem,
-    doc: "This client's private key and certificate. In PEM, the issuers' certificates follow the client's.",
+    doc: "A file with this client's private key and certificate. In a PEM file, the client's certificate must come first, followed by those of its issuers.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.password': {
@@ -71,7 +71,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'any text',
     problem: noProblem,
-    doc: 'Password of a JKS or PKCS12 key store. Not allowed for PEM.',
+    doc: 'The password of a JKS or PKCS12 key store. It is not allowed for a PEM key store.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.key': {
@@ -80,7 +80,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'PEM text with a private key',
     problem: emptyProblem,
-    doc: "This client's key, instead of `ssl.keystore.location`. It requires `ssl.keystore.certificate.chain`.",
+    doc: "This client's private key as PEM text, as an alternative to `ssl.keystore.location`. It requires `ssl.keystore.certificate.chain`.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.certificate.chain': {
@@ -99,7 +99,7 @@ export const TLS_SETTINGS = {
     secret: true,
     expected: 'any text',
     problem: noProblem,
-    doc: 'The password of an encrypted PEM key, or of a key whose store has another one.',
+    doc: "The password of the private key. You need it for an encrypted PEM key, and for a key whose password differs from the key store's.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.enabled.protocols': {
@@ -108,7 +108,7 @@ export const TLS_SETTINGS = {
     expected: 'TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"',
     emptyIsUnset: true,
     problem: problemOf(parseTlsVersions),
-    doc: 'The list must include TLSv1.2 or TLSv1.3. SSL versions, and versions below a gap in the list, are left out.',
+    doc: 'The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. SSL versions are ignored. Node supports only a continuous range of versions, so if the list skips a version, the older ones are ignored too.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.cipher.suites': {
@@ -117,7 +117,7 @@ export const TLS_SETTINGS = {
     expected: 'names of cipher suites, from Java or OpenSSL, separated by commas',
     emptyIsUnset: true,
     problem: problemOf(parseCipherSuites),
-    doc: "Replaces Node's list, in order of preference. Unknown suites are skipped with a warning. A TLS version without a suite is not used, and one must remain.",
+    doc: "The cipher suites to use instead of Node's defaults, in order of preference. Unknown suites are skipped with a warning. A TLS version is disabled if the list has no suite for it, and at least one version must remain.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.endpoint.identification.algorithm': {
@@ -125,7 +125,7 @@ export const TLS_SETTINGS = {
     choices: ['https', ''],
     default: 'https',
     ignoreCase: true,
-    doc: "With `https`, a broker's certificate must match its host name. An empty value turns off only this check.",
+    doc: "With `https`, a broker's certificate must match its host name. An empty value turns off the host name check, but the certificate must still be trusted.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
 } as const satisfies Settings;

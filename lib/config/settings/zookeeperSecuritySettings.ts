@@ -18,7 +18,7 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     type: 'boolean',
     default: false,
     emptyIsUnset: true,
-    doc: "Whether to use TLS, at the servers' `secureClientPort`. The `ssl.*` settings do not apply to ZooKeeper.",
+    doc: "Whether to connect to ZooKeeper with TLS. If it is true, `zookeeper.connect` must name the servers' `secureClientPort`. Configure TLS with the `zookeeper.ssl.*` settings, because the `ssl.*` settings do not apply to ZooKeeper.",
   },
   'zookeeper.clientCnxnSocket': {
     ...KAFKA_SETTING,
@@ -27,7 +27,7 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     expected: 'any text',
     problem: () => undefined,
     emptyIsUnset: true,
-    doc: 'Has no effect. Only the JVM needs it for TLS.',
+    doc: 'This setting has no effect. It is accepted because JVM clients need it for TLS.',
   },
   'zookeeper.ssl.truststore.type': {
     ...TLS_SETTINGS['ssl.truststore.type'],
@@ -52,7 +52,7 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
   'zookeeper.ssl.keystore.location': {
     ...TLS_SETTINGS['ssl.keystore.location'],
     ...WITH_TLS,
-    doc: 'Like `ssl.keystore.location`. By default, ZooKeeper requires a client certificate.',
+    doc: 'Like `ssl.keystore.location`, for ZooKeeper. By default, ZooKeeper servers require a client certificate.',
   },
   'zookeeper.ssl.keystore.password': {
     ...TLS_SETTINGS['ssl.keystore.password'],
@@ -94,6 +94,6 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     default: { text: 'zookeeper' },
     expected: 'the name of a Kerberos service',
     problem: () => undefined,
-    doc: "The first part of the servers' Kerberos principals.",
+    doc: "The service name in the ZooKeeper servers' Kerberos principals, such as `zookeeper` in `zookeeper/host@REALM`.",
   },
 } as const satisfies Settings;

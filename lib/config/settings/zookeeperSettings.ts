@@ -19,7 +19,7 @@ export const ZOOKEEPER_SETTINGS = {
     kinds: WITH_ZOOKEEPER,
     // Coordinator groups do not use ZooKeeper, so they do not require this setting.
     inCoordinatorGroups: { default: { text: '' } },
-    doc: "The ZooKeeper servers, followed once by Kafka's chroot if it has one. The default port is 2181, and IPv6 addresses need brackets.",
+    doc: 'The ZooKeeper servers, separated by commas. If Kafka uses a chroot, add it once, after the last server. The default port is 2181, and IPv6 addresses need brackets.',
     source: 'kafka.utils.ZKConfig',
   },
   'zookeeper.session.timeout.ms': {
@@ -28,7 +28,7 @@ export const ZOOKEEPER_SETTINGS = {
     default: 6000,
     min: 1,
     kinds: WITH_ZOOKEEPER,
-    doc: "How long ZooKeeper waits for a heartbeat before it removes this member, within the servers' own limits. A longer time tolerates longer outages and pauses, but delays the takeover after a crash.",
+    doc: 'How long ZooKeeper waits for a heartbeat before it removes this member. The servers adjust the value to their own minimum and maximum. A longer timeout tolerates longer outages and pauses, but other members take longer to take over after a crash.',
     source: 'kafka.utils.ZKConfig',
   },
   'zookeeper.connection.timeout.ms': {
@@ -46,7 +46,7 @@ export const ZOOKEEPER_SETTINGS = {
     default: 2000,
     min: 0,
     kinds: WITH_ZOOKEEPER,
-    doc: 'Serves only as the default of `rebalance.backoff.ms`.',
+    doc: 'This setting only provides the default of `rebalance.backoff.ms`, and has no other effect.',
     source: 'kafka.utils.ZKConfig',
   },
   'zookeeper.auth': {
@@ -56,14 +56,14 @@ export const ZOOKEEPER_SETTINGS = {
     expected: 'digest:user:password',
     problem: problemOf(parseZookeeperAuth),
     kinds: WITH_ZOOKEEPER,
-    doc: 'Credentials for nodes with ACLs. The password may contain colons, and is sent unencrypted without `zookeeper.ssl.client.enable`.',
+    doc: 'The credentials for znodes that have ACLs. The password may contain colons. It is sent unencrypted unless `zookeeper.ssl.client.enable` is true.',
     source: 'this package',
   },
   'zookeeper.set.acl': {
     type: 'boolean',
     default: false,
     kinds: WITH_ZOOKEEPER,
-    doc: 'Whether the nodes that this member creates are read-only for other identities, as with brokers. All members need one in common: a SASL login, a client certificate or `zookeeper.auth`.',
+    doc: 'Whether to make the znodes that this member creates read-only for other identities, as the broker setting of the same name does. All members must then share an identity: a SASL login, a client certificate or `zookeeper.auth`.',
     source: 'kafka.server.KafkaConfig',
   },
   ...ZOOKEEPER_SECURITY_SETTINGS,

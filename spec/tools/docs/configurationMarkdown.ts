@@ -21,28 +21,29 @@ const withCoordinator = new ZookeeperConsumerConnector({
 });
 \`\`\`
 
-Everything else is optional. ZooKeeper groups have the defaults of the JVM connector, and
-[coordinator groups](groups.md#which-kind-of-group-to-use) mostly those of the Java consumer. You can also
-[load a properties file](../guide/production.md#load-a-properties-file) of either.
+All other settings are optional. ZooKeeper groups have the same defaults as the JVM connector, and
+[coordinator groups](groups.md#which-kind-of-group-to-use) have mostly the same defaults as the Java consumer. You can also
+[load a properties file](../guide/production.md#load-a-properties-file) that was written for either client.
 
 ${CONFIG_SUBJECTS.map(({ title, settings }) => `- ${title}: ${links(settings)}`).join('\n')}
 
 ## How settings are read
 
-The constructor checks all settings before it connects, and throws one \`CONFIG_INVALID\` that lists every wrong value and
-contradiction in \`context.faults\`.
+The constructor checks all settings before it connects, and throws a single \`CONFIG_INVALID\` error. Its \`context.faults\`
+lists every invalid value and every conflict between settings.
 
-- A value can be typed (\`30000\`) or text (\`'30000'\`), and \`undefined\` counts as not given. Numbers are whole, and at
-  most ${MAX_INT}. Spaces around text are ignored, except in secrets.
-- Words are case-sensitive, except in booleans and
+- A value can be typed (\`30000\`) or a string (\`'30000'\`), and \`undefined\` counts as not set. Numbers must be integers of at
+  most ${MAX_INT}. Spaces around a string are ignored, except in secrets.
+- Values are case-sensitive, except for booleans and for
   ${caseInsensitive().join(', ')}.
-- Where the Java consumer has another name for a setting, both work. If their values differ, you get a warning. Java's name
-  then wins in coordinator groups, and the other one in ZooKeeper groups. \`session.timeout.ms\` is not another name for
-  \`zookeeper.session.timeout.ms\`.
+- Some settings have a different name in the Java consumer, shown below as "In Java". Both names work. If you set both to
+  different values, you get a warning: coordinator groups then use the Java name, and ZooKeeper groups the name in the heading.
+  \`session.timeout.ms\` and \`zookeeper.session.timeout.ms\` are two separate settings.
 - Settings that have no effect cause a warning. Unused \`ssl.*\` and \`sasl.*\` settings must still be valid or empty, but their
   files are not read.
-- Settings for the other kind of group are not checked, and a coordinator group ignores those for ZooKeeper's connection silently.
-- A properties file may have up to 1 MiB. As in Java, it is read as ISO-8859-1, so write other characters as escapes such as
+- Settings that do not apply to your kind of group are not checked. A coordinator group ignores the settings for the ZooKeeper
+  connection without a warning.
+- A properties file may be up to 1 MiB in size. As in Java, it is read as ISO-8859-1, so write other characters as escapes such as
   \`\\u8ba2\`. A file that starts with a byte order mark is read as UTF-8, which Java does not support. UTF-16 is refused.
 - In a properties file, a backslash starts an escape. Double it, or write \`C:/kafka/trust.jks\`.
 
@@ -67,24 +68,28 @@ ${table(
   ],
 )}
 
-The constructor replaces the placeholders, from files of up to 1 MiB. In a setting that has an effect, a missing value or an
-unknown provider is an error, whereas Java would use the placeholder as the value. Three kinds of placeholder stay as
-they are, with a warning: \`\${NAME}\`, all placeholders if there is no \`config.providers\`, and those in secrets that name no
-listed provider.
+The constructor replaces the placeholders. A provider reads files of up to 1 MiB. A missing value or an unknown provider is an
+error, unless the setting has no effect anyway. This differs from Java, which would use the placeholder itself as the value.
+
+In three cases, a placeholder is left unchanged and causes a warning:
+
+- It names no provider, as in \`\${NAME}\`.
+- \`config.providers\` is not set.
+- It is in a secret, such as a password, and its provider is not in \`config.providers\`.
 `;
 
 const TAIL = `## Other properties
 
 Unknown properties and [options of kafka-node](../guide/moving-from-kafka-node.md#options) are ignored with a warning, unless
-that would [weaken security](security.md#settings-that-are-never-ignored). There is no warning for names that start with
-\`external\`, nor for these, which this client does not need:
+ignoring them would [weaken security](security.md#settings-that-are-never-ignored), which is an error. Names that start with
+\`external\` cause no warning. Neither do the following properties, which this client does not need:
 
 ${notNeeded()}
 
-These are not supported, and cause a warning:
+The following properties are not supported, and cause a warning:
 ${[...NOT_SUPPORTED.keys()].map((name) => `\`${name}\``).join(', ')}.
 
-\`client.dns.lookup=use_all_dns_ips\` causes none, because the client always works that way.
+\`client.dns.lookup=use_all_dns_ips\` causes no warning, because the client always works that way.
 `;
 
 /** The text of docs/reference/configuration.md. */
@@ -111,8 +116,9 @@ function shortFacts(setting: Setting): string[] {
     .filter((fact) => !['Allowed: any text', 'Allowed: true or false', 'Default: none'].includes(fact))
     .map((fact) =>
       fact
-        .replace(/^Allowed: a whole number from (-?\d+) to \d+(?: \(\w+\))?/, 'Minimum: $1')
+        .replace(/^Allowed(.*): a whole number from (-?\d+) to \d+(?: \(\w+\))?/, 'Minimum$1: $2')
         .replace(/^(Minimum: -?\d+), /, '$1. It must be ')
+        .replace(/^Minimum in coordinator groups: \d+, /, 'In coordinator groups, it must be ')
         .replace(/^Default(.*): none, this setting is required/, 'Required$1')
         .replace('Name in the Java consumer', 'In Java')
         .replace('the value of ', ''),

@@ -11,14 +11,16 @@ export function settingFacts(setting: Setting): string[] {
   const givenThere = defaultText(there);
   return [
     `Allowed: ${allowedText(setting)}`,
-    ...(hasOtherWords(setting, there) ? [`Allowed in coordinator groups: ${allowedText(there)}`] : []),
+    ...(allowedText(there) === allowedText(setting)
+      ? []
+      : [`Allowed in coordinator groups: ${allowedText(there)}`]),
     `Default: ${given}`,
     ...(givenThere === given ? [] : [`Default in coordinator groups: ${givenThere}`]),
     ...(only === undefined ? [] : [`Only for ${only === 'zookeeper' ? 'ZooKeeper' : 'coordinator'} groups`]),
     ...(javaName === undefined ? [] : [`Name in the Java consumer: \`${javaName}\``]),
     ...(librdkafkaName === undefined
       ? []
-      : [`Where it is needed and missing, librdkafka's \`${librdkafkaName}\` is used`]),
+      : [`If this setting is needed but not set, librdkafka's \`${librdkafkaName}\` is used`]),
   ];
 }
 
@@ -26,9 +28,4 @@ export function settingFacts(setting: Setting): string[] {
 function onlyGroupOf(setting: Setting): 'zookeeper' | 'coordinator' | undefined {
   if (!appliesTo('coordinator', setting)) return 'zookeeper';
   return appliesTo('zookeeper', setting) ? undefined : 'coordinator';
-}
-
-/** Numbers differ only in that coordinator groups also accept 0, as Java does. */
-function hasOtherWords(setting: Setting, there: Setting): boolean {
-  return setting.type !== 'int' && allowedText(setting) !== allowedText(there);
 }
