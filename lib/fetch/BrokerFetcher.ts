@@ -23,70 +23,83 @@ import { LINGER_MS, ResponseBuffers } from './ResponseBuffers';
 import { ResponseReader, type ResponseOutcome } from './ResponseReader';
 import type { Stall } from './StalledPartitions';
 
-/** If a connection takes longer to open, its partitions count as stalled. */
+/**
+ * If connecting to a broker takes longer than this, the partitions that wait for the connection are reported as
+ * stalled.
+ */
 const SLOW_MS = 1_000;
-/** The last version of Fetch without topic ids. */
+/** The last version of the Fetch request that identifies topics by name instead of by id. */
 const LAST_BY_NAME = 12;
 
 /**
- * Where a fetcher reads its partitions from. Usually only `client.rack` (KIP-392) makes a partition change between these:
+ * The kind of broker that a fetcher reads from. Usually only `client.rack` (KIP-392) makes a partition move between
+ * these kinds.
  *
  * - `leader`: the leader serves the partition, or names a replica in the client's rack to read from.
- * - `replica`: this replica serves it. It may lag, or lack an offset that the leader has. So after any error the
- *   partition returns to its leader, which alone decides whether a position is out of range.
- * - `fallback`: the leader serves it, without being asked for another replica: it could name the one that has failed.
+ * - `replica`: a follower serves the partition. It may lag, or lack an offset that the leader has. So after any error
+ *   the partition returns to its leader, which alone decides whether an offset is out of range.
+ * - `fallback`: the leader serves the partition after a follower has failed. The leader is not asked for a replica,
+ *   because it could name the failed follower again.
  *
- * At each review of the leaders, `replica` and `fallback` become `leader` again.
+ * Whenever the leaders are refreshed (`metadata.max.age.ms`), `replica` and `fallback` become `leader` again.
  */
 export type ReadSource = 'leader' | 'replica' | 'fallback';
 
-/** What a fetcher needs from its manager. */
+/** The settings and callbacks that a fetcher gets from `ConsumerFetcherManager`. */
 export interface BrokerFetcherSettings {
   readonly broker: BrokerEndpoint;
   readonly source: ReadSource;
-  /** Decompresses messages. */
+  /** The codecs that decompress fetched messages. */
   readonly codecs: Codecs;
   readonly budget: MemoryBudget;
   readonly pool: Cluster['pool'];
-  /** The ids of the fetch sessions that earlier fetchers have left at this broker. */
+  /** The ids of the fetch sessions that earlier fetchers have left open on this broker. */
   readonly abandonedSessions: number[];
-  /** Called when positions may have been set by `auto.offset.reset` or a truncation. */
+  /** Called when `auto.offset.reset` or a log truncation may have changed the positions of partitions. */
   readonly onReset: () => void;
-  /** Called when these partitions have to wait for the broker. */
+  /** Called when these partitions cannot be fetched because connecting to the broker is slow. */
   readonly onWait: (partitions: readonly PartitionTopicInfo[], error: ConnectorError) => void;
-  /** Called when the broker has responded for a partition. */
+  /** Called when the broker has returned a successful fetch response for a partition. */
   readonly onRead: (partition: PartitionTopicInfo) => void;
   /** Called when the broker throttles this client because of a quota. */
   readonly onThrottled: (broker: string) => void;
-  /** Called when the client is not authorized to read a partition. It is no longer fetched here. */
+  /** Called when the client is not authorized to read a partition. The fetcher has already dropped the partition. */
   readonly onUnauthorized: (partition: PartitionTopicInfo, error: ConnectorError) => void;
-  /** Called when a partition must be read from this replica; null: from its leader. It is no longer fetched here. */
+  /**
+   * Called when a partition must be read from the replica on the broker `brokerId`, or from its leader if that is null.
+   * The fetcher has already dropped the partition.
+   */
   readonly onReferred: (partition: PartitionTopicInfo, leader: Leader, brokerId: number | null) => void;
-  /** Called when these partitions may have other leaders, though nothing has failed. They are no longer fetched here. */
+  /**
+   * Called when the leaders of these partitions must be looked up again although no request has failed, for example
+   * because their topic was recreated. The fetcher has already dropped the partitions.
+   */
   readonly onDoubt: (partitions: readonly PartitionTopicInfo[]) => void;
   /**
    * Called when this broker no longer serves these partitions. Their leaders must be looked up again.
-   * @param dueMs - when the response was due, if a fetch has received none
+   *
+   * @param dueMs - if a fetch has got no response, the time at which the response was expected
    */
   readonly giveBack: (
     partitions: readonly PartitionTopicInfo[],
     error: ConnectorError,
     dueMs?: number,
   ) => void;
-  /** Called when the fetcher takes no more partitions. */
+  /** Called when the fetcher has ended, so that it must not be given any more partitions. */
   readonly onEnd: () => void;
 }
 
 /**
- * Fetches from one broker (the JVM's ConsumerFetcherThread), over one connection and with one request at a time. It
- * ends when it has no partitions left, or at its first connection error, and then returns its partitions.
+ * Fetches from one broker (like the JVM's ConsumerFetcherThread), over one connection and with one request in flight at
+ * a time. It ends when it has no partitions left. It also ends at its first connection error, and then returns its
+ * partitions to its manager.
  */
 export class BrokerFetcher {
-  /** Ends the loop. */
+  /** Aborting this controller ends the fetch loop. */
   readonly #stopping = new AbortController();
   readonly #context: Context;
   readonly #settings: BrokerFetcherSettings;
-  /** `host:port`, for log and error messages. */
+  /** The broker's address as `host:port`, for log and error messages. */
   readonly #broker: string;
   readonly #partitions = new FetcherPartitions();
   readonly #positions: FetchPositions;
@@ -95,16 +108,21 @@ export class BrokerFetcher {
   readonly #reader: ResponseReader;
   readonly #endProbe: EndOfLogProbe;
   readonly #timing: FetchTiming;
-  /** Decides how many bytes a fetch requests. */
+  /** Decides how many bytes each fetch requests. Null until the Fetch version is known. */
   #pace: FetchPace | null = null;
-  /** Wakes the loop when there is work: a new partition, space in a queue, or a resumed partition. */
+  /**
+   * Wakes the fetch loop when there is something to fetch: a new partition, space in a queue, or a resumed partition.
+   */
   readonly #wakeup = new Wakeup();
-  /** When the broker stops waiting for messages; Infinity unless a fetch has no response yet. */
+  /** The time by which the broker should respond to the fetch in flight. Infinity if no fetch is in flight. */
   #dueMs: MonotonicMs = Infinity;
-  /** The share of the memory with which the idle partitions were requested. */
+  /**
+   * The memory share per partition at the time the idle partitions were last requested. If the share changes, their
+   * fetch sizes must be sent again.
+   */
   #shareBytes = 0;
   #hasConnected = false;
-  /** The IP address of the last connection, for error messages. */
+  /** The IP address of the most recent connection, for error messages. */
   #address: string | undefined;
 
   constructor(context: Context, settings: BrokerFetcherSettings) {
@@ -127,7 +145,10 @@ export class BrokerFetcher {
     this.#timing = new FetchTiming(context.config['fetch.wait.max.ms']);
   }
 
-  /** The partitions whose response is overdue, or stays empty. A silent broker counts long before its connection times out. */
+  /**
+   * The partitions whose fetch response is overdue, or whose responses stay empty although the broker has messages. An
+   * unresponsive broker is reported here long before its connection times out.
+   */
   get stalls(): Stall[] {
     const broker = this.#broker;
     const sinceMs = this.#dueMs;
@@ -148,14 +169,14 @@ export class BrokerFetcher {
     this.#wakeup.wake();
   }
 
-  /** A pending fetch no longer counts for this partition. */
+  /** Stops fetching the partition. Its data in the response to a fetch in flight is ignored. */
   remove(partition: PartitionTopicInfo): void {
     this.#partitions.remove(partition);
     this.#session.forget(keyOf(partition));
     this.#wakeup.wake();
   }
 
-  /** See `BlockingQueueSettings.wakeFetchers`. */
+  /** Wakes the fetch loop, because the partition `changed` has changed, or because a queue has free space. */
   wake(changed?: PartitionTopicInfo): void {
     if (changed !== undefined) this.#partitions.activate(changed);
     this.#timing.onSpace();
@@ -166,14 +187,14 @@ export class BrokerFetcher {
     this.#stopping.abort();
   }
 
-  /** Fetches until it is stopped, has no partitions left, or the broker fails. Never rejects. */
+  /** Fetches until the fetcher is stopped, has no partitions left, or loses its broker. Never rejects. */
   async run(): Promise<void> {
     const { signal } = this.#stopping;
     const { pool, onEnd } = this.#settings;
     let link: BrokerLink | undefined;
     try {
       while (!signal.aborted && !this.#partitions.isEmpty) {
-        // Brokers close connections that are idle for long, for example during a pause.
+        // Reconnect if necessary. Brokers close connections that are idle for long, for example during a pause.
         if (link === undefined || link.connection.closed) link = await this.#connect();
         await this.#round(link);
       }
@@ -204,7 +225,10 @@ export class BrokerFetcher {
     }
   }
 
-  /** Does the first of these that is due: leaves topics that are gone, establishes positions, probes, fetches, waits. */
+  /**
+   * Runs one iteration of the fetch loop. It does the first of these that applies: drop the partitions of deleted or
+   * recreated topics, look up or validate offsets, probe for the end of a log, fetch, or wait for work.
+   */
   async #round(link: BrokerLink): Promise<void> {
     const partitions = this.#partitions;
     const session = this.#session;
@@ -244,7 +268,7 @@ export class BrokerFetcher {
     this.#follow(outcome);
     if (probe !== null) await this.#endEmpty(this.#endProbe.count(response), link);
     const { hasBacklog } = partitions;
-    // A fetch that has left out full partitions does not show whether they are behind.
+    // Report that there is no backlog only if the fetch included all partitions. Those that were left out may have one.
     if (hasBacklog || leftOut === 'nothing') budget.setBacklog(this, hasBacklog);
     const visited = outcome.hasMoved && hasBacklog ? 0 : session.size;
     const pauseMs = Math.max(
@@ -254,7 +278,10 @@ export class BrokerFetcher {
     if (pauseMs > 0) await delay(pauseMs, this.#stopping.signal);
   }
 
-  /** The partitions that the next fetch must look at. */
+  /**
+   * Returns the partitions that must be considered for the next fetch. In an open fetch session, that excludes idle
+   * partitions.
+   */
   #activeFor(version: number): AssignedPartition[] {
     const { shareBytes } = this.#settings.budget;
     const { active } = this.#partitions;
@@ -265,7 +292,10 @@ export class BrokerFetcher {
     return this.#partitions.active;
   }
 
-  /** A broker that has lost the leadership would serve later versions as a follower, unless the epoch stops it. */
+  /**
+   * Returns the highest Fetch version that is safe to use. With newer versions, a broker that has lost the leadership
+   * would silently keep serving as a follower, unless the request has a leader epoch.
+   */
   #maxVersion(): number {
     const { source } = this.#settings;
     const { topics, haveEpochs } = this.#partitions.leaders;
@@ -283,7 +313,8 @@ export class BrokerFetcher {
     const { config } = this.#context;
     return link.fetch(
       {
-        // Adding fields to a spread object is slow, and live traffic has a fetch for each message.
+        // List the fields instead of spreading the object. Adding fields to a spread object is slow, and with live
+        // traffic there may be one fetch per message.
         partitions,
         session,
         topicNames,
@@ -299,7 +330,10 @@ export class BrokerFetcher {
     );
   }
 
-  /** Returns how long the broker will still ignore requests. */
+  /**
+   * Records the metrics of a fetch, and adapts the fetch size to throttling. Returns for how many more milliseconds the
+   * broker will ignore this client's requests.
+   */
   #measure({ partitions, throttleMs }: FetchResponse, pace: FetchPace, durationMs: number): number {
     const bytes = partitions.reduce((sum, { records }) => sum + records.length, 0);
     this.#context.events.measured('fetch', { durationMs, bytes, throttleMs });
@@ -317,7 +351,10 @@ export class BrokerFetcher {
     this.#handleErrors(failures);
   }
 
-  /** Only a leader can tell whether messages are left. */
+  /**
+   * Handles partitions whose fetches stay empty before the end offset of an `until` loop. Only the leader can tell
+   * whether messages are left, so a fetcher that reads from a follower sends them back to the leader.
+   */
   async #endEmpty(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     if (this.#settings.source === 'replica') for (const assigned of empty) this.#refer(assigned, null);
     else await this.#endProbe.endAtPositions(empty, link);
@@ -329,8 +366,9 @@ export class BrokerFetcher {
   }
 
   /**
-   * Handles partitions that the broker did not serve: they look for another leader, or they fail. What a replica does
-   * not serve, the leader may.
+   * Handles the partitions for which the broker has returned errors. After a retriable error, the partition's leader is
+   * looked up again; any other error stops the partition. All errors from a follower count as retriable, because the
+   * leader may succeed.
    */
   #handleErrors(failures: Failures): void {
     const givenBack: AssignedPartition[] = [];
@@ -367,7 +405,7 @@ export class BrokerFetcher {
     this.#settings.giveBack(released, error, this.#dueMs);
   }
 
-  /** Removes and returns those of these partitions that are still here. */
+  /** Removes the given partitions from this fetcher. Returns those that it still had. */
   #release(partitions: readonly AssignedPartition[]): PartitionTopicInfo[] {
     const released = partitionsOf(partitions.filter((assigned) => this.#partitions.has(assigned)));
     for (const partition of released) this.remove(partition);
@@ -388,7 +426,10 @@ function partitionsOf(partitions: readonly AssignedPartition[]): PartitionTopicI
   return partitions.map(({ partition }) => partition);
 }
 
-/** After a fetch by id. Even in a session, a response has all partitions with errors, unless it is throttled or cut. */
+/**
+ * After a fetch by topic id, records that the topics without errors still exist under their ids. This is valid in a
+ * fetch session, too, because a response lists every partition that has an error, unless it was throttled or truncated.
+ */
 function confirmTopics(topics: ReadonlyMap<string, TopicIdentity>, response: FetchResponse): void {
   const { errorCode, throttleMs, isCut, partitions } = response;
   if (errorCode !== NONE || throttleMs > 0 || isCut) return;

@@ -19,16 +19,17 @@ import { findMessages, type MessageQuestion } from './findMessages';
 import { holdsBack } from './pacing';
 
 /**
- * Brokers may delay a response for any time to enforce a quota. The Java consumer waits this long (request.timeout.ms).
+ * The longest time to wait for a response that a broker delays to enforce a quota. The delay has no limit on the
+ * broker's side. The value is the Java consumer's request.timeout.ms.
  */
 const MAX_HOLD_MS = 305_000;
-/** For the check whether a silent broker is alive. */
+/** The timeout for the request that checks whether an unresponsive broker is still alive. */
 const ALIVE_LIMIT_MS = 5_000;
 
-/** The requests of one fetcher on its own connection. The context's signal aborts them. */
+/** Sends the requests of one fetcher over that fetcher's own connection. The context's signal aborts them. */
 export class BrokerLink {
   readonly connection: BrokerConnection;
-  /** `host:port`, for log and error messages. */
+  /** The broker's address as `host:port`, for log and error messages. */
   readonly broker: string;
   readonly #context: Context;
   readonly #pool: Cluster['pool'];
@@ -42,7 +43,12 @@ export class BrokerLink {
     this.broker = brokerAddress(connection.broker);
   }
 
-  /** @param onHeldBack - called when the response is overdue although the broker is alive: it enforces a quota */
+  /**
+   * Sends a Fetch request.
+   *
+   * @param onHeldBack - called if the response is overdue although the broker is alive, which means that it is
+   *   enforcing a quota
+   */
   fetch(
     args: FetchArguments,
     allocate: (sizeBytes: number) => Buffer,
@@ -69,7 +75,7 @@ export class BrokerLink {
     return this.connection.versions.choose({ api: FETCH, maxVersion });
   }
 
-  /** The results by key. */
+  /** Sends a ListOffsets request, and returns the results by partition key. */
   listOffsets(
     partitions: readonly AssignedPartition[],
     timeOf: (assigned: AssignedPartition) => OffsetQuery['time'],
@@ -81,7 +87,7 @@ export class BrokerLink {
     return this.#byKey(listOffsetsRequest(queries, this.#context.config['isolation.level']));
   }
 
-  /** The results by key. */
+  /** Sends an OffsetForLeaderEpoch request, and returns the results by partition key. */
   epochEnds(queries: readonly EpochQuery[]): Promise<ReadonlyMap<string, EpochEnd>> {
     return this.#byKey(offsetForLeaderEpochRequest(queries));
   }
@@ -107,7 +113,10 @@ export class BrokerLink {
     return new Map(results.map((result) => [keyOf(result), result]));
   }
 
-  /** Whether the broker responds on another connection. Any response about a partition will do. */
+  /**
+   * Resolves with true if the broker responds to a ListOffsets request on another connection. Any response counts, even
+   * one with an error code.
+   */
   #isAlive({ partitions }: FetchArguments): Promise<boolean> {
     const queries = partitions
       .slice(0, 1)

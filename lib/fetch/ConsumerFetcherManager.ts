@@ -14,19 +14,22 @@ import { abandonedSessionsAt } from './FetchSession';
 import { LeaderFinder } from './LeaderFinder';
 import { StalledPartitions, type Stall } from './StalledPartitions';
 
-/** How often we check whether a missing permission has been granted. */
+/** How long to wait before checking again whether a missing permission has been granted. */
 const REFUSED_PAUSE_MS = 5_000;
 
 export interface ConsumerFetcherManagerSettings {
-  /** Decompresses messages. */
+  /** The codecs that decompress fetched messages. */
   readonly codecs: Codecs;
   readonly budget: MemoryBudget;
   readonly cluster: Cluster;
-  /** Called when positions have been set by `auto.offset.reset` or a truncation. */
+  /** Called when `auto.offset.reset` or a log truncation has changed the positions of partitions. */
   readonly onReset: () => void;
 }
 
-/** Who fetches a partition, and on what grounds. */
+/**
+ * The fetcher that a partition is assigned to, with the kind of broker it reads from, and the leader that was known at
+ * that time.
+ */
 interface Assignment {
   readonly fetcher: BrokerFetcher;
   readonly source: ReadSource;
@@ -34,37 +37,42 @@ interface Assignment {
 }
 
 /**
- * Runs the fetchers of the owned partitions (Scala's ConsumerFetcherManager): one leader finder, and one fetcher per
- * broker and fetcher id (`num.consumer.fetchers`). Partitions come and go while the others are fetched.
+ * Runs the fetchers for the owned partitions (like Scala's ConsumerFetcherManager). There is one leader finder, and up
+ * to `num.consumer.fetchers` fetchers per broker. Partitions can be added and removed while the others are being
+ * fetched.
  */
 export class ConsumerFetcherManager {
   readonly #context: Context;
   readonly #settings: ConsumerFetcherManagerSettings;
-  /** Fetchers by broker and fetcher id. */
+  /** The running fetchers, keyed by fetcher id, read source and broker. */
   readonly #fetchers = new Map<string, BrokerFetcher>();
   readonly #assignments = new Map<PartitionTopicInfo, Assignment>();
   readonly #leaderFinder: LeaderFinder;
   readonly #stalled: StalledPartitions;
   /**
-   * Topics that the client is not authorized to read, by topic and thread. Their streams have received the error, in
-   * this revision of this partition.
+   * The authorization errors that have been reported to streams, keyed by topic and thread id. `revision` is the
+   * partition's fetch revision at the time of the report; if it has changed, a seek may have discarded the error.
    */
   readonly #unauthorized = new Map<string, Stall & { readonly revision: number }>();
-  /** Partitions whose nearest replica has failed. Their leaders are not asked for it until the next review. */
+  /**
+   * The partitions whose nearest replica has failed. They are read from their leaders until the leaders are next
+   * refreshed.
+   */
   readonly #replicaFailed = new Set<PartitionTopicInfo>();
-  /** Partitions that wait for the next check of a missing permission. */
+  /** The partitions that the client is not authorized to read, and that wait for the next attempt. */
   readonly #refused = new Set<PartitionTopicInfo>();
-  /** All running loops. */
+  /** The promises of all running background loops, including those of the fetchers. */
   readonly #running = new Set<Promise<void>>();
-  /** Whether the quota warning has been logged. */
+  /** True once the warning about an exceeded quota has been logged. */
   #isQuotaLogged = false;
-  /** Ends everything. */
+  /** Aborted by `stop`, to end all background loops. */
   readonly #stopping = new AbortController();
 
   constructor(context: Context, settings: ConsumerFetcherManagerSettings) {
     this.#context = { ...context, signal: this.#stopping.signal };
     this.#settings = settings;
-    setMaxListeners(Infinity, this.#stopping.signal); // one per partition that waits for a permission, which is not a leak
+    // Each partition that waits for a permission adds an abort listener. Many listeners are not a leak here.
+    setMaxListeners(Infinity, this.#stopping.signal);
     this.#stalled = new StalledPartitions(
       this.#context,
       (partition) => this.#assignments.get(partition)?.fetcher.hasConnected === true,
@@ -80,11 +88,12 @@ export class ConsumerFetcherManager {
     });
   }
 
-  /** Starts to fetch these partitions, in addition to those of earlier calls. */
+  /** Starts to fetch these partitions, in addition to the partitions that are already being fetched. */
   start(partitions: Iterable<PartitionTopicInfo>): void {
     const isRunning = this.#running.size > 0;
     for (const partition of partitions) {
-      // Otherwise all members of a cooperative group would request the metadata of whole topics at the same moment.
+      // When adding partitions later, use the cached leader. Otherwise all members of a cooperative group would request
+      // the metadata of whole topics at the same moment.
       const leader = isRunning ? this.#settings.cluster.knownLeader(partition) : null;
       if (leader === null) this.#leaderFinder.add([partition]);
       else this.#assign(partition, leader, 'leader');
@@ -95,7 +104,10 @@ export class ConsumerFetcherManager {
     this.#track(this.#stalled.run());
   }
 
-  /** From now on, nothing is fetched or queued for these partitions. A fetcher ends with its last one. */
+  /**
+   * Stops fetching these partitions. No more data is queued for them. A fetcher ends when its last partition is
+   * removed.
+   */
   remove(partitions: Iterable<PartitionTopicInfo>): void {
     for (const partition of partitions) {
       this.#assignments.get(partition)?.fetcher.remove(partition);
@@ -109,12 +121,12 @@ export class ConsumerFetcherManager {
     }
   }
 
-  /** See `BlockingQueueSettings.wakeFetchers`. */
+  /** Wakes all fetchers, because the partition `changed` has changed, or because a queue has free space. */
   wake(changed?: PartitionTopicInfo): void {
     this.#fetchers.forEach((fetcher) => fetcher.wake(changed));
   }
 
-  /** Aborted by `stop`. */
+  /** A signal that is aborted when `stop` is called. */
   get stopped(): AbortSignal {
     return this.#stopping.signal;
   }
@@ -128,7 +140,7 @@ export class ConsumerFetcherManager {
     );
   }
 
-  /** Resolves when everything has ended. No message arrives after that. */
+  /** Stops all fetchers, and resolves when they have ended. No message is queued after that. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     for (const fetcher of this.#fetchers.values()) fetcher.stop();
@@ -166,7 +178,8 @@ export class ConsumerFetcherManager {
       onThrottled: (by) => this.#warnOfQuota(by),
       onUnauthorized: (partition, error) => this.#reportUnauthorized(partition, error),
       onReferred: (partition, leader, id) => {
-        // Two replicas could name each other forever.
+        // Follow a redirection to a replica only if it comes from the leader. Two replicas could otherwise redirect to
+        // each other forever.
         const replica = source === 'leader' && id !== null ? cluster.broker(id) : undefined;
         if (replica === undefined) {
           this.#replicaFailed.add(partition);
@@ -183,7 +196,10 @@ export class ConsumerFetcherManager {
     });
   }
 
-  /** Moves a partition if anything about its leader has changed, or if the leader must be asked for a replica again. */
+  /**
+   * Handles the refreshed leader of a partition. Reassigns the partition if its leader, leader epoch or topic has
+   * changed, or if the leader should be asked again for the nearest replica.
+   */
   #review(partition: PartitionTopicInfo, leader: Leader): void {
     const current = this.#assignments.get(partition);
     if (current?.source === 'leader' && isSame(current.leader, leader)) return;
@@ -192,7 +208,7 @@ export class ConsumerFetcherManager {
     this.#assign(partition, leader, 'leader');
   }
 
-  /** Their fetcher has released these partitions. */
+  /** Looks up the leaders of partitions that their fetcher has dropped. */
   #lookUpLeaders(partitions: readonly PartitionTopicInfo[], options?: { thorough: boolean }): void {
     for (const partition of partitions) this.#assignments.delete(partition);
     this.#leaderFinder.add(partitions, options);
@@ -208,16 +224,16 @@ export class ConsumerFetcherManager {
   }
 
   /**
-   * Reports the error to the stream, once for all partitions of the topic, and checks regularly whether the permission has
-   * been granted.
+   * Reports an authorization error to the partition's stream, only once for all partitions of the topic. Tries the
+   * partition again later, in case the permission is granted.
    */
   #reportUnauthorized(partition: PartitionTopicInfo, error: ConnectorError): void {
     this.#assignments.delete(partition);
     this.#stalled.remove(partition);
     const key = streamOf(partition);
     const reported = this.#unauthorized.get(key);
-    // A seek discards an error that was not delivered yet, so it must be reported again. If the stored position cannot
-    // be read either, the stream receives that error instead.
+    // Report the error again after a seek, because a seek discards an error that has not been delivered yet. Report
+    // nothing if the partition has already failed, for example because its committed offset cannot be read.
     if (
       partition.failure === null &&
       (reported === undefined || reported.revision !== reported.partition.fetch.revision)
@@ -261,11 +277,11 @@ function streamOf({ topic, threadId }: PartitionTopicInfo): string {
 }
 
 /**
- * Which of a broker's `num.consumer.fetchers` fetchers serves a partition. The same as in the JVM: `Utils.abs(31 *
- * topic.hashCode() + partition) % numFetchers` in int arithmetic (AbstractFetcherManager).
+ * Returns which of a broker's `num.consumer.fetchers` fetchers serves a partition. The formula is that of the JVM's
+ * AbstractFetcherManager: `Utils.abs(31 * topic.hashCode() + partition) % numFetchers`, in 32-bit arithmetic.
  */
 export function fetcherIdOf(topic: string, partition: number, numFetchers: number): number {
   const sum = (Math.imul(31, javaHashCode(topic)) + partition) | 0;
-  // Java's abs returns the smallest int unchanged; Kafka's returns 0.
+  // Kafka's `Utils.abs` returns 0 for the smallest 32-bit integer, unlike Java's `Math.abs`.
   return sum === -(2 ** 31) ? 0 : Math.abs(sum) % numFetchers;
 }

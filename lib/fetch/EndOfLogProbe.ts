@@ -10,11 +10,14 @@ import type { BrokerLink } from './BrokerLink';
 import { isOutdated, type AssignedPartition, type FetcherPartitions } from './FetcherPartitions';
 import type { Stall } from './StalledPartitions';
 
-/** A position that stands still is probed this often. */
+/** The interval between probe fetches for a partition whose fetch offset is not advancing. */
 const PROBE_INTERVAL_MS = 1_000;
 const MIN_EMPTY_PROBES = 3;
 
-/** How a broker can show that there are messages at or after a position, and since which version of ListOffsets. */
+/**
+ * The ListOffsets queries that can show that a partition still has messages at or after its fetch offset. `since` is
+ * the first ListOffsets version that supports the query.
+ */
 const WITNESSES = [
   { time: 'smallestLocal', since: 8, why: 'they are in remote storage, which may be slow' },
   { time: 'newest', since: 7, why: 'it has a later message' },
@@ -24,15 +27,20 @@ interface Tail {
   readonly offset: number;
   readonly sinceMs: MonotonicMs;
   emptyProbes: number;
-  /** Why the loop keeps waiting after enough empty probes. */
+  /**
+   * Set if the probes stay empty although the broker says that messages are left. It explains why the loop is still
+   * waiting.
+   */
   error: ConnectorError | null;
 }
 
 /**
- * Ends a loop with `until: 'end'` before its end offset if no message is left in between (compaction, converted
- * transaction markers). An empty response does not prove that: the broker may be throttling, short of room, or still
- * reading from remote storage. So a partition that stands still is probed with fetches of its own, outside the session,
- * and then the broker is asked for signs of messages.
+ * Lets a loop with `until: 'end'` finish before its end offset if no message is left up to that offset, as happens
+ * after compaction or with down-converted transaction markers.
+ *
+ * An empty fetch response does not prove that no message is left: the broker may be throttling, out of room in the
+ * response, or still reading from remote storage. So a partition that is not advancing is probed with separate fetches
+ * outside the fetch session. If those stay empty, ListOffsets is used to look for remaining messages.
  */
 export class EndOfLogProbe {
   readonly #context: Context;
@@ -53,7 +61,9 @@ export class EndOfLogProbe {
     );
   }
 
-  /** Those of these partitions that must be probed now. */
+  /**
+   * Returns the partitions that must be probed now, because their fetch offsets have not advanced since the last check.
+   */
   dueAmong(partitions: readonly AssignedPartition[]): AssignedPartition[] {
     const nowMs = performance.now();
     if (nowMs < this.#nextProbeMs) return [];
@@ -73,7 +83,7 @@ export class EndOfLogProbe {
     return due;
   }
 
-  /** Counts a probe whose response has been read. Returns the partitions that have stayed empty for long enough. */
+  /** Evaluates the response to a probe fetch. Returns the partitions for which enough probes have been empty. */
   count({ partitions, throttleMs }: FetchResponse): AssignedPartition[] {
     const empty: AssignedPartition[] = [];
     for (const fetched of throttleMs > 0 ? [] : partitions) {
@@ -82,18 +92,22 @@ export class EndOfLogProbe {
       if (requested !== null && !isOutdated(requested) && fetched.errorCode === NONE) {
         const { assigned } = requested;
         const tail = this.#tails.get(assigned);
-        // Bytes without a new message may be followed by one that needs a larger fetch.
+        // If the response has bytes but no new message, the next message may need a larger fetch. Count such a probe
+        // only at the maximum fetch size.
         const hadRoom =
           !hasBytes || assigned.partition.fetch.sizeBytes >= this.#context.config['fetch.max.bytes'];
         if (tail !== undefined && hadRoom && ++tail.emptyProbes >= MIN_EMPTY_PROBES) empty.push(assigned);
       }
-      // Only the first partition with data is sure to get room in a response.
+      // Ignore the remaining partitions, because only the first partition with data is guaranteed room in a response.
       if (hasBytes) break;
     }
     return empty;
   }
 
-  /** Moves the ends of these partitions to their positions, unless their leader says that messages are left. */
+  /**
+   * Lowers the end offsets of these partitions to their fetch offsets, so that the loop can finish. Skips partitions
+   * for which the leader reports that messages are left.
+   */
   async endAtPositions(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     const version = link.connection.versions.of(LIST_OFFSETS) ?? 0;
     let ending = empty;
@@ -103,7 +117,8 @@ export class EndOfLogProbe {
       const waiting: AssignedPartition[] = [];
       ending = ending.filter((assigned) => {
         const { offset = null, errorCode = UNSUPPORTED_VERSION } = offsets.get(assigned.key) ?? {};
-        // After any other error, the next probe asks again.
+        // No offset, or an unsupported query, gives no sign of further messages. After any other error, the next probe
+        // asks again.
         if (offset === null) return errorCode === NONE || errorCode === UNSUPPORTED_VERSION;
         const hasMore = (assigned.partition.fetch.offset ?? 0) < (time === 'newest' ? offset + 1 : offset);
         if (hasMore) waiting.push(assigned);
@@ -139,7 +154,10 @@ export class EndOfLogProbe {
   }
 }
 
-/** A replica, or a leader that was just elected, may not serve everything up to the end yet. That does not count. */
+/**
+ * Returns true if the fetch offset is before the loop's end offset, and the broker can serve everything up to that end.
+ * A follower or a newly elected leader may not be able to yet.
+ */
 function isBeforeEnd({ fetch: { offset, readableEnd }, endOffset }: PartitionTopicInfo): boolean {
   return offset !== null && offset < endOffset && endOffset <= readableEnd;
 }

@@ -12,18 +12,22 @@ import type { AssignedPartition, FetcherPartitions } from './FetcherPartitions';
 import { lookUpResets } from './lookUpResets';
 import { logTruncated } from './positionErrors';
 
-/** The search for the last position that the leader's log shares with ours. */
+/**
+ * The state of the search for the last offset up to which the leader's log matches what this client has read (KIP-320).
+ */
 interface Validation {
   readonly assigned: AssignedPartition;
   readonly revision: number;
-  /** The fetch position. */
+  /** The fetch offset at which the search began. */
   readonly from: number;
-  /** The position to ask about next, and the history up to it. */
+  /** The offset to validate next. `history` has the leader epochs up to that offset. */
   readonly offset: number;
   readonly history: LogHistory;
 }
 
-/** Makes sure that the partitions of a fetcher have positions, and that these lie in the leader's log. */
+/**
+ * Makes sure that each partition of a fetcher has a fetch offset, and that this offset is valid in the leader's log.
+ */
 export class FetchPositions {
   readonly #context: Context;
   readonly #partitions: FetcherPartitions;
@@ -33,7 +37,9 @@ export class FetchPositions {
     this.#partitions = partitions;
   }
 
-  /** Those of these partitions that cannot be fetched before `establish`. */
+  /**
+   * Returns the partitions whose offsets must be looked up or validated with `establish` before they can be fetched.
+   */
   pendingAmong(partitions: readonly AssignedPartition[], { connection }: BrokerLink): AssignedPartition[] {
     return partitions.filter(({ partition, leader }) => {
       if (partition.failure !== null) return false;
@@ -41,13 +47,17 @@ export class FetchPositions {
       if (partition.fetch.validatedEpoch === leader.epoch) return false;
       const hasEpochs = leader.epoch !== NO_EPOCH && partition.knownEpoch !== NO_EPOCH;
       if (hasEpochs && connection.versions.of(OFFSET_FOR_LEADER_EPOCH) !== null) return true;
-      // There is nothing to compare, and all that is fetched from now on comes from this leader.
+      // There are no leader epochs to compare, so treat the offset as validated. Everything fetched from now on comes
+      // from this leader.
       partition.fetch.validated(leader.epoch);
       return false;
     });
   }
 
-  /** Looks up unknown positions and validates the others. Returns the errors of those for which that has failed. */
+  /**
+   * Looks up the missing fetch offsets, and validates the others. Returns the errors of the partitions for which that
+   * has failed.
+   */
   async establish(pending: readonly AssignedPartition[], link: BrokerLink): Promise<Failures> {
     const failures: Failures = new Map();
     const unknown = pending.filter(({ partition }) => partition.fetch.offset === null);
@@ -60,7 +70,7 @@ export class FetchPositions {
     return failures;
   }
 
-  /** Looks up the start of partitions whose position is unknown or out of range (`auto.offset.reset`). */
+  /** Looks up and sets new offsets for partitions whose offset is missing or out of range (`auto.offset.reset`). */
   async #reset(
     partitions: readonly AssignedPartition[],
     link: BrokerLink,
@@ -106,8 +116,9 @@ export class FetchPositions {
   }
 
   /**
-   * Asks where the epochs of positions end in the leader's log (KIP-320). Returns the validations that have moved back
-   * into an earlier epoch, which the leader may not have in full either.
+   * Asks the leader where the leader epoch of each offset ends in its log (KIP-320), to detect truncation. Returns the
+   * validations that need another request, because they have moved back into an earlier epoch that may also be
+   * truncated.
    */
   async #validate(
     validations: readonly Validation[],
@@ -142,7 +153,8 @@ export class FetchPositions {
         this.#complete(validation);
         continue;
       }
-      // If the leader lacks our epoch, the logs diverge where either of them leaves the one that it names.
+      // If the leader does not have our epoch, it returns an earlier one. The logs then diverge where that epoch ends
+      // in the leader's log or in ours, whichever comes first.
       const lacksEpoch = leaderEpoch < history.epochBefore(offset);
       const nextOffset = Math.min(endOffset, lacksEpoch ? history.endOf(leaderEpoch) : Infinity);
       if (nextOffset >= offset) {
@@ -177,7 +189,10 @@ export class FetchPositions {
     }
   }
 
-  /** False if a seek has set the position, the partition has moved, or its topic is gone. */
+  /**
+   * Returns false if the result of a look-up is stale: a seek has moved the position, the partition has left this
+   * fetcher, or its topic was deleted or recreated.
+   */
   #isCurrent(assigned: AssignedPartition, revision: number): boolean {
     return (
       assigned.partition.fetch.revision === revision &&

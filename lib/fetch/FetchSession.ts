@@ -18,11 +18,14 @@ import {
 import type { AssignedPartition, RequestedPartition } from './FetcherPartitions';
 
 const NO_SESSION = 0;
-/** A fetch with this epoch has all partitions. It closes the session that it names, and asks for a new one. */
+/**
+ * The session epoch of a full fetch, which lists all partitions. Such a fetch closes the session that it names, and
+ * requests a new one.
+ */
 const FULL = 0;
-/** A fetch with this epoch only closes its session. */
+/** The session epoch of a fetch that only closes its fetch session. */
 const FINAL = -1;
-/** A shutdown waits this long for brokers to close sessions. */
+/** How long a shutdown waits for the brokers to close the fetch sessions. */
 const CLOSE_LIMIT_MS = 1_000;
 const FIRST_WITH_SESSIONS = 7;
 const FIRST_WITH_TOPIC_IDS = 13;
@@ -32,7 +35,10 @@ const SESSION_ERRORS = [
   FETCH_SESSION_TOPIC_ID_ERROR,
 ];
 
-/** By cluster, because they outlive the fetchers of a claim, and then by the address of the broker. */
+/**
+ * The fetch sessions that stopped fetchers have left open, by cluster and then by broker address. They are kept per
+ * cluster because they outlive the fetchers, which are replaced in a rebalance.
+ */
 const ABANDONED = new WeakMap<Cluster, Map<string, LeftSessions>>();
 
 interface LeftSessions {
@@ -40,7 +46,9 @@ interface LeftSessions {
   readonly ids: number[];
 }
 
-/** The ids of the sessions that fetchers have left at a broker. */
+/**
+ * Returns the shared, mutable list of ids of the fetch sessions that stopped fetchers have left open on this broker.
+ */
 export function abandonedSessionsAt(cluster: Cluster, broker: BrokerEndpoint): number[] {
   const byBroker = ABANDONED.get(cluster) ?? new Map<string, LeftSessions>();
   const left = byBroker.get(brokerAddress(broker)) ?? { broker, ids: [] };
@@ -48,7 +56,10 @@ export function abandonedSessionsAt(cluster: Cluster, broker: BrokerEndpoint): n
   return left.ids;
 }
 
-/** Frees their slots for other clients. A broker reuses the slot of an idle session only after two minutes. Never rejects. */
+/**
+ * Closes the fetch sessions that stopped fetchers have left open, to free their slots for other clients. A broker would
+ * otherwise reuse the slot of an idle session only after two minutes. Never rejects.
+ */
 export async function closeAbandonedSessions(cluster: Cluster): Promise<void> {
   const left = [...(ABANDONED.get(cluster)?.values() ?? [])];
   const nothing = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, partitions: [] };
@@ -65,50 +76,55 @@ export async function closeAbandonedSessions(cluster: Cluster): Promise<void> {
   );
 }
 
-/** How a fetch names its partitions. */
+/** The fields of a Fetch request that say which partitions are fetched. */
 export type FetchContent = Pick<FetchArguments, 'partitions' | 'session' | 'topicNames' | 'maxVersion'>;
 
 /**
- * What a broker remembers of one fetcher's partitions (KIP-227). After a full fetch, a request has only the partitions
- * that have changed, and a response only those with messages, an error or new watermarks. A broker without a free slot
- * refuses the session, so each fetch is a full one and asks again.
+ * Tracks what a broker remembers about one fetcher's partitions in an incremental fetch session (KIP-227). After a full
+ * fetch, a request lists only the partitions that have changed, and a response only those with messages, an error or
+ * new watermarks. If the broker has no free slot, it refuses the session; every fetch is then a full one, and requests
+ * a session again.
  */
 export class FetchSession {
-  /** The ids of the sessions that earlier fetchers have left at this broker. */
+  /** The ids of the fetch sessions that earlier fetchers have left open on this broker. */
   readonly #abandoned: number[];
   #id = NO_SESSION;
   #epoch = FULL;
   #version = -1;
-  /** By key. */
+  /** The partitions in the fetch session, as they were last sent to the broker, by partition key. */
   readonly #sent = new Map<string, RequestedPartition>();
-  /** Those of them that the next request takes out of the session. */
+  /** The partitions that the next request removes from the fetch session. */
   readonly #leaving = new Set<RequestedPartition>();
   readonly #topicNames = new Map<string, string>();
-  /** Null after a partition has come or gone. */
+  /** Caches the result of `topics`. Reset to null when a partition is added or removed. */
   #topics: ReadonlyMap<string, TopicIdentity> | null = null;
 
   constructor(abandoned: number[]) {
     this.#abandoned = abandoned;
   }
 
-  /** Whether the broker keeps the partitions. */
+  /** True if a fetch session is established, so that the broker remembers the partitions. */
   get isOpen(): boolean {
     return this.#epoch !== FULL;
   }
 
-  /** The number of partitions that the broker keeps. */
+  /** The number of partitions in the fetch session, or 0 if there is no session. */
   get size(): number {
     return this.isOpen ? this.#sent.size : 0;
   }
 
-  /** Those of the last fetch, by name. */
+  /** The topics that the last fetch covered, by name. */
   get topics(): ReadonlyMap<string, TopicIdentity> {
     return (this.#topics ??= new Map(
       Array.from(this.#sent.values(), ({ assigned }) => [assigned.partition.topic, assigned.leader.topic]),
     ));
   }
 
-  /** The broker would not repeat the watermarks of a partition that has been assigned again, and its id may be another. */
+  /**
+   * Makes the next fetch a full one if the Fetch version has changed, or if a partition was assigned to this fetcher
+   * again. In the old session, the broker would not repeat that partition's watermarks, and its topic id may have
+   * changed.
+   */
   restartIfOutdated(active: readonly AssignedPartition[], version: number): void {
     const isReassigned = (one: AssignedPartition): boolean =>
       (this.#sent.get(one.key)?.assigned ?? one) !== one;
@@ -116,15 +132,15 @@ export class FetchSession {
     this.#version = version;
   }
 
-  /** The next request takes the partition with this key out of the session. */
+  /** Makes the next request remove the partition with this key from the fetch session. */
   forget(key: string): void {
     const sent = this.#sent.get(key);
     if (sent !== undefined) this.#leaving.add(sent);
   }
 
   /**
-   * What to send, so that the broker fetches the requested partitions, and no other active one. Unless the session is open,
-   * all partitions must be active.
+   * Builds the partition lists of the next request, so that the broker fetches the `requested` partitions and none of
+   * the other `active` ones. If no session is open, `active` must have all partitions of the fetcher.
    */
   contentFor(active: readonly AssignedPartition[], requested: readonly RequestedPartition[]): FetchContent {
     if (this.#version < FIRST_WITH_SESSIONS) return withoutSession(requested, this.#version);
@@ -150,26 +166,33 @@ export class FetchSession {
     return { partitions, maxVersion, topicNames, session };
   }
 
-  /** Follows the response to the last request. Returns true if it has an error that a full fetch will repair. */
+  /**
+   * Updates the session id and epoch from a response. Returns true if the response has a session error, which the
+   * following full fetch will repair.
+   */
   advance({ errorCode, sessionId, isCut }: FetchResponse): boolean {
     const wasOpen = this.isOpen;
     if (errorCode === NONE) this.#id = sessionId;
-    // The broker takes the watermarks in the rest of a response that was cut for known.
+    // Start a new session after a truncated response. The broker assumes that we have received the watermarks in the
+    // missing part, and would not repeat them.
     const continues = errorCode === NONE && sessionId !== NO_SESSION && !isCut;
     this.#epoch = continues ? (this.#epoch % MAX_INT) + 1 : FULL;
     return wasOpen && SESSION_ERRORS.includes(errorCode);
   }
 
   /**
-   * Leaves the session for the next fetcher of this broker, or the shutdown, to close. A fetcher that is stopped
-   * cannot close it: its connection is waiting for a response.
+   * Leaves the fetch session to be closed by the next fetcher for this broker, or by the shutdown. A stopped fetcher
+   * cannot close it itself, because its connection is still waiting for a response.
    */
   abandon(): void {
     if (this.#id !== NO_SESSION) this.#abandoned.push(this.#id);
   }
 }
 
-/** A fetch of these partitions that neither uses nor disturbs a session. Adds their topics to `topicNames`. */
+/**
+ * Builds the partition list for a fetch that does not use or affect a fetch session. If the version uses topic ids,
+ * adds each topic's id and name to `topicNames`.
+ */
 export function withoutSession(
   requested: readonly RequestedPartition[],
   version: number,

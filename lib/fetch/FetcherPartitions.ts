@@ -8,16 +8,22 @@ import type { FetchAllowance } from '../stream/memory/PartitionMemory';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { FetchPace, LeftOut } from './pacing';
 
-/** A partition from its assignment to a fetcher until it leaves. Responses for an earlier assignment do not count. */
+/**
+ * One assignment of a partition to a fetcher. Each assignment gets a new object, so that responses for an earlier
+ * assignment can be ignored.
+ */
 export interface AssignedPartition {
   readonly partition: PartitionTopicInfo;
   readonly key: string;
   readonly leader: Leader;
-  /** What the last fetch has requested; null if it has left the partition out. */
+  /** What the last fetch has requested for this partition. Null if that fetch did not include it. */
   requested: RequestedPartition | null;
 }
 
-/** A partition as it was requested. Fetches that request the same share this object. */
+/**
+ * The offset and size that a fetch has requested for a partition. The same object is reused as long as these values do
+ * not change.
+ */
 export interface RequestedPartition extends FetchAllowance {
   readonly assigned: AssignedPartition;
   readonly revision: number;
@@ -25,35 +31,45 @@ export interface RequestedPartition extends FetchAllowance {
 }
 
 export interface FetchChoice {
-  /** Without the idle partitions, which the session has already. */
+  /** The partitions to request. Idle partitions are not listed, because the fetch session already has them. */
   readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
-  /** The smallest `BlockingQueue.sinceStarvedChunkMs` of the partitions that are left out. */
+  /**
+   * The shortest time since a starved partition that is left out of this fetch last received data (see
+   * `BlockingQueue.sinceStarvedChunkMs`). Infinity if there is no such partition.
+   */
   readonly starvedMs: number;
-  /** The cap on `fetch.min.bytes`: the smallest request for a backlog that the memory limit has reduced. */
+  /**
+   * An upper limit for `fetch.min.bytes`. It is the smallest size to which the memory limit has reduced the request for
+   * a partition with a backlog, because the broker should not wait for more than that.
+   */
   readonly enoughBytes: number;
 }
 
-/** The topics of all partitions, and whether the epoch of each leader is known. */
+/** A summary of a fetcher's partitions: their topics, and whether the leader epochs of all of them are known. */
 interface Leaders {
   readonly topics: readonly TopicIdentity[];
   readonly haveEpochs: boolean;
 }
 
 /**
- * The partitions of one fetcher. Those that were fetched last are at the end, so that each gets its turn.
+ * The partitions of one fetcher. Those that were fetched most recently come last, so that all are served in rotation.
  *
- * In a session, a fetch looks only at the active ones. The others are idle (they wait at the broker for messages) or
- * halted (they are not in the session). A partition becomes active when a response mentions it, or its queue reports a change.
+ * In a fetch session, only the "active" partitions are considered when the next request is built. The others are either
+ * "idle" (in the session, waiting for new messages) or "halted" (paused or failed, and not in the session). A partition
+ * becomes active when a response mentions it, or when its stream's queue reports a change.
  */
 export class FetcherPartitions {
   readonly #partitions = new Map<string, AssignedPartition>();
   #active = new Set<AssignedPartition>();
-  /** These have no chunks. While their queue is not full they all have space, so the first one stands for all. */
+  /**
+   * The idle partitions, grouped by the queue of their stream. They hold no fetched data, so checking one of them for
+   * free space answers the question for the whole group.
+   */
   readonly #idle = new Map<BlockingQueue, Set<AssignedPartition>>();
-  /** Null after a partition has come or gone. */
+  /** Caches the result of `leaders`. Reset to null when a partition is added or removed. */
   #leaders: Leaders | null = null;
-  /** The active partitions of the current fetch. */
+  /** The partitions that were chosen for the fetch in flight. They hold memory reservations until `settle`. */
   #requested: readonly RequestedPartition[] = [];
 
   get all(): AssignedPartition[] {
@@ -71,7 +87,7 @@ export class FetcherPartitions {
     });
   }
 
-  /** Whether a partition of the last fetch has more messages at the broker. */
+  /** True if the broker has more messages for any partition of the last fetch. */
   get hasBacklog(): boolean {
     for (const {
       requested,
@@ -108,7 +124,10 @@ export class FetcherPartitions {
     this.#active.delete(assigned);
   }
 
-  /** Lets the next fetch look at this partition. Returns it, if it is here. */
+  /**
+   * Makes sure that the partition is considered for the next fetch. Returns it, or undefined if this fetcher does not
+   * have it.
+   */
   activate(at: TopicPartition): AssignedPartition | undefined {
     const assigned = this.get(at);
     if (assigned === undefined) return undefined;
@@ -124,7 +143,10 @@ export class FetcherPartitions {
     this.#idle.clear();
   }
 
-  /** The session has taken the last choice. Leaves only those partitions active whose next request may differ. */
+  /**
+   * Excludes caught-up and halted partitions from consideration for later fetches, because their entries in the fetch
+   * session need no update. Called after the session has recorded the current request.
+   */
   deactivateQuiet(): void {
     for (const assigned of this.#active) {
       const { partition, requested } = assigned;
@@ -138,11 +160,13 @@ export class FetcherPartitions {
   }
 
   /**
-   * Which of these partitions to request; null if none has space. Their memory is reserved until `settle`.
+   * Chooses the partitions for the next fetch, and reserves memory for them until `settle`. Returns null if no
+   * partition has space for more data.
    *
-   * Before version 3, a fetch has no limit for all partitions together. So the client limits the sum of their sizes,
-   * and every requested partition moves to the end of the queue. From version 3 on, all partitions are requested and
-   * the broker serves the first ones first, so only partitions that returned messages move to the end.
+   * Before Fetch version 3, a request has no size limit for all partitions together. So the client limits the sum of
+   * their sizes, and moves every requested partition to the end of its list. From version 3 on, all partitions are
+   * requested, and the broker serves them in order until the response is full. Then only partitions that returned
+   * messages move to the end.
    */
   choose(
     candidates: readonly AssignedPartition[],
@@ -167,8 +191,8 @@ export class FetcherPartitions {
         ? partition.memory.allowFetch(partition.fetch, isBehind, leftToBorrow)
         : null;
       if (allowance === null) {
-        // An idle partition goes on waiting for its next chunk, as in one long fetch. Otherwise thousands would leave
-        // the session and return whenever their stream is full for a moment.
+        // Keep a caught-up partition in the fetch session even though it has no space. Otherwise thousands of
+        // partitions would leave and rejoin the session whenever their stream is full for a moment.
         if (isInSession && !isBehind && unmoved?.loanBytes === 0)
           requested.push((assigned.requested = unmoved));
         else leftOut = 'full';
@@ -194,7 +218,10 @@ export class FetcherPartitions {
     return { requested, leftOut, starvedMs, enoughBytes };
   }
 
-  /** The fetch has failed, or its chunks are counted by now. */
+  /**
+   * Releases the memory that `choose` has reserved. Called when the fetch has failed, or once the fetched data has been
+   * accounted for.
+   */
   settle(): void {
     for (const { assigned, loanBytes } of this.#requested)
       assigned.partition.queue.budget.borrowedBytes -= loanBytes;
@@ -219,7 +246,10 @@ function isHalted({ isFetchPaused, failure, fetch }: PartitionTopicInfo): boolea
   return isFetchPaused || failure !== null || fetch.endsInDamage;
 }
 
-/** Whether the position has been moved since the request. */
+/**
+ * Returns true if the partition's fetch offset has changed or was reset since the request, which makes the response
+ * stale.
+ */
 export function isOutdated({ assigned: { partition }, revision, offset }: RequestedPartition): boolean {
   return revision !== partition.fetch.revision || offset !== partition.fetch.offset;
 }

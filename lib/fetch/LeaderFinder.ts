@@ -8,33 +8,39 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 import { isUnauthorized } from './fetchErrors';
 import type { StalledPartitions } from './StalledPartitions';
 
-/** While partitions have no leader, the pauses between look-ups grow to this. */
+/** The maximum backoff between look-ups while partitions have no leader. */
 const MAX_PAUSE_MS = 1_000;
 
 export interface LeaderFinderSettings {
   readonly cluster: Cluster;
-  /** Collects partitions that have no leader. */
+  /** Receives the partitions whose leaders cannot be found, so that they are reported as stalled. */
   readonly stalled: StalledPartitions;
-  /** The partitions that fetchers have. Each assignment is a new object. */
+  /**
+   * The partitions that are assigned to fetchers. The value is a new object for each assignment, which shows whether a
+   * partition has moved.
+   */
   readonly assignments: ReadonlyMap<PartitionTopicInfo, object>;
-  /** Called for each leader that was found. */
+  /** Called when the leader of a partition has been found. */
   readonly onLeader: (partition: PartitionTopicInfo, leader: Leader) => void;
-  /** Called with the current leader of a partition that a fetcher has. */
+  /** Called by the periodic refresh with the current leader of a partition that is already assigned to a fetcher. */
   readonly onReview: (partition: PartitionTopicInfo, leader: Leader) => void;
-  /** Called for a partition that the client is not authorized to read. Its leader is no longer looked up here. */
+  /** Called for a partition that the client is not authorized to read. The leader finder has dropped the partition. */
   readonly onUnauthorized: (partition: PartitionTopicInfo, error: ConnectorError) => void;
 }
 
 /**
- * Finds the leaders of partitions (the JVM's leader-finder thread): of all partitions at the start, later of those that
- * fetchers have returned. After each look-up it waits for at least `refresh.leader.backoff.ms`.
+ * Looks up the leaders of partitions (like the JVM's leader-finder thread): first for all partitions, and later for
+ * those that fetchers have given back. It waits at least `refresh.leader.backoff.ms` between look-ups.
  */
 export class LeaderFinder {
-  /** Partitions whose leader is unknown, and whether one broker's word is not enough for them. */
+  /**
+   * The partitions whose leader is unknown. The value is true if the metadata from a single broker is not enough to
+   * trust for that partition.
+   */
   readonly #leaderless = new Map<PartitionTopicInfo, boolean>();
-  /** Look-ups since partitions were last added. */
+  /** The number of look-ups since partitions were last added. It determines the backoff. */
   #retries = 0;
-  /** Wakes the loop when partitions have been added. */
+  /** Wakes the look-up loop when partitions have been added. */
   readonly #wakeup = new Wakeup();
   readonly #context: Context;
   readonly #settings: LeaderFinderSettings;
@@ -50,12 +56,12 @@ export class LeaderFinder {
     this.#wakeup.wake();
   }
 
-  /** A running look-up no longer counts for this partition. */
+  /** Stops looking for the partition's leader. The result of a look-up in flight is ignored for it. */
   remove(partition: PartitionTopicInfo): void {
     this.#leaderless.delete(partition);
   }
 
-  /** Runs until the context's signal is aborted. Never rejects. */
+  /** Keeps looking up the missing leaders until the context's signal is aborted. Never rejects. */
   async run(): Promise<void> {
     const { config, signal } = this.#context;
     const firstMs = config['refresh.leader.backoff.ms'];
@@ -79,7 +85,7 @@ export class LeaderFinder {
   }
 
   /**
-   * Looks up the leaders of the assigned partitions every `metadata.max.age.ms`, because a deposed leader may go on
+   * Refreshes the leaders of the assigned partitions every `metadata.max.age.ms`, because a stale leader may keep
    * responding without an error. Runs until the context's signal is aborted. Never rejects.
    */
   async review(): Promise<void> {
@@ -95,7 +101,7 @@ export class LeaderFinder {
           signal,
           thorough: true,
         })) {
-          // A partition that has moved in the meantime may have a newer leader.
+          // Skip a partition that was reassigned during the look-up, because it may already have a newer leader.
           if (!ConnectorError.is(leader) && assignments.get(partition) === before.get(partition))
             onReview(partition, leader);
         }

@@ -3,17 +3,23 @@ import { WorkSlice } from '../common/WorkSlice';
 import type { MessageCursor } from '../kafka/records/MessageCursor';
 import type { MemoryBudget } from '../stream/memory/MemoryBudget';
 
-/** The allocator reuses smaller buffers by itself. */
+/** Buffers below this size are not pooled, because the memory allocator already reuses them efficiently. */
 const MIN_POOLED_BYTES = 128 * 1024;
-/** Responses differ in size, so a new buffer gets this much room. Pages that are never written cost nothing. */
+/**
+ * A new pooled buffer is larger than needed by this fraction, so that it also fits somewhat larger responses. Memory
+ * pages that are never written cost nothing.
+ */
 const SPARE_ROOM = 1 / 4;
-/** How long after its response a buffer is kept, for its chunks or for another response. */
+/**
+ * How long a response buffer is kept after its response has arrived, either for messages that are still unread or for
+ * reuse.
+ */
 export const LINGER_MS = 1_000;
 
 interface Response {
-  /** Of its chunks. */
+  /** The cursors that read the partitions' data from this response. */
   cursors: MessageCursor[];
-  /** When it arrived. */
+  /** The time at which the response arrived. */
   sinceMs: MonotonicMs;
 }
 
@@ -22,19 +28,23 @@ interface Pooled extends Response {
 }
 
 /**
- * The buffers of one fetcher's responses. Large ones are reused, because a new one costs a page fault per 4 KiB and brings
- * V8's next full collection closer.
+ * Provides the buffers for one fetcher's responses. Large buffers are reused, because a new one costs a page fault per
+ * 4 KiB and makes V8 run a full garbage collection sooner.
  *
- * A buffer is only overwritten when every cursor on it is done. These cursors know that their bytes are borrowed, so the
- * application has no view of them. The fetcher has made all cursors of a response before it sends its next request.
+ * A buffer is overwritten only when all cursors that read from it are done. Those cursors know that their buffer will
+ * be reused, so they never give the application a view of it. The fetcher creates all cursors for a response before it
+ * sends the next request.
  */
 export class ResponseBuffers {
   readonly #budget: MemoryBudget;
-  /** Smallest first. */
+  /** The reusable buffers, smallest first. */
   #pool: Pooled[] = [];
-  /** The buffer of the last response, if it is from the pool. */
+  /** The buffer of the most recent response, or null if that buffer is not from the pool. */
   #current: Pooled | null = null;
-  /** A response outside the pool. Each of its chunks keeps all of it in memory, uncounted, so it goes when the next one comes. */
+  /**
+   * The cursors into responses whose buffers are not from the pool. Each cursor keeps its whole response in memory
+   * without the memory budget counting it, so they are detached when the next response arrives.
+   */
   readonly #pinning: Response = { cursors: [], sinceMs: 0 };
 
   constructor(budget: MemoryBudget) {
@@ -45,12 +55,12 @@ export class ResponseBuffers {
     return this.#pool.length === 0 && this.#pinning.cursors.length === 0;
   }
 
-  /** Whether the last response is in a buffer that will be reused. */
+  /** True if the most recent response is in a buffer that will be reused. */
   get isBorrowed(): boolean {
     return this.#current !== null;
   }
 
-  /** The buffer for the next response. */
+  /** Returns a buffer for the next response, from the pool if possible. */
   readonly allocate = (sizeBytes: number): Buffer => {
     this.#pinning.sinceMs = -Infinity;
     if (isFree(this.#pinning)) this.#pinning.cursors = [];
@@ -61,15 +71,16 @@ export class ResponseBuffers {
     return this.#current.buffer.subarray(0, sizeBytes);
   };
 
-  /** Adds a chunk of the last response. */
+  /** Registers a cursor that reads from the most recent response. */
   add(cursor: MessageCursor): void {
     const response = this.#current ?? this.#pinning;
     if (response.cursors.push(cursor) === 1) response.sinceMs = performance.now();
   }
 
   /**
-   * Gives up the buffers of at least this age. Their chunks copy what they have
-   * not read, which is usually nothing. A slow or paused stream may keep one small chunk for hours.
+   * Frees the buffers that are at least `ageMs` old. Their cursors first copy the data that they have not read yet,
+   * which is usually nothing. Without this, one small unread part could keep a large buffer alive for hours in a slow
+   * or paused stream.
    */
   async release(ageMs = LINGER_MS): Promise<void> {
     const oldMs = performance.now() - ageMs;
@@ -85,7 +96,8 @@ export class ResponseBuffers {
   #take(sizeBytes: number): Pooled | null {
     const free = this.#pool.find((one) => one.buffer.length >= sizeBytes && isFree(one));
     if (free !== undefined) return free;
-    this.#remove(isFree); // too small
+    // Drop the free buffers, because all of them are too small.
+    this.#remove(isFree);
     const bufferBytes = sizeBytes + Math.floor(sizeBytes * SPARE_ROOM);
     if (!this.#budget.mayPool(bufferBytes)) return null;
     this.#budget.pooledBytes += bufferBytes;

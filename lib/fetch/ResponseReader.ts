@@ -18,29 +18,35 @@ import { FetchSizes } from './pacing';
 import type { ResponseBuffers } from './ResponseBuffers';
 
 export interface ResponseReaderSettings {
-  /** `host:port`, for error messages. */
+  /** The broker's address as `host:port`, for error messages. */
   readonly broker: string;
-  /** Only the leader decides whether a position is out of range. */
+  /** True if the broker is the leader of the partitions. Only the leader can decide that an offset is out of range. */
   readonly isLeader: boolean;
-  /** Decompresses messages. */
+  /** The codecs that decompress fetched messages. */
   readonly codecs: Codecs;
   readonly buffers: ResponseBuffers;
-  /** Called when the broker has responded for a partition. */
+  /** Called when the broker has returned a successful fetch response for a partition. */
   readonly onRead: (partition: PartitionTopicInfo) => void;
 }
 
-/** What a response asks of its fetcher. */
+/** The results of a fetch response that the fetcher must act on. */
 export interface ResponseOutcome {
-  /** Whether there was anything new. */
+  /** True if the response brought any progress, such as new messages or a redirection. */
   hasMoved: boolean;
   readonly failures: Failures;
-  /** Out of range for the first time. */
+  /**
+   * The partitions whose offsets were reported as out of range for the first time. Their leaders are checked before the
+   * offsets are reset.
+   */
   readonly doubted: AssignedPartition[];
-  /** With the ids of the replicas that the broker wants the client to read from. */
+  /** The partitions that should be read from another replica, each with that replica's broker id. */
   readonly referred: Map<AssignedPartition, number>;
 }
 
-/** Turns the responses of one fetcher into chunks and new positions. */
+/**
+ * Processes the fetch responses of one fetcher: queues the fetched data for each partition, and advances the fetch
+ * offsets.
+ */
 export class ResponseReader {
   readonly #context: Context;
   readonly #partitions: FetcherPartitions;
@@ -52,7 +58,10 @@ export class ResponseReader {
     this.#settings = settings;
   }
 
-  /** Lets the event loop turn if the response is large. Partitions that it does not mention are unchanged. */
+  /**
+   * Processes one response, and yields to the event loop from time to time if it is large. Partitions that are not in
+   * the response stay unchanged.
+   */
   async read({ partitions, isCut, throttleMs }: FetchResponse, tookMs: number): Promise<ResponseOutcome> {
     logSlowPaths(this.#context.logger);
     const outcome: ResponseOutcome = {
@@ -93,7 +102,7 @@ export class ResponseReader {
       outcome.failures.set(assigned, offsetTooLarge(partition, this.#settings.broker));
       return;
     }
-    // Also after a seek, because a session does not repeat the watermarks.
+    // Record the watermarks even if a seek has made the data stale, because a fetch session would not send them again.
     this.#settings.onRead(partition);
     const isCommitted = this.#context.config['isolation.level'] === 'read_committed';
     partition.fetch.foundEnds(highWatermark, isCommitted ? lastStableOffset : highWatermark);
@@ -107,7 +116,8 @@ export class ResponseReader {
     if (this.#enqueue(requested, fetched, isCut, sizes, outcome.failures)) {
       outcome.hasMoved = true;
       this.#partitions.moveToEnd(assigned);
-    } else if (partition.endOffset !== NO_END) partition.queue.added(partition); // the watermark may show that a loop is at its end
+      // Wake the loop, because the new high watermark may show that it has reached its end offset.
+    } else if (partition.endOffset !== NO_END) partition.queue.added(partition);
   }
 
   #readError(requested: RequestedPartition, errorCode: number, outcome: ResponseOutcome): void {
@@ -124,7 +134,10 @@ export class ResponseReader {
     if (partition.fetch.status === 'doubted') outcome.doubted.push(assigned);
   }
 
-  /** Queues the fetched messages. Returns true if there were any. */
+  /**
+   * Queues the fetched messages of one partition. Returns true if there was progress: new messages, or a reason to
+   * fetch again at once with a larger size.
+   */
   #enqueue(
     requested: RequestedPartition,
     fetched: FetchedPartition,
@@ -143,10 +156,11 @@ export class ResponseReader {
     const nextOffset = Math.max(offset, scan.nextOffset);
     if (nextOffset === offset && !scan.damaged) {
       fetch.needs(scan.needsBytes > maxBytes ? scan.needsBytes : maxBytes * 2);
-      // A fetch that was made smaller to save memory says nothing about the configured sizes.
+      // If the fetch was reduced to save memory, just retry. It does not show that the configured fetch size is too
+      // small.
       if (maxBytes < fetch.sizeBytes && !isCut) return true;
-      // Not even one complete message: request more, up to the limit. A message that was too long for the connection is
-      // above the limit already.
+      // The response has no complete message, so request more next time, up to `fetch.max.bytes`. If the connection has
+      // truncated the response, the message is already known to exceed that limit.
       const limitBytes = config['fetch.max.bytes'];
       if (scan.partial && (isCut || fetch.sizeBytes >= limitBytes)) {
         failures.set(
@@ -155,9 +169,9 @@ export class ResponseReader {
         );
       }
       fetch.resize(Math.min(limitBytes, Math.max(scan.needsBytes, fetch.sizeBytes * 2)));
-      // If there is not even the beginning of a message, this is the padding of a converted set (transaction markers),
-      // or a compressed set whose last messages are gone. What follows may need more space, or may not have been
-      // written yet.
+      // If the data does not even have the beginning of a message, it is the padding of a down-converted batch
+      // (transaction markers), or a compressed batch whose last messages were compacted away. That is not progress: the
+      // next message may need a larger fetch, or may not have been written yet.
       return scan.partial;
     }
     fetch.advance(nextOffset, scan);

@@ -5,35 +5,38 @@ import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
 import type { PartitionTopicInfo, Selection } from '../stream/partition/PartitionTopicInfo';
 
-/** An election or the restart of a broker takes less time. If messages stop for longer, the log must say why. */
+/**
+ * A warning is logged when a partition could not be fetched for this long. It is longer than a leader election or a
+ * broker restart usually takes.
+ */
 export const WARN_AFTER_MS = 5_000;
 const CHECK_MS = 500;
 
-/** Why a partition cannot be fetched. */
+/** Describes why a partition cannot be fetched, and since when. */
 export interface Stall {
   readonly partition: PartitionTopicInfo;
   readonly sinceMs: MonotonicMs;
   error: ConnectorError;
-  /** Set if the broker responds, but without the messages that it has. */
+  /** Set if the broker responds, but returns no messages although it has some. */
   readonly isEmpty?: true;
 }
 
 interface Entry extends Stall {
-  /** Since when its stream has had space for its messages. */
+  /** The time since which the partition could have accepted data: it has been neither paused nor full. */
   wantedSinceMs: number;
   isLogged: boolean;
 }
 
 /**
- * Partitions that currently cannot be fetched, with the reason. Fetching is retried until it succeeds. A partition that
- * has been stalled for some seconds is logged, once until it is read again.
+ * Tracks the partitions that currently cannot be fetched, and why. Their fetches are retried until they succeed. A
+ * partition that has been stalled for several seconds is logged once, and not again until it has recovered.
  */
 export class StalledPartitions {
   readonly #context: Context;
-  /** Whether a fetcher is connected to the partition's broker. */
+  /** Returns true if the partition's fetcher has connected to its broker. */
   readonly #isServed: Selection;
   readonly #partitions = new Map<PartitionTopicInfo, Entry>();
-  /** Wakes the loop when a partition has been added. */
+  /** Wakes the checking loop when a partition has been added. */
   readonly #wakeup = new Wakeup();
 
   constructor(context: Context, isServed: Selection) {
@@ -46,8 +49,9 @@ export class StalledPartitions {
   }
 
   /**
-   * Adds a partition, or replaces its error.
-   * @param dueMs - when the response was due, if a fetch has received none
+   * Records that a partition is stalled, or updates its error.
+   *
+   * @param dueMs - if a fetch has got no response, the time at which the response was expected
    */
   add(partition: PartitionTopicInfo, error: ConnectorError, dueMs = Infinity): void {
     const nowMs = performance.now();
@@ -59,12 +63,12 @@ export class StalledPartitions {
     this.#wakeup.wake();
   }
 
-  /** The partition is read again, or no longer wanted. */
+  /** Forgets a partition that has recovered or is no longer consumed. */
   remove(partition: PartitionTopicInfo): void {
     this.#partitions.delete(partition);
   }
 
-  /** Runs until the context's signal is aborted. Never rejects. */
+  /** Periodically logs the stalled partitions, until the context's signal is aborted. Never rejects. */
   async run(): Promise<void> {
     const { signal } = this.#context;
     const isOver = (): boolean => signal.aborted;
@@ -76,13 +80,14 @@ export class StalledPartitions {
   }
 
   #log(nowMs: number): void {
-    /** By cause, because one unavailable broker stalls many partitions. */
+    /** The partitions to log, grouped by cause, because one unavailable broker stalls many partitions. */
     const due = new Map<string, { partitions: PartitionTopicInfo[]; error: ConnectorError }>();
     for (const [partition, stall] of this.#partitions) {
-      // It would not be fetched now anyway, so nobody is waiting for it.
+      // A paused or full partition would not be fetched anyway, so this time does not count as a stall.
       if (partition.isFetchPaused || !partition.hasSpace) {
         stall.wantedSinceMs = nowMs;
-        // No fetch will show that it has recovered.
+        // If its broker is connected again, treat the partition as recovered, because no fetch will be sent that could
+        // show it.
         if (this.#isServed(partition)) this.remove(partition);
       }
       const { wantedSinceMs, error, isLogged } = stall;

@@ -14,22 +14,28 @@ import { errorName } from '../kafka/protocol/errorNames';
 import { lastOffsetOfCut } from '../kafka/records/messageSet';
 import type { AssignedPartition } from './FetcherPartitions';
 
-/** The partitions that a broker did not serve. */
+/** The partitions that a broker did not serve, each with its error. */
 export type Failures = Map<AssignedPartition, ConnectorError>;
 
-/** Whether a broker responds like this for a topic that was deleted. A new one with its name may have another leader. */
+/**
+ * Returns true if the error may mean that the topic was deleted. That includes NOT_LEADER_OR_FOLLOWER, because a
+ * recreated topic may have another leader.
+ */
 export function mayBeDeleted({ context: { brokerCode } }: ConnectorError): boolean {
   return [UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INCONSISTENT_TOPIC_ID, NOT_LEADER_OR_FOLLOWER].some(
     (code) => code === brokerCode,
   );
 }
 
-/** Whether the client is not authorized to read the topic. The permission may be granted at any time. */
+/**
+ * Returns true if the error means that the client is not authorized to read the topic. The permission may still be
+ * granted later.
+ */
 export function isUnauthorized({ context }: ConnectorError): boolean {
   return context.brokerCode === TOPIC_AUTHORIZATION_FAILED;
 }
 
-/** The broker has rejected a fetch as a whole. */
+/** Returns the error for a fetch that the broker has rejected as a whole, with a top-level error code. */
 export function fetchFailure(code: number, broker: string): ConnectorError {
   return new ConnectorError(
     'BROKER_UNREACHABLE',
@@ -39,9 +45,9 @@ export function fetchFailure(code: number, broker: string): ConnectorError {
 }
 
 /**
- * The error for a partition's error code in a fetch response. Most codes are retriable (the leader has moved, the
- * broker is starting or stopping), and the partition returns to the leader finder. The others stop the partition with
- * an error on its stream.
+ * Returns the error for a partition's error code in a fetch response. Most codes are retriable (the leader has moved,
+ * or the broker is starting or stopping), and the partition's leader is then looked up again. The other codes stop the
+ * partition, and its stream throws the error.
  */
 export function partitionFailure(
   { topic, partition }: TopicPartition,
@@ -85,7 +91,10 @@ export function partitionFailure(
   }
 }
 
-/** The error for a partition whose position the leader has not validated. Only a missing permission is not retriable. */
+/**
+ * Returns the error for a partition whose OffsetForLeaderEpoch request has failed. All such errors are retriable,
+ * except for a missing permission.
+ */
 export function validationFailure(
   at: TopicPartition,
   offset: number,
@@ -104,8 +113,8 @@ export function offsetTooLarge({ topic, partition }: TopicPartition, broker: str
 }
 
 /**
- * Not even one message (or compressed batch) fits into the largest fetch that the settings allow. `cut` is its
- * beginning.
+ * Returns the error for a message or compressed batch that does not fit into the largest fetch that the settings allow.
+ * `cut` is the part of it that was fetched.
  */
 export function tooLarge(
   { topic, partition }: TopicPartition,

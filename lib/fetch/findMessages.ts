@@ -19,27 +19,34 @@ import { scanMessageSet } from '../kafka/records/messageSet';
 import { partitionFailure } from './fetchErrors';
 
 /**
- * How much to request of a partition in each round. Brokers send only whole batches, and as many as fit, so a large size
- * would mostly bring messages that are not needed. 16 KiB is the default batch of the Java producer.
+ * The fetch sizes per partition that a search tries, in this order. It starts small because a broker fills the
+ * requested size with whole record batches, most of which are not needed. 16 KiB is the Java producer's default batch
+ * size.
  */
 const FETCH_SIZES = [1 << 10, 1 << 14, 1 << 17, 1 << 20, 1 << 24];
-/** These two limit the memory. */
+/**
+ * The maximum size of a response. Together with `REQUESTS_PER_BROKER`, the number of requests in flight, it limits the
+ * memory that a search uses.
+ */
 const RESPONSE_BYTES = 1 << 20;
 const REQUESTS_PER_BROKER = 2;
 
-/** Asks for the first message at or after `from`. */
+/** A search for the first message of a partition at or after the offset `from`. */
 export interface MessageQuery {
   readonly from: number;
-  /** Only before this offset. */
+  /** If set, only messages before this offset match. */
   readonly to?: number;
-  /** Only with a timestamp that is at least as new. */
+  /** If set, only messages with this timestamp or a later one match. */
   readonly sinceMs?: number;
 }
 
 export interface SearchEnd {
-  /** Of the message, or else how far the search has come. */
+  /** The offset of the message that was found. If none was found, the offset that the search has reached. */
   readonly offset: number;
-  /** Null: the message has no timestamp. `unfinished`: there was none in what the rounds have brought. */
+  /**
+   * The timestamp of the message that was found, or null if it has none. `no message`: no message in the range matches.
+   * `unfinished`: the fetched data had no match, but the search has not reached the end of the range.
+   */
   readonly time: number | null | 'no message' | 'unfinished';
 }
 
@@ -52,7 +59,7 @@ export interface MessageQuestion {
 }
 
 interface Search extends MessageQuestion {
-  /** Moves past entries without a match. */
+  /** The offset to fetch next. It advances past messages that do not match. */
   offset: number;
   time?: SearchEnd['time'] | ConnectorError;
 }
@@ -60,13 +67,22 @@ interface Search extends MessageQuestion {
 interface LeaderAccess {
   readonly broker: BrokerEndpoint;
   readonly codecs: Codecs;
-  /** Skips aborted messages. A search that comes to an open transaction ends there, `unfinished`. */
+  /**
+   * If true, messages of aborted transactions are skipped, and a search that reaches an open transaction ends as
+   * `unfinished`.
+   */
   readonly isCommittedOnly?: boolean;
-  /** An error that it returns is the result of the request's questions. One that it throws ends them all. */
+  /**
+   * Sends a Fetch request. If it returns an error, only the searches in that request fail. If it throws, all searches
+   * fail.
+   */
   readonly fetch: (args: FetchArguments) => Promise<FetchResponse | ConnectorError>;
 }
 
-/** Fetches from one leader. Resolves all questions at the end, so that those that follow can share their requests, too. */
+/**
+ * Searches for messages by fetching from one leader. All searches are resolved together at the end, so that their
+ * follow-up searches can share requests, too.
+ */
 export async function findMessages(
   questions: Iterable<MessageQuestion>,
   leader: LeaderAccess,
@@ -87,7 +103,8 @@ export async function findMessages(
         if (isTooSmall) return;
         await fetchFor(leader, some, maxBytes);
         const found = some.filter(({ time }) => time !== undefined).length;
-        // The smallest size saves little, so it is not worth a round in which most partitions bring nothing.
+        // If the smallest fetch size finds nothing for most partitions, skip its remaining requests. It saves too
+        // little to be worth them.
         isTooSmall = maxBytes === FETCH_SIZES[0] && found < some.length / 2;
         report?.(found);
       }),
@@ -97,7 +114,10 @@ export async function findMessages(
     resolve(ConnectorError.is(time) ? time : { offset, time });
 }
 
-/** Several groups may read a partition, but a request can name it only once. */
+/**
+ * Splits searches into lists in which each partition occurs only once, as a Fetch request requires. A partition may
+ * have several searches, for example for different groups.
+ */
 function withDistinctPartitions(searches: readonly Search[]): Search[][] {
   const lists: Search[][] = [];
   for (const alike of groupBy(searches, ({ at }) => keyOf(at)).values()) {
@@ -133,7 +153,10 @@ async function fetchFor(leader: LeaderAccess, searches: readonly Search[], maxBy
   }
 }
 
-/** The text is the same for all partitions of a topic, so that a report has it once. */
+/**
+ * Returns the error for a partition that the broker did not serve. The text does not name the partition, so that a
+ * report can show it once for the whole topic.
+ */
 function refusal(fetched: FetchedPartition, broker: string): ConnectorError {
   const { topic, errorCode } = fetched;
   const { code, context } = partitionFailure(fetched, null, errorCode, broker);

@@ -8,9 +8,12 @@ import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import type { MessageQuery, SearchEnd } from './findMessages';
 import { isNotFound, type OffsetSource } from './offsetSource';
 
-/** The first version of ListOffsets that finds the message with the largest timestamp (Kafka 3.0). */
+/** The first version of ListOffsets that can find the message with the largest timestamp (Kafka 3.0). */
 const FIRST_WITH_NEWEST = 7;
-/** Each reads about 2 MiB. After them, the search settles for an offset that is too early. */
+/**
+ * The maximum number of steps when a log is scanned for a timestamp. Each step reads about 2 MiB. After the last step,
+ * the search returns an offset that may be too early.
+ */
 const MAX_SCANS = 16;
 
 interface Position {
@@ -24,8 +27,9 @@ export type FoundOffset = Position | ConnectorError;
 export class TimestampsUnavailable extends ConnectorError {}
 
 /**
- * The offset at a place in a log. For a time, it is that of the first message that is at least as new, or the end of the
- * log if all are older. Messages without timestamps give an error, because they may be new.
+ * Looks up a partition's earliest offset, its latest offset, or the offset for a time. For a time, the result is the
+ * first message with that timestamp or a later one, or the end offset if all messages are older. If the messages have
+ * no timestamps, the result is an error, because they might be newer.
  */
 export function lookUpOffset<P extends TopicPartition>(
   at: P,
@@ -33,17 +37,20 @@ export function lookUpOffset<P extends TopicPartition>(
   source: OffsetSource<P>,
 ): Promise<FoundOffset> {
   if (typeof place !== 'number') return source.list(at, place);
-  // Negative times have special meanings.
+  // Clamp the time to 0, because ListOffsets gives negative timestamps special meanings.
   return new TimeSearch(at, Math.max(0, place), source).run().catch((error: unknown) => {
-    // The failure of a connection is not that of the partition, which a fetcher might stop for it.
+    // Return only errors that concern this partition. A connection error is rethrown, so that a fetcher does not stop
+    // the partition because of it.
     if (ConnectorError.is(error) && error.context.topic !== undefined) return error;
     throw error;
   });
 }
 
 /**
- * A broker searches only the first segment that seems new enough. What it finds is right, but it finds nothing if the
- * cleaner has emptied that segment, or if its new messages lie before the start of the log. Then we read the log.
+ * Finds the offset for a timestamp, working around a limitation of ListOffsets. A broker searches only the first log
+ * segment that seems new enough. An offset that it finds is correct. But it finds nothing if compaction has emptied
+ * that segment, or if the segment's new messages lie before the log start offset. In those cases this class reads the
+ * log itself.
  */
 class TimeSearch<P extends TopicPartition> {
   readonly #at: P;
@@ -63,7 +70,8 @@ class TimeSearch<P extends TopicPartition> {
     const found = await this.#listSince(this.#timeMs);
     if (found !== null) return found;
 
-    // A message may have arrived since. So the end counts only if a later search finds nothing before it.
+    // A matching message may have arrived since that search. So get the end offset first, and return it only if a later
+    // search still finds nothing.
     const end = orThrow(await list(this.#at, 'largest'));
     const newest = await this.#newest();
     if (newest !== null && newest.timestampMs < this.#timeMs) return end;
@@ -79,14 +87,20 @@ class TimeSearch<P extends TopicPartition> {
     return offset < end.offset ? { offset, leaderEpoch: NO_EPOCH } : end;
   }
 
-  /** The message with the largest timestamp, which may be a deleted one. Null if the leader does not tell. */
+  /**
+   * Returns the offset and timestamp of the message with the largest timestamp, which may already be deleted. Returns
+   * null if the leader cannot report it.
+   */
   async #newest(): Promise<{ readonly offset: number; readonly timestampMs: number } | null> {
     if ((this.#source.version() ?? 0) < FIRST_WITH_NEWEST) return null;
     const newest = await this.#source.list(this.#at, 'newest');
     return ConnectorError.is(newest) || newest.timestampMs < 0 ? null : newest;
   }
 
-  /** Whether the last message is too old. Transaction markers and gaps may follow it, so this goes back in growing steps. */
+  /**
+   * Returns true if the last message of the log is older than the wanted time. Transaction markers and gaps may follow
+   * that message, so it is searched for backwards from the end, in growing steps.
+   */
   async #endsOlder(start: number, end: number): Promise<boolean> {
     for (let to = end, step = 1; to > start; to -= step, step *= 2) {
       const { offset, time } = await this.#find({ from: Math.max(start, to - step), to });
@@ -99,8 +113,9 @@ class TimeSearch<P extends TopicPartition> {
   }
 
   /**
-   * A binary search for a late offset before which all messages are too old. Timestamps need not be in order, so an old
-   * message alone proves nothing. The proof is the first offset that the broker finds for its time.
+   * Uses a binary search to find an offset, as high as possible, before which all messages are older than the wanted
+   * time. Timestamps need not be in order, so finding one old message proves nothing about earlier ones. Instead, the
+   * broker is asked for the first offset with that message's timestamp; everything before that offset is older.
    */
   async #skipOlder(start: number, end: number): Promise<number> {
     let [proven, low, high] = [start, start, end];
@@ -115,7 +130,10 @@ class TimeSearch<P extends TopicPartition> {
     return proven;
   }
 
-  /** Reads past the messages that are too old. Returns how far it has come. */
+  /**
+   * Reads the log from `start`, and returns the offset of the first message that is new enough. If it finds none within
+   * `MAX_SCANS` steps, returns the offset that it has reached.
+   */
   async #scan(start: number, end: number): Promise<number> {
     let from = start;
     for (let scans = 0; scans < MAX_SCANS && from < end; scans += 1) {
@@ -126,7 +144,10 @@ class TimeSearch<P extends TopicPartition> {
     return from;
   }
 
-  /** The broker's own search. Null if it finds nothing. */
+  /**
+   * Asks the broker for the first offset at or after this time, with ListOffsets. Returns null if the broker finds
+   * none.
+   */
   async #listSince(timeMs: number): Promise<Position | null> {
     const found = await this.#source.list(this.#at, timeMs);
     if (!ConnectorError.is(found)) return found;
@@ -138,7 +159,8 @@ class TimeSearch<P extends TopicPartition> {
   async #find(query: MessageQuery): Promise<SearchEnd> {
     const found = await this.#source.find(this.#at, query);
     if (!ConnectorError.is(found) || found.context.nextOffset === undefined) return orThrow(found);
-    // An application that seeks to the `nextOffset` of such an error would skip all messages before it.
+    // Replace the error with one that has no `nextOffset`. An application that seeks to `nextOffset` to skip the
+    // unreadable message would also skip all messages before it.
     throw this.#impossible(
       `message ${found.context.offset ?? query.from} cannot be read (${found.code})`,
       found,

@@ -16,10 +16,12 @@ import { lookUpOffset, TimestampsUnavailable, type FoundOffset } from './lookUpO
 import { askedTogether, type OffsetSource } from './offsetSource';
 import { offsetMissing, offsetOutOfRange } from './positionErrors';
 
-/** Where a partition continues and why, or why it does not. */
+/**
+ * The offset at which a partition continues and the reason for that choice, or the error that keeps it from continuing.
+ */
 type Reset = (Exclude<FoundOffset, ConnectorError> & Pick<Start, 'reason'>) | ConnectorError;
 
-/** Finds the start of partitions whose position is unknown or out of range. It changes none of them. */
+/** Looks up new offsets for partitions whose offset is missing or out of range. It does not modify the partitions. */
 export function lookUpResets(
   { config, signal }: Context,
   partitions: readonly AssignedPartition[],
@@ -51,7 +53,10 @@ export function lookUpResets(
   );
 }
 
-/** Asks for the age of the partition only if its start depends on that. */
+/**
+ * Decides whether a partition starts at its first message or follows `auto.offset.reset`. It asks the broker for the
+ * age of the messages only if the decision depends on that.
+ */
 async function findStart(
   { partition, leader }: AssignedPartition,
   source: OffsetSource<PartitionTopicInfo>,
@@ -70,7 +75,10 @@ async function findStart(
   return startOf({ ...known, isAdded: false, hasOlderMessages });
 }
 
-/** Whether the partition has messages from before the group began to read its topic, if that time is known. */
+/**
+ * Returns true if the partition has messages from before the group began to read its topic. Returns undefined if that
+ * time is unknown.
+ */
 async function findOlderMessages(
   partition: PartitionTopicInfo,
   source: OffsetSource<PartitionTopicInfo>,
@@ -109,7 +117,10 @@ function offsetsAt(
   };
 }
 
-/** The bounds of the log tell the application where it can continue. They must also confirm that the position is outside. */
+/**
+ * Returns the error for a missing or out-of-range offset with `auto.offset.reset=none`. It looks up the log's start and
+ * end offsets, both to confirm that the offset is out of range and to tell the application where it can continue.
+ */
 async function refusal(
   { partition, leader }: AssignedPartition,
   { list }: OffsetSource<PartitionTopicInfo>,

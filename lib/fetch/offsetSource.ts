@@ -17,16 +17,19 @@ import { findMessages, type FoundMessage, type MessageQuery } from './findMessag
 type Listed =
   { readonly offset: number; readonly leaderEpoch: number; readonly timestampMs: number } | ConnectorError;
 
-/** Whether the leader has found no offset. Metadata may also have no error code, for a partition whose leader is gone. */
+/**
+ * Returns true if the error means that the leader has responded, but has found no offset. The check for `broker`
+ * excludes metadata errors for a partition without a leader, which may also have no error code.
+ */
 export function isNotFound({ context }: ConnectorError): boolean {
   return context.brokerCode === NONE && context.broker !== undefined;
 }
 
-/** The leaders of some partitions. */
+/** Sends the requests for an offset look-up to the leaders of partitions. */
 export interface OffsetSource<P> {
   readonly list: (at: P, time: OffsetQuery['time']) => Promise<Listed>;
   readonly find: (at: P, query: MessageQuery) => Promise<FoundMessage>;
-  /** The version of ListOffsets that they support, once they have been asked anything. */
+  /** Returns the version of ListOffsets that the brokers support. Undefined until a first request has been sent. */
   readonly version: () => number | null | undefined;
 }
 
@@ -37,11 +40,17 @@ interface Question<P, Q, R> {
   readonly reject: (error: unknown) => void;
 }
 
-/** Collects the questions of one turn of the event loop, so that they share their requests. They are passed by key. */
+/**
+ * Returns a function that collects all queries made during one iteration of the event loop, so that they can share a
+ * request. `send` receives the collected queries by partition key.
+ */
 export function askedTogether<P extends TopicPartition, Q = OffsetQuery['time'], R = Listed>(
   send: (questions: ReadonlyMap<string, Question<P, Q, R>>) => Promise<void>,
 ): (at: P, query: Q) => Promise<R> {
-  /** Brokers refuse a request that names a partition twice, so there may be several. */
+  /**
+   * The groups of queries that have not been sent yet. There may be several, because brokers reject a request that
+   * names a partition twice.
+   */
   const open = new Set<Map<string, Question<P, Q, R>>>();
   const openAnother = (): Map<string, Question<P, Q, R>> => {
     const questions = new Map<string, Question<P, Q, R>>();
@@ -68,9 +77,13 @@ interface SourceOptions {
   readonly signal: AbortSignal;
 }
 
-/** Asks the cluster itself. That needs no fetcher, so it works at any point of a rebalance. */
+/**
+ * Returns an `OffsetSource` that uses the cluster's shared connections. It needs no fetcher, so it works at any point
+ * of a rebalance.
+ */
 export function offsetsOf(cluster: Cluster, options: SourceOptions): OffsetSource<TopicPartition> {
-  // During an upgrade, a leader may be too old for `newest`. That must not fail the other questions.
+  // Send `newest` queries in separate requests. During a rolling upgrade, a leader may be too old for them, and that
+  // must not fail the other queries.
   const [list, listNewest] = [listIn(cluster, options), listIn(cluster, options)];
   return {
     list: (at, time) => (time === 'newest' ? listNewest : list)(at, time),
@@ -100,7 +113,10 @@ function listIn(
   });
 }
 
-/** Asks the known leaders, because a search has just listed offsets there. */
+/**
+ * Returns the `find` function of an `OffsetSource`. It uses the cached leaders, which are fresh because the same search
+ * has just listed offsets.
+ */
 function findIn(
   { metadata, pool }: Cluster,
   { codecs, signal }: SourceOptions,

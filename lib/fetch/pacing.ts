@@ -5,57 +5,84 @@ import type { FetchResponse } from '../kafka/protocol/fetch';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
 /**
- * We request only as much as a byte quota delays for about this long: the smaller the response, the sooner it arrives. A quota
- * on request time, which smaller fetches do not help, never delays longer (`quota.window.size.seconds`).
+ * Under a byte quota, fetches are sized so that the broker throttles each for about this long, because smaller
+ * responses arrive sooner. A quota on request time never throttles for longer than this (`quota.window.size.seconds`),
+ * so it does not shrink the fetches, which would not help.
  */
 const WANTED_HOLD_MS = 1_000;
-/** What is left of the limit after the broker has dropped a response, with a long delay and with a short one. */
+/**
+ * The factor by which the fetch size shrinks after a throttled broker has returned an empty response with a long
+ * throttle time.
+ */
 const LONG_CUT = 0.25;
-/** Not 1: older brokers never serve a fetch that exceeds the byte quota of their whole window, even if only just. */
+/**
+ * The factor by which the fetch size shrinks after an empty response with a short throttle time. It is below 1, because
+ * older brokers never serve a fetch that exceeds the byte quota of their whole window, even slightly.
+ */
 const SHORT_CUT = 0.99;
-/** Sizes do not grow beyond these, for one partition and for all that have messages in a response. */
+/**
+ * The limits for automatically growing fetch sizes: for one partition, and (`MAX_RESPONSE_BYTES`) for all partitions
+ * with messages in a response.
+ */
 const MAX_PARTITION_BYTES = 8 * 1024 * 1024;
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
-/** After a slower response, sizes shrink: no message is delivered before all of its response has arrived. */
+/**
+ * Fetch sizes shrink if a response takes longer than this, because no message can be delivered until its whole response
+ * has arrived.
+ */
 const MAX_RESPONSE_MS = 500;
-/** The longest wait of a fetch that leaves out partitions: they must not wait for messages of the others. */
+/**
+ * The maximum wait time of a fetch that leaves out some partitions. It is short, so that those partitions do not have
+ * to wait until the requested ones get messages.
+ */
 export const SHORT_WAIT_MS = 10;
 /**
- * A partition that has starved must be fetched as soon as it has space. So a fetch that leaves it out waits for at most this
- * share of the time since that partition's last chunk.
+ * A starved partition (one that ran out of data despite a backlog) must be fetched as soon as it has space. So a fetch
+ * that leaves it out waits for at most this fraction of the time since that partition last received data.
  */
 const STARVED_WAIT_SHARE = 1 / 3;
-/** If a response without messages arrives sooner than this, a pause follows. */
+/**
+ * If an empty response arrives in less than this time, the fetcher pauses before its next fetch, to avoid a busy loop.
+ */
 const MIN_ROUND_MS = 10;
-/** These pauses grow to the time that a fetch waits for messages by default. */
+/** The backoff after empty responses that arrive immediately. Its maximum is the default of `fetch.wait.max.ms`. */
 const EMPTY_BACKOFF = { firstMs: MIN_ROUND_MS, maxMs: 100 };
 /**
- * A session makes fetches cheap for the client, but the broker still visits every partition in each of them. Unless a fetch
- * and its pause take 1 ms for this many partitions, it would get more fetches and work harder than without sessions.
+ * With a fetch session, each fetch and the pause after it take at least 1 ms for this many partitions. A session makes
+ * fetches cheap for the client, but the broker still visits every partition for each fetch. Without this limit, the
+ * broker would get more fetches, and have more work, than without sessions.
  */
 const PARTITIONS_PER_MS = 100;
-/** After a quiet time, this many fetches in a row need no pause. */
+/**
+ * After an idle period, this many consecutive fetches may be sent without the pause that `PARTITIONS_PER_MS` requires.
+ */
 const BURST_FETCHES = 8;
-/** After a response without messages, the pause alone is up to three times as long, but at most this much longer. */
+/**
+ * After an empty response, the pause that `PARTITIONS_PER_MS` requires is tripled, but extended by no more than this.
+ */
 const MAX_IDLE_EXTRA_MS = 25;
 
-/** Which partitions a fetch leaves out: those of full streams, or also those that did not fit into the size limit. */
+/**
+ * Which partitions a fetch leaves out. `full`: those whose streams have no space. `too-much`: also some that did not
+ * fit into the size limit of the request.
+ */
 export type LeftOut = 'nothing' | 'full' | 'too-much';
 
 export interface PacedResponse {
-  /** How long the broker says that it throttles this client. */
+  /** The throttle time that the broker has reported in the response. */
   readonly throttleMs: number;
-  /** From the request to the response. */
+  /** The time from sending the request to receiving the response. */
   readonly tookMs: number;
   readonly bytes: number;
 }
 
 /**
- * Decides how many bytes a fetch requests. Usually this is the maximum. If a broker throttles this client, it delays a
- * larger response for longer (up to 2.0), or returns nothing and ignores requests for a time (since then).
+ * Decides how many bytes a fetch requests in total. That is the maximum, unless the broker throttles this client.
+ * Before Kafka 2.0, a throttling broker delays the response, and the larger the response, the longer. Since 2.0, it
+ * returns an empty response and then ignores requests for a while.
  */
 export class FetchPace {
-  /** Whether the broker limits the size of the whole response. */
+  /** True if the Fetch version lets the broker limit the size of the whole response. */
   readonly brokerLimits: boolean;
   readonly #holdsBack: boolean;
   readonly #maxBytes: number;
@@ -65,7 +92,8 @@ export class FetchPace {
     this.brokerLimits = version >= 3;
     this.#holdsBack = holdsBack(version);
     this.#maxBytes = config['fetch.max.bytes'];
-    // A large response could be delayed for minutes.
+    // Start small if the broker enforces quotas by delaying responses, because a large response could be delayed for
+    // minutes.
     this.#limitBytes = Math.min(
       this.#maxBytes,
       this.#holdsBack ? config['fetch.message.max.bytes'] : Infinity,
@@ -76,7 +104,10 @@ export class FetchPace {
     return this.#limitBytes;
   }
 
-  /** Adapts the limit to a response, and returns how long the broker will still ignore requests. */
+  /**
+   * Adapts the size limit to a response. Returns for how many more milliseconds the broker will ignore this client's
+   * requests.
+   */
   adapt(response: PacedResponse): number {
     this.#limitBytes = Math.max(1, Math.min(this.#maxBytes, Math.floor(this.#wantedAfter(response))));
     return Math.max(0, response.throttleMs - response.tookMs);
@@ -90,22 +121,28 @@ export class FetchPace {
   }
 }
 
-/** Brokers from 0.9 to 1.1 enforce a quota by delaying the response itself. */
+/** Returns true if brokers with this Fetch version (Kafka 0.9 to 1.1) enforce a quota by delaying the response. */
 export function holdsBack(version: number): boolean {
   return version >= 1 && version <= 7;
 }
 
 /**
- * Decides, for one response, how much its partitions request next. A partition gets no more than its fetch size per round
- * trip. So that size doubles while the partition is behind and its stream waits for the network, and halves otherwise.
+ * Decides, from one response, how many bytes to request for each of its partitions in the next fetch. The fetch size
+ * limits a partition's throughput per round trip. So it doubles while the partition has a backlog and its stream is
+ * waiting for the network, and halves otherwise.
  */
 export class FetchSizes {
   readonly #minBytes: number;
   readonly #maxBytes: number;
-  /** The partitions whose streams had read everything when the response arrived. Sizes grow only if there are few. */
+  /**
+   * The partitions whose fetch size may grow, because their streams had read everything when the response arrived.
+   * Empty if the response was slow or had too many partitions.
+   */
   readonly #waiting: readonly PartitionTopicInfo[];
 
-  /** @param partitions - the partitions with messages in the response, before any of them is queued */
+  /**
+   * @param partitions - the partitions that have messages in the response. Their data must not have been queued yet.
+   */
   constructor(
     config: ResolvedConfig,
     partitions: readonly PartitionTopicInfo[],
@@ -117,12 +154,12 @@ export class FetchSizes {
     this.#maxBytes = isLimited
       ? 0
       : Math.min(MAX_PARTITION_BYTES, Math.floor(responseBytes / partitions.length));
-    // Less than twice the size is not worth larger buffers.
+    // Grow only if the size can at least double. A smaller gain is not worth the larger buffers.
     const mayGrow = this.#maxBytes >= 2 * this.#minBytes && tookMs <= MAX_RESPONSE_MS;
     this.#waiting = mayGrow ? partitions.filter(({ queue, memory }) => queue.isDry && memory.isEmpty) : [];
   }
 
-  /** The size of the partition's next fetch, which starts at this offset. */
+  /** Returns the size for the partition's next fetch, which starts at `offset`. */
   nextFor(partition: PartitionTopicInfo, offset: number): number {
     const { readableEnd, sizeBytes } = partition.fetch;
     if (offset >= readableEnd) return this.#minBytes;
@@ -131,16 +168,24 @@ export class FetchSizes {
   }
 }
 
-/** Decides how long the broker waits for messages in each fetch, and how long a fetcher pauses after it. */
+/**
+ * Decides how long the broker may wait for messages in each fetch, and how long the fetcher pauses after the response.
+ */
 export class FetchTiming {
-  /** `fetch.wait.max.ms` */
+  /** The normal wait time of a fetch (`fetch.wait.max.ms`). */
   readonly #fullWaitMs: number;
-  /** How many responses in a row were empty and arrived at once. */
+  /** How many consecutive responses were empty and arrived immediately. */
   #instantRounds = 0;
-  /** How many fetches have brought nothing since a stream last had space. While one is full, each waits longer. */
+  /**
+   * How many fetches have been empty since a stream last reported free space. While a stream stays full, the wait time
+   * grows with this count.
+   */
   #emptyRounds = 0;
   #savedMs = 0;
-  /** Whether the last wait was cut short for a starved partition, so that a quick response is no sign of a busy loop. */
+  /**
+   * True if the last fetch had a very short wait time because of a starved partition. A quick, empty response is then
+   * expected, and is no sign of a busy loop.
+   */
   #isHurried = false;
 
   constructor(fullWaitMs: number) {
@@ -151,7 +196,11 @@ export class FetchTiming {
     this.#emptyRounds = 0;
   }
 
-  /** @param starvedMs - see `FetchChoice` */
+  /**
+   * Returns the maximum wait time for the next fetch.
+   *
+   * @param starvedMs - the time since a starved partition that the fetch leaves out last received data, or Infinity
+   */
   waitMs(leftOut: LeftOut, starvedMs = Infinity): number {
     const hurriedMs = Math.max(1, Math.ceil(starvedMs * STARVED_WAIT_SHARE));
     this.#isHurried = hurriedMs < MIN_ROUND_MS;
@@ -161,10 +210,11 @@ export class FetchTiming {
   }
 
   /**
-   * The pause after a response.
+   * Returns how long to pause after a response.
    *
-   * @param hasMoved - whether there was anything new
-   * @param caughtUpCount - the number of partitions in the session; 0 without one, or if there is a backlog
+   * @param hasMoved - true if the response brought any progress, such as new messages
+   * @param caughtUpCount - the number of partitions in the fetch session; 0 if there is no session, or if there is a
+   *   backlog
    */
   pauseMs(hasMoved: boolean, tookMs: number, caughtUpCount: number): number {
     this.#emptyRounds = hasMoved ? 0 : this.#emptyRounds + 1;

@@ -1,4 +1,4 @@
-/** The errors of `auto.offset.reset=none`, where only the application may choose a position. */
+/** The errors for `auto.offset.reset=none`. With that setting, only the application may choose a new offset. */
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
