@@ -113,10 +113,10 @@ export class ResponseReader {
       return;
     }
     partition.fetch.accepted();
+    // A loop with an end offset is woken even without new messages: the new high watermark may show that it is done.
     if (this.#enqueue(requested, fetched, isCut, sizes, outcome.failures)) {
       outcome.hasMoved = true;
       this.#partitions.moveToEnd(assigned);
-      // Wake the loop, because the new high watermark may show that it has reached its end offset.
     } else if (partition.endOffset !== NO_END) partition.queue.added(partition);
   }
 

@@ -1,4 +1,4 @@
-/* How much a fetcher requests, and when. */
+/* This module decides how many bytes a fetcher requests, and when it sends its next fetch. */
 import { backoff } from '../common/backoff';
 import type { ResolvedConfig } from '../config/configTable';
 import type { FetchResponse } from '../kafka/protocol/fetch';

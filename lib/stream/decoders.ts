@@ -26,9 +26,13 @@ export interface JsonDecoder {
  * `Buffer.poolSize` bytes with other Buffers.
  */
 export const decoders: {
+  /** Returns the bytes without copying them. This is the default. */
   readonly view: Decoder<Buffer>;
+  /** Returns a copy of the bytes. Use it if you keep keys or values for a long time. */
   readonly copy: Decoder<Buffer>;
+  /** Decodes the bytes as a UTF-8 string. */
   readonly utf8: Decoder<string>;
+  /** Parses the bytes as JSON, and optionally validates the result. */
   readonly json: JsonDecoder;
   /**
    * Wraps a decoder that needs its input bytes only until it returns, which saves copying them. The bytes are

@@ -62,6 +62,7 @@ export async function runTask<Item, Raw>(
         await call(item, context, task, work, owner);
         task.call = null;
         if (timed !== undefined) owner.batchTimer?.end(timed);
+        // The callback has returned. If it uses `markProcessed`, any messages that it has not marked are delivered again.
         if (task.markedCount > 0 || task.needsMarks || !plan.autoMark) {
           if (task.markedCount === 0) task.callsWithoutMark += 1;
           size -= task.dropMarked();
@@ -77,6 +78,7 @@ export async function runTask<Item, Raw>(
         task.lastError = error;
         owner.countAsPoll();
         work.followSeek();
+        // Messages that the callback marked before it threw are done. The error applies only to the rest.
         if (item !== undefined && task.markedCount > 0) {
           size -= task.dropMarked();
           item = plan.restOf(item, task.offset);
@@ -89,9 +91,11 @@ export async function runTask<Item, Raw>(
           logIgnoredError(task, work, owner);
           if (size > 0) break;
         } else if (size === 0) {
+          // The callback threw after marking its whole batch, so there is nothing left to retry.
           if (onFailure === undefined && plan.retries === 0) throw error;
           warnOfLateError(task, work, owner);
         } else {
+          // Retry, or else pass the messages to `onFailure`. Without an item the decoder has failed, which is not retried.
           const attempt = ++retries;
           const delayMs = item === undefined ? null : delayAfter(attempt, error, plan);
           if (delayMs !== null) {
@@ -106,6 +110,7 @@ export async function runTask<Item, Raw>(
           await onFailure(item ?? raw, error, { raw, signal: task.signal, attempt });
         }
       }
+      // The messages of this attempt are done. If they were all of the task's messages, try to go on with the next task.
       const isDone = size === task.messages.length;
       retries = 0;
       const next = isDone ? owner.continueAfter(task, work) : undefined;
@@ -119,6 +124,7 @@ export async function runTask<Item, Raw>(
       break;
     }
   } catch (error) {
+    // Neither a retry nor `onFailure` has handled this error, or `onFailure` itself has thrown it.
     task.lastError = error;
     if (task.isStopped || task.isVoid) logIgnoredError(task, work, owner);
     else outcome = 'failed';

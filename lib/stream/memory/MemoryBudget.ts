@@ -1,6 +1,6 @@
 import type { Logger } from '../../common/logger';
 
-/* The limit has three parts. */
+/* The memory limit, `queued.max.bytes`, is divided into three parts: `FETCHED`, `BATCHES` and `POOL`. */
 /**
  * The fraction of `queued.max.bytes` for fetched data. Each partition gets an equal share, which no other partition can
  * use.
