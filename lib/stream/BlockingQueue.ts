@@ -39,7 +39,7 @@ export interface BlockingQueueSettings {
 }
 
 interface Entry {
-  /** How many of the partition's waiting chunks count towards the limit of the queue. */
+  /** How many of the partition's unread chunks (fetch results) count towards the limit of the queue. */
   chunks: number;
   isQueued: boolean;
   /**
@@ -52,7 +52,7 @@ interface Entry {
    * received as many chunks as every other partition of the stream.
    */
   isStarved: boolean;
-  /** The last time at which the partition received a chunk while `isStarved` was true. */
+  /** The last time at which the partition received data while it was starved (see `isStarved`). */
   fedMs: MonotonicMs;
 }
 
@@ -84,7 +84,7 @@ export class BlockingQueue {
    * and must not block the other partitions.
    */
   #chunks = 0;
-  /** The highest number of chunks that any partition of the stream has received (`Entry.received`). */
+  /** The highest number of chunks (fetch results) that any one partition of the stream has received. */
   #mostReceived = 0;
   #limitsEach = false;
   #recordsRead = 0;
@@ -222,7 +222,7 @@ export class BlockingQueue {
     this.freed(partition);
   }
 
-  /** Called when the partition may hold fewer chunks than before. Wakes the fetchers if there is space now. */
+  /** Called when the partition may hold less fetched data than before. Wakes the fetchers if there is space now. */
   freed(partition: PartitionTopicInfo): void {
     this.#recount(partition);
     if (this.#hasSpaceFor(partition)) this.#settings.wakeFetchers();
@@ -269,7 +269,7 @@ class ReadAhead {
   isDue = false;
   /** True if the most recent measurement found that the stream reads fast enough to fetch ahead. */
   isFast = false;
-  /** The size of the chunk that the stream is reading. `#openedMs` is the time at which it began to read that chunk. */
+  /** The size of the fetched chunk that the stream is reading. `#openedMs` is the time at which it started on it. */
   #readingBytes = 0;
   #openedMs: MonotonicMs = 0;
 

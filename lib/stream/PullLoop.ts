@@ -166,7 +166,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     this.#timed = undefined;
   }
 
-  /** The fast path: returns the next message of the chunk that the last message came from, or undefined. */
+  /** The fast path: returns the next message from the same fetched data as the previous message, or undefined. */
   #takeFollowing(): Item | undefined {
     return this.#following !== null && this.mayDeliver() ? this.#takeMessage(this.#following) : undefined;
   }

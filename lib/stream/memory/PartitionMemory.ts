@@ -72,7 +72,7 @@ export class PartitionMemory {
     return { maxBytes, loanBytes: Math.max(0, maxBytes - ownBytes) };
   }
 
-  /** Accounts for a newly fetched chunk of this size. */
+  /** Adds newly fetched bytes to the partition's memory usage. Returns a handle with which to release them. */
   hold(fetchedBytes: number): ChunkMemory {
     const budget = this.#budget;
     const holding: Holding = { fetchedBytes, inflatedBytes: 0 };

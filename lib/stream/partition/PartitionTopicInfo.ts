@@ -152,7 +152,7 @@ export class PartitionTopicInfo implements TopicPartition {
 
   /**
    * Changes the state, unless `next` cannot follow the current state. An unexpected request emits a process warning,
-   * which fails the specs and the fault schedules. It does not throw, because a rebalance would catch the error and retry.
+   * which tests treat as a failure. It does not throw, because a rebalance would catch the error and retry.
    */
   enter(next: PartitionState): void {
     if (!this.#isIn(ENTERED_FROM[next])) {

@@ -45,7 +45,7 @@ async function main({ url, memory }: Command & { command: 'load' }): Promise<voi
 
 async function load(url: string): Promise<ThreadWork> {
   const { default: exported } = (await import(url)) as { default?: { default?: unknown } };
-  // In CommonJS that was compiled from `export default`, the function is one level deeper.
+  // If the module was compiled from `export default` to CommonJS, the function is in `default.default`.
   const work = typeof exported === 'function' ? exported : exported?.default;
   if (typeof work === 'function') return work as ThreadWork;
   throw new TypeError(
