@@ -28,7 +28,7 @@ export interface ManualPositionsOptions {
   readonly consumption: Consumption;
   readonly codecs: Codecs;
   /**
-   * Resolves when the current rebalance attempt has ended (see `GroupMembership.attempt`). Rejects if the connector has
+   * Resolves when the current rebalance attempt has ended (see `GroupMembership.rebalanceSettled`). Rejects if the connector has
    * ended.
    */
   readonly attempt: () => Promise<void>;
