@@ -22,7 +22,7 @@ export class EarlyBytes {
   readonly #room = Buffer.allocUnsafeSlow(ROOM_BYTES);
   /** The bytes that arrived before the sink was attached. */
   readonly #held: Buffer[] = [];
-  /** The receiver of the socket's bytes. Null until `goTo` is called. */
+  /** The receiver of the socket's bytes. Null until `attach` is called. */
   #sink: BytesSink | null = null;
 
   /** The `onread` option for the socket. */
@@ -45,7 +45,7 @@ export class EarlyBytes {
   }
 
   /** Passes the buffered bytes and all future bytes to `sink`. The caller must resume the socket afterwards. */
-  goTo(sink: BytesSink): void {
+  attach(sink: BytesSink): void {
     this.#sink = sink;
     for (const held of this.#held.splice(0)) sink.filled(held, held.length);
   }

@@ -179,7 +179,7 @@ function openSocket(
       resolve({
         socket,
         readInto: (sink) => {
-          bytes.goTo(sink);
+          bytes.attach(sink);
           socket.resume();
         },
       });

@@ -6,7 +6,7 @@ it('keeps the bytes that arrive before the sink, and passes them on first', () =
   const arrive = (text: string): boolean => early.take(room, room.write(text));
   const received: string[] = [];
   expect([arrive('first'), arrive('2nd')]).toEqual([false, false]);
-  early.goTo({
+  early.attach({
     room: () => room,
     filled: (buffer, bytes) => void received.push(buffer.toString('utf8', 0, bytes)),
   });
