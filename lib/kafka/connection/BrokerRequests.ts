@@ -111,7 +111,7 @@ export class BrokerRequests implements LoginConnection {
     socket.on('end', () => {
       this.#isHungUp = true;
       this.#lose(
-        `the broker closed it${this.#frames.inside ? ' in the middle of a response' : this.#hint()}`,
+        `the broker closed it${this.#frames.hasPartialFrame ? ' in the middle of a response' : this.#hint()}`,
       );
     });
     socket.on('close', () => this.#lose('it was closed'));

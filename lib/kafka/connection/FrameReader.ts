@@ -64,7 +64,7 @@ export class FrameReader {
   }
 
   /** True if a part of a frame has arrived and the rest is still missing. */
-  get inside(): boolean {
+  get hasPartialFrame(): boolean {
     return this.#headerBytes > 0;
   }
 

@@ -40,7 +40,7 @@ describe('FrameReader', () => {
           }
 
           expect(bodies.map((body) => [...body])).toEqual(sent.map((body) => [...body]));
-          expect(frames.inside).toBe(false);
+          expect(frames.hasPartialFrame).toBe(false);
         },
       ),
     );
@@ -58,13 +58,13 @@ describe('FrameReader', () => {
     const bytes = frame(1, Buffer.from('body'));
     frames.push(bytes.subarray(0, 3));
 
-    expect(frames.inside).toBe(true);
+    expect(frames.hasPartialFrame).toBe(true);
     frames.push(bytes.subarray(3, 9));
 
-    expect(frames.inside).toBe(true);
+    expect(frames.hasPartialFrame).toBe(true);
     frames.push(bytes.subarray(9));
 
-    expect(frames.inside).toBe(false);
+    expect(frames.hasPartialFrame).toBe(false);
   });
 
   it.each([
