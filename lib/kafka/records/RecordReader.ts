@@ -64,7 +64,7 @@ export class RecordReader implements MessageRun {
    */
   #isInside = false;
   /** True if `#source` contains all records of the batch and will not be replaced. The fast path requires this. */
-  #isSettled: boolean;
+  #hasFinalBytes: boolean;
 
   constructor(
     source: SetBytes,
@@ -75,7 +75,7 @@ export class RecordReader implements MessageRun {
     set: InflatedSet | null = null,
   ) {
     this.set = set;
-    this.#isSettled = set === null;
+    this.#hasFinalBytes = set === null;
     this.#source = source;
     this.#bytes = source.bytes;
     this.#base = base;
@@ -98,7 +98,7 @@ export class RecordReader implements MessageRun {
    * changes nothing and returns false.
    */
   #readUsual(into: CurrentMessage, from: number): boolean {
-    if (!this.#isSettled) return false;
+    if (!this.#hasFinalBytes) return false;
     const bytes = this.#bytes;
     let at = this.#at;
     const lengthBytes = shortVarint(bytes, at);
@@ -172,7 +172,7 @@ export class RecordReader implements MessageRun {
   #follow({ source, needsTrim }: InflatedSet, shift: number): number {
     this.#source = source;
     this.#bytes = source.bytes;
-    this.#isSettled = !needsTrim && source.sharing !== 'copies';
+    this.#hasFinalBytes = !needsTrim && source.sharing !== 'copies';
     this.#at += shift;
     this.#end += shift;
     return shift;
