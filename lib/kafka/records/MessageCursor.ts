@@ -171,7 +171,7 @@ export class MessageCursor extends CurrentMessage {
         this.#openBatch(at, offset);
       } else {
         if (offset > this.#lastOffset) this.#lastOffset = offset;
-        if (!this.#isOld(at, offset) && this.#open(at, offset)) return true;
+        if (!this.#isBelowNextOffset(at, offset) && this.#open(at, offset)) return true;
       }
       if (this.#nextInEntry()) return true;
     }
@@ -192,7 +192,7 @@ export class MessageCursor extends CurrentMessage {
   }
 
   /** Returns true if an entry of format 0 or 1 can be skipped because all its messages are below `#nextOffset`. */
-  #isOld(at: number, offset: number): boolean {
+  #isBelowNextOffset(at: number, offset: number): boolean {
     if (offset >= this.#nextOffset) return false;
     // An entry with offset 0 cannot be skipped if it is compressed. A compressed wrapper normally has the offset of its
     // last message, but some old producers always write 0.
