@@ -77,7 +77,7 @@ export class HostAddresses {
    * Waits for the DNS lookup that is in progress for this host, and returns one `Server` for each address found.
    * Returns an empty list if no lookup is in progress, or if it fails.
    */
-  async lateAnswer(server: Server): Promise<Server[]> {
+  async awaitPendingLookUp(server: Server): Promise<Server[]> {
     const addresses = await this.#running.get(server.host)?.answer.catch(() => []);
     return this.#inOrder(server, addresses ?? []);
   }

@@ -71,7 +71,7 @@ export async function throughAnyAddress<T extends { close(): void }>(
   // `known` may come from the cache while a DNS lookup is still running. If that lookup finds a new address, start
   // over, because an attempt at the old address of a broker that has moved may hang for the whole timeout.
   const moved = new AbortController();
-  const answer = addresses.lateAnswer(broker).then((found) => {
+  const answer = addresses.awaitPendingLookUp(broker).then((found) => {
     if (found.some(({ address }) => known.every((old) => old.address !== address))) moved.abort();
     return found;
   });
