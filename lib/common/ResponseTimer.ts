@@ -20,7 +20,7 @@ export class ResponseTimer {
   #restMs: number;
   #stepEndMs: MonotonicMs = 0;
   #timer: NodeJS.Timeout | undefined;
-  #lastTurn: NodeJS.Immediate | undefined;
+  #expiryImmediate: NodeJS.Immediate | undefined;
 
   constructor(limitMs: number, onOver: () => void) {
     this.#restMs = Math.max(0, limitMs);
@@ -35,7 +35,7 @@ export class ResponseTimer {
 
   clear(): void {
     clearTimeout(this.#timer);
-    clearImmediate(this.#lastTurn);
+    clearImmediate(this.#expiryImmediate);
   }
 
   #step(): void {
@@ -46,7 +46,7 @@ export class ResponseTimer {
       if (this.#restMs > 0) this.#step();
       // Wait for one more poll phase. Node runs timers before it reads sockets, so the response may already have
       // arrived.
-      else this.#lastTurn = setImmediate(this.#onOver);
+      else this.#expiryImmediate = setImmediate(this.#onOver);
     }, Math.ceil(ms));
   }
 }
