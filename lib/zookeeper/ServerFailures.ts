@@ -1,4 +1,5 @@
 import { errorText, isHangUp } from '../common/errorText';
+import { groupBy } from '../common/groupBy';
 import { atAddress, type Server } from '../common/HostAddresses';
 import type { Logger } from '../common/logger';
 import { tlsAdvice } from '../security/tlsAdvice';
@@ -83,9 +84,11 @@ export class ServerFailures {
   get reasons(): string {
     // List each reason only once, because reasons are long, and in an ensemble without a quorum all addresses fail for
     // the same reason.
-    const placesOf = new Map<string, readonly string[]>();
-    for (const [place, { why }] of this.#last) placesOf.set(why, [...(placesOf.get(why) ?? []), place]);
-    const all = Array.from(placesOf, ([why, places]) => `${places.join(', ')}: ${why}`);
+    const byReason = groupBy(this.#last, ([, { why }]) => why);
+    const all = Array.from(
+      byReason,
+      ([why, failures]) => `${failures.map(([place]) => place).join(', ')}: ${why}`,
+    );
     return all.length === 0 ? '' : ` (${all.join('; ')})`;
   }
 
