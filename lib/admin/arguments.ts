@@ -41,8 +41,7 @@ export function assertTopic(topic: unknown): void {
 }
 
 export function assertLogPlace(at: unknown): void {
-  const isPlace = types.isDate(at) ? !Number.isNaN(at.getTime()) : at === 'earliest' || at === 'latest';
-  check(isPlace, 'at', at, "'earliest', 'latest' or a Date");
+  check(isLogPlace(at), 'at', at, "'earliest', 'latest' or a Date");
 }
 
 export function assertMilliseconds(name: string, ms: unknown): void {
@@ -87,10 +86,13 @@ export function assertOptions(
   for (const name of names) OPTIONS[name](Reflect.get(options, name));
 }
 
+function isLogPlace(at: unknown): boolean {
+  return types.isDate(at) ? !Number.isNaN(at.getTime()) : at === 'earliest' || at === 'latest';
+}
+
 function isTarget(to: unknown): boolean {
-  if (typeof to !== 'object' || to === null) return to === 'earliest' || to === 'latest';
-  if (types.isDate(to)) return !Number.isNaN(to.getTime());
-  if (Object.keys(to).length !== 1) return false;
+  if (isLogPlace(to)) return true;
+  if (typeof to !== 'object' || to === null || Object.keys(to).length !== 1) return false;
   if ('offset' in to) return Number.isSafeInteger(to.offset) && Number(to.offset) >= 0;
   return 'shiftBy' in to && Number.isSafeInteger(to.shiftBy);
 }

@@ -18,6 +18,16 @@ export interface LogRange extends TopicPartition {
   readonly end: number;
 }
 
+/** A position that can be found in any log: its start, its end, or the first message at or after a time. */
+export type LogPlace = 'earliest' | 'latest' | Date;
+
+/** Returns all partitions of a topic. Throws if the topic does not exist. */
+export function partitionsOfTopic({ metadata }: ClusterAccess, topic: string): readonly TopicPartition[] {
+  const partitions = orThrow(metadata).partitionsOf(topic);
+  if (partitions.length === 0) throw unknownTopic(topic);
+  return partitions;
+}
+
 /** Expands the `topics` option of a reset into a list of partitions. */
 export function selectedPartitions(
   access: ClusterAccess,
@@ -25,14 +35,8 @@ export function selectedPartitions(
   topics: ResetOptions['topics'],
 ): TopicPartition[] {
   const metadata = orThrow(access.metadata);
-  if (topics !== 'all') {
-    return topics.flatMap((one) => {
-      if (typeof one !== 'string') return one;
-      const partitions = metadata.partitionsOf(one);
-      if (partitions.length === 0) throw unknownTopic(one);
-      return partitions;
-    });
-  }
+  if (topics !== 'all')
+    return topics.flatMap((one) => (typeof one === 'string' ? partitionsOfTopic(access, one) : one));
   assertExists(access, record);
   const committed = [
     ...new Set(STORES.flatMap((store) => record[store]?.offsets.map(({ topic }) => topic) ?? [])),
@@ -74,13 +78,9 @@ export async function targetOffsets(
   logs: readonly LogRange[],
   to: ResetTarget,
 ): Promise<(log: LogRange) => number> {
-  if (to === 'earliest') return ({ start }) => start;
-  if (to === 'latest') return ({ end }) => end;
-  if (types.isDate(to)) {
-    if (to.getTime() > Date.now())
-      access.logger.warn(`${to.toISOString()} is in the future, which skips all messages`);
-    return offsetsAt(access, logs, to.getTime());
-  }
+  if (types.isDate(to) && to.getTime() > Date.now())
+    access.logger.warn(`${to.toISOString()} is in the future, which skips all messages`);
+  if (typeof to === 'string' || types.isDate(to)) return offsetsAt(access, logs, to);
   if ('offset' in to) return () => to.offset;
   const positions = positionsOf(record, access.storage);
   return (log) => {
@@ -95,15 +95,17 @@ export async function targetOffsets(
 }
 
 /**
- * Returns a function that gives a partition's first offset at or after `timeMs`, or its end offset if there is no such
- * message.
+ * Returns a function that gives a partition's offset at `place`. For a time after the last message, that is the
+ * end offset.
  */
 export async function offsetsAt(
   access: ClusterAccess,
   logs: readonly LogRange[],
-  timeMs: number,
+  place: LogPlace,
 ): Promise<(log: LogRange) => number> {
-  const found = await offsetsAtTime(access, logs, timeMs);
+  if (place === 'earliest') return ({ start }) => start;
+  if (place === 'latest') return ({ end }) => end;
+  const found = await offsetsAtTime(access, logs, place.getTime());
   return (log) => {
     const { offset } = orThrow(found.get(keyOf(log)) ?? noOffset(log));
     // The log may have grown since its end was read.
