@@ -1,7 +1,7 @@
 import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
 import { worstFirst, type Reading, type Readings } from './describe';
-import { judge, type Judgement, type Look } from './judge';
+import { judge, type Judgement, type PartitionState } from './judge';
 import type { GroupDescription, PartitionDescription } from './types';
 
 /**
@@ -64,12 +64,12 @@ export class LagHistory {
       description.partitions.filter(({ marks }) => !marks.includes('stale-offset')),
       keyOf,
     );
-    const looks = new Map<string, Look>();
+    const states = new Map<string, PartitionState>();
     for (const [key, [row]] of inUse) {
       const isSubscribed = hasMembers && !unsubscribed.includes(row.topic);
-      looks.set(key, { topic: row.topic, isSubscribed, position: positionOf(row, reading) });
+      states.set(key, { topic: row.topic, isSubscribed, position: positionOf(row, reading) });
     }
-    const round = { atMs, hasMembers, looks, givenIntervalMs: this.#givenIntervalMs };
+    const round = { atMs, hasMembers, partitions: states, givenIntervalMs: this.#givenIntervalMs };
     const judgement = state === 'Unknown' ? undefined : judge(past?.judgement, round);
 
     const series = new Map<string, Samples>();
@@ -97,7 +97,7 @@ export class LagHistory {
   }
 }
 
-function positionOf(row: PartitionDescription, { isPartial }: Reading): Look['position'] {
+function positionOf(row: PartitionDescription, { isPartial }: Reading): PartitionState['position'] {
   const { currentOffset: offset, logEndOffset: end, lag, lagSeconds, marks, error } = row;
   const isKnown = offset === null ? error === null && !isPartial : lag !== null;
   // `lagSeconds` is also 0 if retention has deleted the whole backlog. That does not count as caught up, because the

@@ -35,7 +35,7 @@ const NOISE = 0.05;
 /**
  * The state of a partition in one poll. Message timestamps are not used, because producers can set them to anything.
  */
-export interface Look {
+export interface PartitionState {
   readonly topic: string;
   readonly isSubscribed: boolean;
   /** The committed offset and end offset, or null if they could not be read. */
@@ -90,7 +90,7 @@ export interface Judgement {
 interface Round {
   readonly atMs: number;
   readonly hasMembers: boolean;
-  readonly looks: ReadonlyMap<string, Look>;
+  readonly partitions: ReadonlyMap<string, PartitionState>;
   /** The `auto.commit.interval.ms` setting, or undefined if the user did not set it. */
   readonly givenIntervalMs: number | undefined;
 }
@@ -104,7 +104,7 @@ export function judge(before: Judgement | undefined, round: Round): Judgement {
   const tracks = new Map<string, Track>();
   const committedTopics = new Set<string>();
   let lastCommitMs = -Infinity;
-  for (const [key, { topic, isSubscribed, position }] of round.looks) {
+  for (const [key, { topic, isSubscribed, position }] of round.partitions) {
     const earlier = before?.tracks.get(key);
     const track = position === null ? earlier : advance(earlier, position, isSubscribed, round);
     if (track === undefined) continue;
@@ -113,7 +113,7 @@ export function judge(before: Judgement | undefined, round: Round): Judgement {
     lastCommitMs = Math.max(lastCommitMs, track.committedAtMs);
   }
   const found = new Set<Verdict | null>();
-  for (const [key, { topic, isSubscribed, position }] of round.looks) {
+  for (const [key, { topic, isSubscribed, position }] of round.partitions) {
     const track = tracks.get(key);
     const isStalled =
       track !== undefined &&

@@ -16,7 +16,7 @@ import { removeGroupNodes } from '../groups/removeGroupNodes';
 import type { MigrationStatus } from '../types';
 import { holdState, nodesOf, withKafkaGroup } from './groupSides';
 import { inRounds } from './inRounds';
-import { lookAt, lookOf, type Look } from './status';
+import { readSnapshot, snapshotOf, type StatusSnapshot } from './status';
 
 /**
  * How long to wait for running members to record the phase `finished` in their offset metadata. They normally need only
@@ -32,7 +32,7 @@ export function finishMigration(setup: AdminSetup, group: string): Promise<Migra
   const marking = new Deadline(Math.min(MARK_LIMIT_MS, setup.timeoutMs));
   return inRounds(setup, new Deadline(setup.timeoutMs), async (access, isOver) => {
     const awaited = await tryToFinish(access, group, marking);
-    if (awaited === null) return lookOf(access, await readGroup(access, group), 'finished', null).status;
+    if (awaited === null) return snapshotOf(access, await readGroup(access, group), 'finished', null).status;
     if (!isOver()) return awaited;
     throw blocked(
       `the migration of group ${excerpt(group)} still waits for ${awaited}: repeat the command. A member that has ` +
@@ -44,9 +44,9 @@ export function finishMigration(setup: AdminSetup, group: string): Promise<Migra
 /** Makes one attempt to finish the migration. Returns null on success, or a description of what it has to wait for. */
 async function tryToFinish(access: ClusterAccess, group: string, marking: Deadline): Promise<string | null> {
   const nodes = nodesOf(access, group);
-  const look = await lookAt(access, group, { isFinishing: true });
-  assertMayFinish(look);
-  const { record } = look;
+  const snapshot = await readSnapshot(access, group, { isFinishing: true });
+  assertMayFinish(snapshot);
+  const { record } = snapshot;
   const { zookeeper, kafka } = record;
   const isEmpty = (kafka?.members.length ?? 0) === 0;
   if (zookeeper?.migration == null) {
@@ -82,7 +82,7 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   else if (kafka?.mark !== 'finished') {
     // Once the znodes are deleted, only the offset metadata shows that the migration is finished. Wait for migrating
     // members to write it. Members that are not migrating never do, and their commits erase the earlier metadata.
-    if (!marking.isOver && look.status.members.some(({ isMigrating }) => isMigrating))
+    if (!marking.isOver && snapshot.status.members.some(({ isMigrating }) => isMigrating))
       return 'the members to mark their offsets';
     access.logger.warn(
       'no offset in Kafka shows that the migration is finished, so a member with group.membership=migrating may refuse ' +
@@ -93,7 +93,7 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   return null;
 }
 
-function assertMayFinish({ record, status: { group, phase, goal } }: Look): void {
+function assertMayFinish({ record, status: { group, phase, goal } }: StatusSnapshot): void {
   const refusal = (why: string): ConnectorError =>
     blocked(`the migration of group ${excerpt(group)} cannot be finished: ${why}`);
   if (goal !== 'coordinator' || (phase !== 'coordinator' && phase !== 'finished'))

@@ -31,7 +31,7 @@ interface Obstacle {
 }
 
 /** A migration status, together with the group record and obstacles that it was computed from. */
-export interface Look {
+export interface StatusSnapshot {
   readonly record: GroupRecord;
   readonly obstacles: readonly Obstacle[];
   readonly status: MigrationStatus;
@@ -43,9 +43,11 @@ const NOT_MIGRATING = 'it does not have group.membership=migrating';
 
 export function migrationStatus(setup: AdminSetup, group: string, waitMs = 0): Promise<MigrationStatus> {
   return inRounds(setup, new Deadline(waitMs), async (access, isOver) => {
-    const look = await lookAt(access, group);
+    const snapshot = await readSnapshot(access, group);
     const isHopeless = ConnectorError.is(access.zookeeper) && !mayPass(access.zookeeper);
-    return look.status.ok || isHopeless || isOver() ? reported(access, look) : awaitedBy(look.status);
+    return snapshot.status.ok || isHopeless || isOver()
+      ? reported(access, snapshot)
+      : awaitedBy(snapshot.status);
   });
 }
 
@@ -53,7 +55,10 @@ export function migrationStatus(setup: AdminSetup, group: string, waitMs = 0): P
  * Returns the status for the caller. It logs a warning if the group has switched back to ZooKeeper and Kafka will
  * eventually expire the offsets that it still uses.
  */
-export function reported({ logger, metadata }: ClusterAccess, { record, status }: Look): MigrationStatus {
+export function reported(
+  { logger, metadata }: ClusterAccess,
+  { record, status }: StatusSnapshot,
+): MigrationStatus {
   const { phase, goal, validStore } = status;
   const group = coordinatedGroupOf(record);
   const isBack = phase === 'zookeeper' && goal === phase && group.members?.length === 0;
@@ -72,26 +77,26 @@ export function awaitedBy({
   return waitingFor ?? `the phase "${goal}", from "${phase}"`;
 }
 
-export async function lookAt(
+export async function readSnapshot(
   access: ClusterAccess,
   group: string,
   { isFinishing = false } = {},
-): Promise<Look> {
+): Promise<StatusSnapshot> {
   await assertOneCluster(access, group);
   const record = await readGroup(access, group);
   assertExists(access, record);
   const state = record.zookeeper?.migration?.state;
   const phase = state?.phase ?? (await unrecordedPhase(access, record, isFinishing));
   const steward = state === undefined ? null : await nodesOf(access, group).steward();
-  return lookOf(access, record, phase, steward);
+  return snapshotOf(access, record, phase, steward);
 }
 
-export function lookOf(
+export function snapshotOf(
   access: ClusterAccess,
   record: GroupRecord,
   phase: MigrationPhase,
   steward: StewardNode,
-): Look {
+): StatusSnapshot {
   const state = record.zookeeper?.migration?.state;
   const goal = state?.goal ?? (phase === 'zookeeper' ? 'zookeeper' : 'coordinator');
   const obstacles = obstaclesOf(access, record, phase);

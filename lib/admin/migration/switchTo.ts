@@ -9,7 +9,7 @@ import { coordinatedGroupOf, hasMoved } from '../groups/migrationState';
 import type { MigrationStatus } from '../types';
 import { nodesOf, withKafkaGroup } from './groupSides';
 import { inRounds, mayPass, showWaiting } from './inRounds';
-import { awaitedBy, homeOf, lookAt, reported, type Look } from './status';
+import { awaitedBy, homeOf, readSnapshot, reported, type StatusSnapshot } from './status';
 
 const POLL_MS = 200;
 const SIDE_NAMES: Readonly<Record<GroupSide, string>> = {
@@ -37,16 +37,16 @@ export async function switchTo(
   return inRounds(setup, new Deadline(Math.max(patienceMs, waitMs ?? 0)), async (access, isOver) => {
     const nodes = nodesOf(access, group);
     while (!isRecorded) {
-      const look = await lookAt(access, group);
-      const state = look.record.zookeeper?.migration?.state;
-      if (look.status.phase === 'finished' && goal === 'zookeeper')
+      const snapshot = await readSnapshot(access, group);
+      const state = snapshot.record.zookeeper?.migration?.state;
+      if (snapshot.status.phase === 'finished' && goal === 'zookeeper')
         throw blocked(
           `${what} is refused: its migration is finished. See "Going back after finish" in docs/reference/migrating.md`,
         );
-      if (needsChecks(look.status, goal)) {
-        const { obstacles, record } = look;
+      if (needsChecks(snapshot.status, goal)) {
+        const { obstacles, record } = snapshot;
         const [error] = record.errors;
-        const reasons = [...obstacles.map(({ text }) => text), ...look.status.errors].join('; ');
+        const reasons = [...obstacles.map(({ text }) => text), ...snapshot.status.errors].join('; ');
         const refusal = blocked(`${what} is refused: ${reasons}`);
         if (obstacles.some((one) => !one.mayPass)) throw refusal;
         if (error !== undefined) throw mayPass(error) || obstacles.length === 0 ? error : refusal;
@@ -57,7 +57,7 @@ export async function switchTo(
         }
       }
       const isSet = state === undefined || (state.goal === goal && state.calledOff === null);
-      isRecorded = isSet || (await nodes.update(state, changeFor(look, goal)));
+      isRecorded = isSet || (await nodes.update(state, changeFor(snapshot, goal)));
     }
 
     if (waitMs !== undefined)
@@ -67,11 +67,11 @@ export async function switchTo(
         goal,
         waiting.atMost(access.serverTimeoutMs),
       );
-    const before = await lookAt(access, group);
+    const before = await readSnapshot(access, group);
     const hasStoodIn = goal === 'zookeeper' && isAbandoned(before) && (await standIn(access, group));
     if (!hasStoodIn && waitMs === undefined) return reported(access, before);
 
-    const after = hasStoodIn ? await lookAt(access, group) : before;
+    const after = hasStoodIn ? await readSnapshot(access, group) : before;
     const { status } = after;
     if (status.goal !== goal)
       throw blocked(`${what} was called off: ${status.calledOff ?? 'another command has changed the goal'}`);
@@ -112,14 +112,14 @@ function needsChecks({ phase, goal: current }: MigrationStatus, goal: GroupSide)
   return current !== goal && hasMoved(phase) === (goal === 'zookeeper');
 }
 
-function changeFor({ record, status }: Look, goal: GroupSide): Partial<RecordedState> {
+function changeFor({ record, status }: StatusSnapshot, goal: GroupSide): Partial<RecordedState> {
   const home = homeOf(record);
   const isStart = status.phase === 'zookeeper' && needsChecks(status, goal);
   return { goal, calledOff: null, ...(isStart && { store: home, home }) };
 }
 
 /** True if the group is switching back to ZooKeeper, but has no migrating member that could carry out the switch. */
-function isAbandoned({ record, status: { phase, goal, members } }: Look): boolean {
+function isAbandoned({ record, status: { phase, goal, members } }: StatusSnapshot): boolean {
   if (goal !== 'zookeeper' || phase === goal || coordinatedGroupOf(record).members === null) return false;
   return !members.some(({ isMigrating }) => isMigrating);
 }
