@@ -5,7 +5,7 @@ import { DELETE_GROUPS, deleteGroupRequest } from '../kafka/protocol/deleteGroup
 import { GROUP_ID_NOT_FOUND, NONE } from '../kafka/protocol/errorCodes';
 import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
 import { groupError } from './groups/Coordinators';
-import type { KafkaGroup } from './groups/kafkaGroups';
+import type { GroupInKafka } from './groups/kafkaGroups';
 import { STORES } from './groups/positions';
 import { assertExists, readStoppedGroup } from './groups/readGroups';
 import { removeGroupNodes, removeTracesOfOffsets } from './groups/removeGroupNodes';
@@ -49,7 +49,7 @@ export async function deleteGroup(access: ClusterAccess, group: string): Promise
 async function deleteInKafka(
   { cluster: { pool } }: ClusterAccess,
   group: string,
-  { coordinator }: KafkaGroup,
+  { coordinator }: GroupInKafka,
 ): Promise<void> {
   if ((await pool.versionsOf(coordinator)).of(DELETE_GROUPS) === null) {
     const text =

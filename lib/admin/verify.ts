@@ -10,7 +10,7 @@ import { THREAD_ROUND_ROBIN } from '../group/zookeeper/assignors';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { unknownTopic } from './cluster/logOffsets';
 import { topicsOfMembers } from './groups/coordinatedMembers';
-import type { KafkaGroup } from './groups/kafkaGroups';
+import type { GroupInKafka } from './groups/kafkaGroups';
 import { hasMoved, isUnderWay, notMigrating, phaseOf } from './groups/migrationState';
 import { byPartition, kindOf } from './groups/positions';
 import { assertExists, membersOf, readGroup, subscribedTopics, type GroupRecord } from './groups/readGroups';
@@ -119,7 +119,7 @@ async function checkOwners(record: GroupRecord, metadata: MetadataCache | null):
  * Checks that each partition of a coordinator group has exactly one owner. The coordinator stores the assignor's actual
  * output, but that may be outdated or wrong.
  */
-function checkAssignments(group: KafkaGroup, metadata: MetadataCache): Owners {
+function checkAssignments(group: GroupInKafka, metadata: MetadataCache): Owners {
   const { state, assignor, members, isConverted = false } = group;
   const away = members.filter(({ isAway }) => isAway).map(({ instanceId }) => instanceId ?? '');
   if (away.length > 0) {

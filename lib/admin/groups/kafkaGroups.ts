@@ -28,7 +28,7 @@ const BACKOFF = { firstMs: 100, maxMs: 800 };
 const NO_MEMBERS: CoordinatedMembers = { state: 'Empty', assignor: '', members: [], isManaged: false };
 
 /** The members and offsets of a group, as its coordinator reports them. */
-export interface KafkaGroup extends CoordinatedMembers {
+export interface GroupInKafka extends CoordinatedMembers {
   readonly coordinator: BrokerEndpoint;
   readonly offsets: readonly StoredOffset[];
   /**
@@ -52,8 +52,8 @@ export async function readKafkaGroups(
   coordinators: Coordinators,
   groups: readonly string[],
   scope: KafkaScope,
-): Promise<ReadonlyMap<string, KafkaGroup | ConnectorError | null>> {
-  const results = new Map<string, KafkaGroup | ConnectorError | null>();
+): Promise<ReadonlyMap<string, GroupInKafka | ConnectorError | null>> {
+  const results = new Map<string, GroupInKafka | ConnectorError | null>();
   const read = async (
     wanted: readonly string[],
     locate: (group: string) => Promise<BrokerEndpoint | null>,
@@ -106,9 +106,9 @@ async function readAt(
   coordinator: BrokerEndpoint,
   groups: readonly string[],
   scope: KafkaScope,
-): Promise<(KafkaGroup | ConnectorError | null)[]> {
+): Promise<(GroupInKafka | ConnectorError | null)[]> {
   const described = await coordinatedMembers(access.cluster.pool, coordinator, groups);
-  const readOne = async (group: string): Promise<KafkaGroup | null> => {
+  const readOne = async (group: string): Promise<GroupInKafka | null> => {
     const members = orThrow(described.get(group) ?? NO_MEMBERS);
     const topics = [...topicsOfMembers(members), ...scope.topicsInZookeeper(group)];
     const readsOthers =
@@ -135,7 +135,7 @@ async function readOffsets(
   broker: BrokerEndpoint,
   group: string,
   topics: readonly string[] | 'all',
-): Promise<Pick<KafkaGroup, 'offsets' | 'mark'>> {
+): Promise<Pick<GroupInKafka, 'offsets' | 'mark'>> {
   const { pool } = access.cluster;
   let stored: readonly StoredPartition[] = [];
   if ((await pool.versionsOf(broker)).of(OFFSET_FETCH) !== 1) {

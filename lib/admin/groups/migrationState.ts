@@ -1,7 +1,7 @@
 import type { MigrationPhase } from '../../common/events';
 import type { CoordinatedGroup } from '../../group/migration/KafkaGroup';
 import type { Store } from '../../group/migration/phases';
-import type { KafkaGroup } from './kafkaGroups';
+import type { GroupInKafka } from './kafkaGroups';
 import type { GroupRecord } from './readGroups';
 
 /* Functions that derive the state of a group's migration from its `GroupRecord`. */
@@ -53,7 +53,7 @@ export function notMigrating({ zookeeper }: GroupRecord): string[] {
 }
 
 /** Returns the coordinator's members, except for migrating members that are also registered in ZooKeeper. */
-export function onlyAtCoordinator(record: GroupRecord): KafkaGroup['members'] {
+export function onlyAtCoordinator(record: GroupRecord): GroupInKafka['members'] {
   const members = record.kafka?.members ?? [];
   const migrating = record.zookeeper?.migration?.members.filter(({ readiness }) => readiness !== null) ?? [];
   // During a rebalance, the coordinator does not report the subscriptions that identify migrating members. If a switch

@@ -10,7 +10,7 @@ import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
 import type { MemberDescription, OffsetsStorage } from '../types';
 import { isConsumerProtocol, topicsOfMembers } from './coordinatedMembers';
 import { Coordinators } from './Coordinators';
-import { readKafkaGroups, type KafkaGroup } from './kafkaGroups';
+import { readKafkaGroups, type GroupInKafka } from './kafkaGroups';
 import { onlyAtCoordinator } from './migrationState';
 import { isNodeName, readZookeeperGroup, type Scope, type ZookeeperGroup } from './zookeeperGroup';
 
@@ -26,7 +26,7 @@ const GROUPS_AT_ONCE = 32;
 export interface GroupRecord {
   readonly group: string;
   readonly zookeeper: ZookeeperGroup | null;
-  readonly kafka: KafkaGroup | null;
+  readonly kafka: GroupInKafka | null;
   /**
    * True if the group exists in ZooKeeper, even if its znodes could not be read. Null if there is no ZooKeeper
    * connection.
