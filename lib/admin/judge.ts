@@ -20,7 +20,7 @@ const DEFAULT_INTERVAL_MS = 60_000;
  * The minimum wait before a commit counts as overdue. A rebalance or a large batch can delay a commit, however short
  * the commit interval is.
  */
-const MIN_PATIENCE_MS = 30_000;
+const MIN_GRACE_MS = 30_000;
 /** A consumer still counts as keeping up if its commit reaches the end offset that the log had this long ago. */
 const SLACK_MS = 10_000;
 /**
@@ -175,13 +175,13 @@ function afterCommit(before: Track, offset: number, end: number, round: Round): 
   const [goal = { atMs, end }] = before.ends;
   if (offset >= goal.end) return { ...track, verdict: 'keeping-up', commits: [] };
   if (atMs - goal.atMs < SLACK_MS) return track;
-  const patienceMs = patienceOf(track.intervalMs);
+  const graceMs = gracePeriodOf(track.intervalMs);
   const isRewound = offset < (before.offset ?? 0);
   const commit = { atMs, offset, minLag: (before.ends.at(-1)?.end ?? end) - offset, maxLag: end - offset };
-  const commits = since(atMs - 2 * patienceMs, [...(isRewound ? [] : before.commits), commit]);
+  const commits = since(atMs - 2 * graceMs, [...(isRewound ? [] : before.commits), commit]);
   // A consumer that was keeping up keeps that verdict for a grace period, so that it can work off a burst.
   const isBrief =
-    before.verdict === 'keeping-up' && !isRewound && atMs - (commits[0] ?? commit).atMs < patienceMs;
+    before.verdict === 'keeping-up' && !isRewound && atMs - (commits[0] ?? commit).atMs < graceMs;
   return { ...track, commits, verdict: isBrief ? 'keeping-up' : directionOf(commits, before.verdict) };
 }
 
@@ -220,12 +220,12 @@ function directionOf(commits: readonly Commit[], before: Verdict | null): Verdic
 function isOverdue({ waitingSinceMs, intervalMs }: Track, lastCommitMs: number, round: Round): boolean {
   const { atMs, givenIntervalMs = DEFAULT_INTERVAL_MS } = round;
   // If the group has recently committed other partitions, it may just not have reached this one yet, so wait longer.
-  const isBusy = atMs - lastCommitMs <= patienceOf(intervalMs);
-  return atMs - (waitingSinceMs ?? atMs) > patienceOf(Math.max(intervalMs, isBusy ? givenIntervalMs : 0));
+  const isBusy = atMs - lastCommitMs <= gracePeriodOf(intervalMs);
+  return atMs - (waitingSinceMs ?? atMs) > gracePeriodOf(Math.max(intervalMs, isBusy ? givenIntervalMs : 0));
 }
 
-function patienceOf(intervalMs: number): number {
-  return Math.max(MIN_PATIENCE_MS, 2 * intervalMs);
+function gracePeriodOf(intervalMs: number): number {
+  return Math.max(MIN_GRACE_MS, 2 * intervalMs);
 }
 
 /** Drops old entries. The result starts with the last entry at or before `startMs`, if there is one. */

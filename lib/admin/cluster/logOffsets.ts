@@ -55,7 +55,7 @@ async function logOffsets(
     const leader = leaderOf(metadata, at);
     if (ConnectorError.is(leader) && !leader.retriable) offsets.set(keyOf(at), leader);
   }
-  await outlastElections(access, distinct, offsets, (pending) =>
+  await retryDuringElections(access, distinct, offsets, (pending) =>
     cluster.lookUpOffsets(pending, {
       time,
       isolationLevel: 'read_uncommitted',
@@ -85,7 +85,7 @@ export async function offsetsAtTime(
   const { cluster, codecs, signal } = access;
   const source = offsetsOf(cluster, { isolationLevel: 'read_uncommitted', codecs, signal });
   const offsets = new Map<string, FoundOffset>();
-  await outlastElections(access, partitions, offsets, (pending) =>
+  await retryDuringElections(access, partitions, offsets, (pending) =>
     Promise.all(
       pending.map(async (at) => offsets.set(keyOf(at), await orError(lookUpOffset(at, timeMs, source)))),
     ),
@@ -97,7 +97,7 @@ export async function offsetsAtTime(
  * Calls `lookUp` for the partitions that have no entry in `results`, and retries those whose error may be due to a
  * leader election. `lookUp` must write to `results`.
  */
-async function outlastElections(
+async function retryDuringElections(
   { signal, serverTimeoutMs }: ClusterAccess,
   partitions: readonly TopicPartition[],
   results: ReadonlyMap<string, unknown>,

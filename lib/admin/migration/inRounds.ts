@@ -37,7 +37,7 @@ export async function inRounds<T extends object>(
       // for.
       onProgress = (): void => undefined;
     } catch (error) {
-      if (setup.signal.aborted || !ConnectorError.is(error) || !mayPass(error) || isOver()) throw error;
+      if (setup.signal.aborted || !ConnectorError.is(error) || !isTransient(error) || isOver()) throw error;
       logger.warn('an attempt has failed; trying again', { error });
     }
     return null;
@@ -54,7 +54,7 @@ export function showWaiting(setup: AdminSetup, what: string): void {
 }
 
 /** True if the error may be transient, so that a retry can succeed. */
-export function mayPass(error: ConnectorError): boolean {
+export function isTransient(error: ConnectorError): boolean {
   const isMistyped = error.code === 'GROUP_NOT_FOUND' || error.code === 'CHROOT_MISSING';
   return isElection(error) || (kindOfFailure(error) !== 'permanent' && !isMistyped);
 }

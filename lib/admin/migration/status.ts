@@ -21,13 +21,13 @@ import {
 } from '../groups/readGroups';
 import type { MigrationMember, MigrationOffset, MigrationStatus } from '../types';
 import { nodesOf, withKafkaGroup } from './groupSides';
-import { inRounds, mayPass } from './inRounds';
+import { inRounds, isTransient } from './inRounds';
 
 /** A reason to refuse the next switch, whether to the coordinator or back to ZooKeeper. */
 interface Obstacle {
   readonly text: string;
   /** True if the obstacle may disappear by itself within seconds. */
-  readonly mayPass: boolean;
+  readonly isTransient: boolean;
 }
 
 /** A migration status, together with the group record and obstacles that it was computed from. */
@@ -44,7 +44,7 @@ const NOT_MIGRATING = 'it does not have group.membership=migrating';
 export function migrationStatus(setup: AdminSetup, group: string, waitMs = 0): Promise<MigrationStatus> {
   return inRounds(setup, new Deadline(waitMs), async (access, isOver) => {
     const snapshot = await readSnapshot(access, group);
-    const isHopeless = ConnectorError.is(access.zookeeper) && !mayPass(access.zookeeper);
+    const isHopeless = ConnectorError.is(access.zookeeper) && !isTransient(access.zookeeper);
     return snapshot.status.ok || isHopeless || isOver()
       ? reported(access, snapshot)
       : awaitedBy(snapshot.status);
@@ -162,8 +162,8 @@ function waitingFor(phase: MigrationPhase, steward: StewardNode): string | null 
 
 function obstaclesOf({ metadata }: ClusterAccess, record: GroupRecord, phase: MigrationPhase): Obstacle[] {
   if (phase === 'finished') return [];
-  const lasting = (text: string): Obstacle => ({ text, mayPass: false });
-  const passing = (text: string): Obstacle => ({ text, mayPass: true });
+  const lasting = (text: string): Obstacle => ({ text, isTransient: false });
+  const passing = (text: string): Obstacle => ({ text, isTransient: true });
   const coordinated = coordinatedGroupOf(record);
   const atCoordinator = obstaclesAtCoordinator(coordinated).map(lasting);
   if (coordinated.members === null)
@@ -178,7 +178,7 @@ function obstaclesOf({ metadata }: ClusterAccess, record: GroupRecord, phase: Mi
   // After an earlier switch, having no members may be temporary: members register again when they return from the
   // coordinator.
   const mayRegister = (record.zookeeper?.migration?.state.nodeVersion ?? 0) > 0;
-  const none = { text: 'the group has no members in ZooKeeper', mayPass: mayRegister };
+  const none = { text: 'the group has no members in ZooKeeper', isTransient: mayRegister };
   return [
     ...(members.length === 0 ? [none] : []),
     ...obstaclesAmong(members, homeOf(record)).map(lasting),

@@ -8,7 +8,7 @@ import type { AdminSetup, ClusterAccess } from '../cluster/ClusterAccess';
 import { coordinatedGroupOf, hasMoved } from '../groups/migrationState';
 import type { MigrationStatus } from '../types';
 import { nodesOf, withKafkaGroup } from './groupSides';
-import { inRounds, mayPass, showWaiting } from './inRounds';
+import { inRounds, isTransient, showWaiting } from './inRounds';
 import { awaitedBy, homeOf, readSnapshot, reported, type StatusSnapshot } from './status';
 
 const POLL_MS = 200;
@@ -29,12 +29,12 @@ export async function switchTo(
 ): Promise<MigrationStatus> {
   const waiting = new Deadline(waitMs ?? 0);
   // Wait for less than the call's timeout, to leave time for a final attempt.
-  const patienceMs = setup.timeoutMs - setup.serverTimeoutMs;
+  const retryLimitMs = setup.timeoutMs - setup.serverTimeoutMs;
   const what = `the switch of group ${excerpt(group)} ${SIDE_NAMES[goal]}`;
   let obstructed: Deadline | undefined;
   let isRecorded = false;
 
-  return inRounds(setup, new Deadline(Math.max(patienceMs, waitMs ?? 0)), async (access, isOver) => {
+  return inRounds(setup, new Deadline(Math.max(retryLimitMs, waitMs ?? 0)), async (access, isOver) => {
     const nodes = nodesOf(access, group);
     while (!isRecorded) {
       const snapshot = await readSnapshot(access, group);
@@ -48,10 +48,10 @@ export async function switchTo(
         const [error] = record.errors;
         const reasons = [...obstacles.map(({ text }) => text), ...snapshot.status.errors].join('; ');
         const refusal = blocked(`${what} is refused: ${reasons}`);
-        if (obstacles.some((one) => !one.mayPass)) throw refusal;
-        if (error !== undefined) throw mayPass(error) || obstacles.length === 0 ? error : refusal;
+        if (obstacles.some((one) => !one.isTransient)) throw refusal;
+        if (error !== undefined) throw isTransient(error) || obstacles.length === 0 ? error : refusal;
         if (obstacles.length > 0) {
-          obstructed ??= new Deadline(patienceMs);
+          obstructed ??= new Deadline(retryLimitMs);
           if (isOver() || obstructed.isOver) throw refusal;
           return `this to pass: ${reasons}`;
         }

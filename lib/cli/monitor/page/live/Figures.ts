@@ -2,7 +2,7 @@ import type { Events, GroupRow, Status } from '../../views';
 import type { Ending, FeedEvent } from './Feed';
 
 /** The data is shown as late once it is older than two poll intervals plus this margin. */
-const PATIENCE_MS = 15_000;
+const LATE_MARGIN_MS = 15_000;
 /** How many visited groups are cached, to be shown while the server is unreachable. */
 const KEPT_GROUPS = 10;
 
@@ -85,6 +85,6 @@ export class Figures {
     if (this.status === null) return 'connecting';
     if (this.status.failure !== null) return 'unreachable';
     if (this.status.readAtMs === null) return 'reading';
-    return (this.ageMs ?? 0) > 2 * this.status.intervalMs + PATIENCE_MS ? 'late' : 'live';
+    return (this.ageMs ?? 0) > 2 * this.status.intervalMs + LATE_MARGIN_MS ? 'late' : 'live';
   }
 }
