@@ -23,7 +23,7 @@ const SILENT_SERVERS = 3;
  * Settings that only group members need. They are ignored, so that any consumer's properties file is accepted, even one
  * with an assignor that a connector would reject.
  */
-const ONLY_FOR_MEMBERS = Object.entries<Setting>({
+const IGNORED_SETTINGS = Object.entries<Setting>({
   ...GROUP_SETTINGS,
   ...OFFSET_SETTINGS,
   ...REBALANCE_SETTINGS,
@@ -46,7 +46,7 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
   const client = setUpClient(
     {
       ...given,
-      ...Object.fromEntries(ONLY_FOR_MEMBERS.map((name) => [name, undefined])),
+      ...Object.fromEntries(IGNORED_SETTINGS.map((name) => [name, undefined])),
       'group.id': 'zkconsumer',
       'group.membership': usesZookeeper ? 'zookeeper' : 'coordinator',
       ...(usesZookeeper && { 'zookeeper.connection.timeout.ms': serverTimeoutMs }),

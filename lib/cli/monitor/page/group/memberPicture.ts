@@ -37,14 +37,14 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
     const name = instanceId ?? clientId;
     // Show the instance id or client id only if the member id does not already start with it.
     const origin = [name === null || consumerId.startsWith(name) ? null : name, host?.replace(/^\//, '')];
-    const isBehind = protocol === 'classic' && view.summary.protocol === 'consumer';
+    const isStillClassic = protocol === 'classic' && view.summary.protocol === 'consumer';
     const href = urlOf(withSearch(route, consumerId), 'partitions');
     return h(
       'li.member',
       { key: consumerId },
       h('h3', {}, h('a', { href }, memberName(consumerId, view.summary.group))),
       host === null ? null : h('p.detail', {}, origin.filter(Boolean).join(' at ')),
-      isBehind ? badge('classic', 'plain', 'This member does not use group.protocol=consumer.') : null,
+      isStillClassic ? badge('classic', 'plain', 'This member does not use group.protocol=consumer.') : null,
       isAway
         ? badge('away', 'warning', 'It has shut down. Its partitions wait for it until its session ends.')
         : null,
