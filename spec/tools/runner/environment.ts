@@ -14,7 +14,8 @@ const HANG_MARGIN_MS = 2 * CLOSE_LIMIT_MS;
 
 /**
  * Fails a spec file that leaves a socket, server, timer or child process open: the same would keep an application
- * alive. Ends a file that hangs. Also sets the variables in the project's `testEnvironmentOptions.env`.
+ * alive. Fails a file in which a partition makes an illegal state transition, and ends a file that hangs. Also
+ * sets the variables in the project's `testEnvironmentOptions.env`.
  */
 export default class SpecEnvironment extends TestEnvironment {
   readonly #openBefore: readonly string[];
@@ -22,6 +23,11 @@ export default class SpecEnvironment extends TestEnvironment {
   /** The longest time limit in this file, since tests can run concurrently. */
   #limitMs = 0;
   #hasFailed = false;
+  readonly #illegalTransitions: Error[] = [];
+  readonly #onWarning = (warning: Error): void => {
+    if ('code' in warning && warning.code === 'ZKCONSUMER_ILLEGAL_TRANSITION')
+      this.#illegalTransitions.push(warning);
+  };
 
   constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
     // Specs get a copy of this environment, and their child processes the original.
@@ -31,9 +37,11 @@ export default class SpecEnvironment extends TestEnvironment {
     for (const stream of [process.stdout, process.stderr]) stream.uncork();
     this.#openBefore = process.getActiveResourcesInfo();
     this.#file = context.testPath;
+    process.on('warning', this.#onWarning);
   }
 
   override async teardown(): Promise<void> {
+    process.off('warning', this.#onWarning);
     await super.teardown();
     stopWatching();
   }
@@ -43,7 +51,11 @@ export default class SpecEnvironment extends TestEnvironment {
     const test = state.currentlyRunningTest;
     watch(test ? `${this.#file}, in "${test.name}"` : this.#file, this.#limitMs + HANG_MARGIN_MS);
     if (event.name === 'test_done' && event.test.errors.length > 0) this.#hasFailed = true;
-    if (event.name !== 'run_finish' || this.#hasFailed) return;
+    if (event.name !== 'run_finish') return;
+    // Node emits warnings asynchronously.
+    await nextTurn();
+    state.unhandledErrors.push(...this.#illegalTransitions);
+    if (this.#hasFailed) return;
     const deadline = performance.now() + CLOSE_LIMIT_MS;
     let open = this.#opened();
     while (open.length > 0 && performance.now() < deadline) {
