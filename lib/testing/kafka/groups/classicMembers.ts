@@ -1,4 +1,4 @@
-/**
+/*
  * This file handles requests of the classic protocol for groups that use the consumer protocol (KIP-848). Such a group
  * has no leader, and its members do not wait for each other. The generation that a classic member sees is its member
  * epoch, and each JoinGroup moves the member one step closer to its target assignment.

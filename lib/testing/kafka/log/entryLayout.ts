@@ -19,7 +19,7 @@ export interface LoggedMessage {
 /** The version of Kafka's message format, also known as the magic byte. */
 export type MessageFormat = 0 | 1 | 2;
 
-/**
+/*
  * A message set is a sequence of entries. In formats 0 and 1, an entry is a message. In format 2, it is a record batch.
  * Each entry starts with an offset (int64) and a size (int32), and the magic byte is at the same position in all
  * formats.

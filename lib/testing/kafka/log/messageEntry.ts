@@ -15,7 +15,7 @@ import {
   writeInt64,
 } from './entryLayout';
 
-/**
+/*
  * Layout of a message in format 0 or 1, after its offset and size: CRC-32 of the remaining bytes (int32), magic (int8),
  * attributes (int8), timestamp (int64, only in format 1), key, value.
  */

@@ -9,7 +9,7 @@ import {
   writeInt64,
 } from './entryLayout';
 
-/**
+/*
  * Layout of a record batch (format 2), after its base offset and size: leader epoch (int32), magic (int8), CRC-32C of
  * the remaining bytes (int32), attributes (int16), last offset delta (int32), base timestamp (int64), max timestamp
  * (int64), producer id (int64), producer epoch (int16), base sequence (int32), record count (int32), and the records,

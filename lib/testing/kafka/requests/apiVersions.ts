@@ -1,4 +1,4 @@
-/**
+/*
  * Handles ApiVersions, versions 0 to 4. Kafka 0.8 and 0.9 do not have this API. Not implemented: quotas and feature
  * flags (3.9 has no features, and those of Kafka 4 are not imitated).
  */

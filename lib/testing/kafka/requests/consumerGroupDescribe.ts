@@ -1,4 +1,4 @@
-/**
+/*
  * Handles ConsumerGroupDescribe (KIP-848), versions 0 and 1. Only Kafka 4 has this API. Not implemented: the racks of
  * classic members, authorization (clients may do everything) and quotas.
  */

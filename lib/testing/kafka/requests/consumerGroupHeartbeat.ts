@@ -1,4 +1,4 @@
-/**
+/*
  * Handles ConsumerGroupHeartbeat (KIP-848), versions 0 and 1. Only Kafka 4 has this API. Not implemented: regular
  * expression subscriptions (they are rejected), authorization and quotas.
  */

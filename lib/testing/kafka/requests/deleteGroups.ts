@@ -1,4 +1,4 @@
-/** Handles DeleteGroups, versions 0 to 2. The API exists since Kafka 1.1. Not implemented: authorization and quotas. */
+/* Handles DeleteGroups, versions 0 to 2. The API exists since Kafka 1.1. Not implemented: authorization and quotas. */
 import { DELETE_GROUPS } from '../../../kafka/protocol/deleteGroups';
 import type { Api } from '../protocol/Api';
 import { requestHandler } from './RequestHandler';

@@ -1,4 +1,4 @@
-/**
+/*
  * Handles DescribeConfigs, versions 1 to 4. Embedded brokers support it only for Kafka 4 and only for groups, and every
  * group reports the broker defaults. Not implemented: other resource types (they are rejected), share group settings,
  * config documentation, authorization and quotas.

@@ -1,4 +1,4 @@
-/**
+/*
  * Handles DescribeGroups, versions 0 to 6. Kafka 0.8 does not have this API. Not implemented: authorization (clients
  * may do everything) and quotas.
  */

@@ -1,4 +1,4 @@
-/** Handles Fetch, versions 0 to 17. Not implemented: transactions (no batch is ever aborted), snapshots and quotas. */
+/* Handles Fetch, versions 0 to 17. Not implemented: transactions (no batch is ever aborted), snapshots and quotas. */
 import { FETCH } from '../../../kafka/protocol/fetch';
 import {
   type FetchSession,
@@ -43,7 +43,7 @@ interface Round {
 
 const FIRST_WITH_ORDER = 3;
 const FIRST_BY_TOPIC_ID = 13;
-/**
+/*
  * The session epochs that mark a full Fetch request, which lists all its partitions. Epoch 0 opens a new fetch session,
  * and -1 fetches without a session.
  */

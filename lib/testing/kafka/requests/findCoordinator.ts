@@ -1,4 +1,4 @@
-/**
+/*
  * Handles FindCoordinator, versions 0 to 6. Not implemented: transaction and share group coordinators (they are always
  * reported as unavailable) and quotas.
  */
@@ -16,7 +16,7 @@ export const findCoordinator = {
   newest: { '0.8': 0, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 6, '4': 6 },
 } satisfies Api<unknown, never>;
 
-/** Values of the request's key type field. The value 1, not listed here, means a transactional id. */
+/* Values of the request's key type field. The value 1, not listed here, means a transactional id. */
 const GROUP = 0;
 const SHARE = 2;
 const FIRST_WITH_SHARE = 6;

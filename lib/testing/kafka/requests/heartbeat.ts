@@ -1,4 +1,4 @@
-/** Handles Heartbeat, versions 0 to 4. Embedded Kafka 0.8 brokers do not support this API. Not implemented: quotas. */
+/* Handles Heartbeat, versions 0 to 4. Embedded Kafka 0.8 brokers do not support this API. Not implemented: quotas. */
 import { HEARTBEAT } from '../../../kafka/protocol/groupRequests';
 import { heartbeatAsClassic } from '../groups/classicMembers';
 import type { Group } from '../groups/classic/Group';

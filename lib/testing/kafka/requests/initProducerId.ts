@@ -1,4 +1,4 @@
-/**
+/*
  * Handles InitProducerId, versions 0 to 5, for Kafka 1.1 and later. Not implemented: transactions (a transactional id
  * is rejected) and quotas.
  */

@@ -1,4 +1,4 @@
-/**
+/*
  * Handles JoinGroup, versions 0 to 9. Kafka 0.8 does not have this API. Not implemented: group.max.size, the request's
  * `reason` field and quotas.
  */

@@ -1,4 +1,4 @@
-/**
+/*
  * Handles LeaveGroup, versions 0 to 5. Kafka 0.8 does not have this API. Not implemented: the request's `reason` fields
  * and quotas.
  */

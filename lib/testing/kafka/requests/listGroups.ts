@@ -1,4 +1,4 @@
-/** Handles ListGroups, versions 0 to 5. Kafka 0.8 does not have this API. Not implemented: share groups and quotas. */
+/* Handles ListGroups, versions 0 to 5. Kafka 0.8 does not have this API. Not implemented: share groups and quotas. */
 import { LIST_GROUPS } from '../../../kafka/protocol/listGroups';
 import type { Api } from '../protocol/Api';
 import { NONE } from '../protocol/errorCodes';

@@ -1,4 +1,4 @@
-/**
+/*
  * Handles ListOffsets, versions 0 to 10. Not implemented: transactions, tiered storage and quotas. Version 0 returns
  * segment boundaries, and treats each log as a single segment.
  */
@@ -28,7 +28,7 @@ type WantedPartition = Request['topics'][number]['partitions'][number];
 type Response = ResponseOf<typeof listOffsets>;
 type PartitionResponse = NonNullable<NonNullable<Response['topics']>[number]['partitions']>[number];
 
-/** Special values of the request's timestamp field. */
+/* Special values of the request's timestamp field. */
 const LATEST = -1;
 const EARLIEST = -2;
 const MAX_TIMESTAMP = -3;

@@ -1,4 +1,4 @@
-/** Handles Metadata, versions 0 to 13. Not implemented: authorization (clients may do everything) and quotas. */
+/* Handles Metadata, versions 0 to 13. Not implemented: authorization (clients may do everything) and quotas. */
 import { NO_UUID } from '../../../kafka/protocol/encoding/types';
 import { METADATA } from '../../../kafka/protocol/metadata';
 import type { PartitionState, TopicState } from '../cluster/KafkaState';
@@ -33,7 +33,7 @@ const NO_LEADER = -1;
 const FIRST_WITH_TOPIC_ID = 10;
 /** The first version in which clients may actually look up topics by id. */
 const FIRST_BY_TOPIC_ID = 12;
-/**
+/*
  * The authorized operations on a topic and on the cluster, as bit masks. There is no authorizer, so all operations are
  * allowed.
  */

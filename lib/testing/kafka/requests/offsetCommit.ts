@@ -1,4 +1,4 @@
-/**
+/*
  * Handles OffsetCommit, versions 0 to 9. Version 0 stores offsets in ZooKeeper, and later versions store them with the
  * group's coordinator. Not implemented: transactions and quotas.
  */

@@ -1,4 +1,4 @@
-/**
+/*
  * Handles OffsetDelete, version 0. The API exists since Kafka 2.4. While a classic group is rebalancing, it counts as
  * subscribed to all topics, so no offsets can be deleted. Not implemented: authorization and quotas.
  */

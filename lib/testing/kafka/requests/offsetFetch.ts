@@ -1,4 +1,4 @@
-/**
+/*
  * Handles OffsetFetch, versions 0 to 9. Version 0 reads offsets from ZooKeeper, and later versions read them from the
  * group's coordinator. Not implemented: transactions (`requireStable` has no effect) and quotas.
  */

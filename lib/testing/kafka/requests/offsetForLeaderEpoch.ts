@@ -1,4 +1,4 @@
-/** Handles OffsetForLeaderEpoch, versions 0 to 4. Not implemented: quotas. */
+/* Handles OffsetForLeaderEpoch, versions 0 to 4. Not implemented: quotas. */
 import { OFFSET_FOR_LEADER_EPOCH } from '../../../kafka/protocol/offsetForLeaderEpoch';
 import type { Api } from '../protocol/Api';
 import { NONE } from '../protocol/errorCodes';

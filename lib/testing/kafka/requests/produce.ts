@@ -1,4 +1,4 @@
-/**
+/*
  * Handles Produce, versions 0 to 12. All replicas share one log, so acks=all never waits for followers and only checks
  * min.insync.replicas. Not implemented: transactions (transactional batches are rejected), quotas and per-record
  * errors.

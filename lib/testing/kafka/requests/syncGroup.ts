@@ -1,4 +1,4 @@
-/** Handles SyncGroup, versions 0 to 5. Kafka 0.8 does not have this API. Not implemented: quotas. */
+/* Handles SyncGroup, versions 0 to 5. Kafka 0.8 does not have this API. Not implemented: quotas. */
 import { SYNC_GROUP } from '../../../kafka/protocol/groupRequests';
 import { syncAsClassic } from '../groups/classicMembers';
 import type { Group } from '../groups/classic/Group';

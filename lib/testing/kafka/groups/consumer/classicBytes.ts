@@ -1,4 +1,4 @@
-/**
+/*
  * Encodes and decodes subscriptions and assignments in the classic consumer protocol's format. A KIP-848 group needs
  * this for its classic members.
  */

@@ -1,4 +1,4 @@
-/**
+/*
  * Converts a running group between the classic protocol and the consumer protocol (KIP-848). A group is upgraded when
  * its first KIP-848 member joins, and downgraded when its last KIP-848 member leaves.
  */
