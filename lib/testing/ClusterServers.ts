@@ -114,7 +114,7 @@ export class ClusterServers {
   }
 
   async stopBroker(id: number): Promise<void> {
-    new ArgumentProblems('stopBroker').wholeNumber('id', id, 1).refuse();
+    new ArgumentProblems('stopBroker').wholeNumber('id', id, 1).throwIfAny();
     this.mustHaveBroker(id);
     await this.#during(this.kafka.stopBroker(id));
   }
@@ -134,7 +134,7 @@ export class ClusterServers {
   }
 
   isolateBroker(id: number): void {
-    new ArgumentProblems('isolateBroker').wholeNumber('id', id, 1).refuse();
+    new ArgumentProblems('isolateBroker').wholeNumber('id', id, 1).throwIfAny();
     this.mustHaveBroker(id);
     this.kafka.isolateBroker(id);
   }
@@ -146,18 +146,18 @@ export class ClusterServers {
   }
 
   restoreBroker(id: number): void {
-    new ArgumentProblems('restoreBroker').wholeNumber('id', id, 1).refuse();
+    new ArgumentProblems('restoreBroker').wholeNumber('id', id, 1).throwIfAny();
     this.mustHaveBroker(id);
     this.kafka.restoreBroker(id);
   }
 
   async stopZookeeper(server: number): Promise<void> {
-    new ArgumentProblems('stopZookeeper').wholeNumber('server', server, 1).refuse();
+    new ArgumentProblems('stopZookeeper').wholeNumber('server', server, 1).throwIfAny();
     await this.#during(this.zookeeper.stopServer(server));
   }
 
   async startZookeeper(server: number): Promise<void> {
-    new ArgumentProblems('startZookeeper').wholeNumber('server', server, 1).refuse();
+    new ArgumentProblems('startZookeeper').wholeNumber('server', server, 1).throwIfAny();
     await this.#during(this.zookeeper.startServer(server));
   }
 

@@ -40,7 +40,7 @@ export class ClusterTopics {
 
   addPartitions(name: string, total: number): void {
     const problems = new ArgumentProblems('addPartitions').text('name', name);
-    problems.wholeNumber('total', total, 1, MAX_PARTITIONS).refuse();
+    problems.wholeNumber('total', total, 1, MAX_PARTITIONS).throwIfAny();
     const existing = this.#topic(name).partitions;
     if (total <= existing.length) {
       throw new RangeError(`Topic ${name} already has ${existing.length} partitions, so ${total} adds none`);
@@ -51,12 +51,12 @@ export class ClusterTopics {
   }
 
   delete(name: string): void {
-    new ArgumentProblems('deleteTopic').text('name', name).refuse();
+    new ArgumentProblems('deleteTopic').text('name', name).throwIfAny();
     this.#servers.kafka.deleteTopic(this.#topic(name).name);
   }
 
   describe(name: string): readonly EmbeddedPartition[] {
-    new ArgumentProblems('describeTopic').text('name', name).refuse();
+    new ArgumentProblems('describeTopic').text('name', name).throwIfAny();
     return this.#topic(name).partitions.map(({ partition, leader, replicas, isr, log }) => ({
       partition,
       leader,
@@ -69,7 +69,7 @@ export class ClusterTopics {
 
   moveLeader(topic: string, partition: number, brokerId: number): void {
     const problems = new ArgumentProblems('moveLeader').text('topic', topic);
-    problems.wholeNumber('partition', partition, 0).wholeNumber('brokerId', brokerId, 1).refuse();
+    problems.wholeNumber('partition', partition, 0).wholeNumber('brokerId', brokerId, 1).throwIfAny();
     partitionOf(this.#topic(topic), partition);
     this.#servers.mustHaveBroker(brokerId);
     this.#servers.kafka.moveLeader(topic, partition, brokerId);
@@ -78,7 +78,7 @@ export class ClusterTopics {
   electUncleanLeader(topic: string, partition: number, brokerId: number, endOffset: number): void {
     const problems = new ArgumentProblems('electUncleanLeader').text('topic', topic);
     problems.wholeNumber('partition', partition, 0).wholeNumber('brokerId', brokerId, 1);
-    problems.wholeNumber('endOffset', endOffset, 0).refuse();
+    problems.wholeNumber('endOffset', endOffset, 0).throwIfAny();
     const { log } = partitionOf(this.#topic(topic), partition);
     this.#servers.mustHaveBroker(brokerId);
     if (!log.canEndAt(endOffset)) {
@@ -102,7 +102,7 @@ export class ClusterTopics {
 
   deleteRecords(topic: string, partition: number, beforeOffset: number): void {
     const problems = new ArgumentProblems('deleteRecords').text('topic', topic);
-    problems.wholeNumber('partition', partition, 0).wholeNumber('beforeOffset', beforeOffset, 0).refuse();
+    problems.wholeNumber('partition', partition, 0).wholeNumber('beforeOffset', beforeOffset, 0).throwIfAny();
     const { log } = partitionOf(this.#topic(topic), partition);
     if (beforeOffset > log.endOffset) {
       throw new RangeError(

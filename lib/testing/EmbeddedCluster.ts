@@ -299,7 +299,7 @@ export class EmbeddedCluster implements AsyncDisposable {
    * @throws TypeError for an invalid name
    */
   describeGroup(group: string): DescribedGroup {
-    new ArgumentProblems('describeGroup').text('group', group).refuse();
+    new ArgumentProblems('describeGroup').text('group', group).throwIfAny();
     return this.#servers.kafka.groups.describeGroup(group);
   }
 
@@ -308,7 +308,7 @@ export class EmbeddedCluster implements AsyncDisposable {
    * @throws TypeError for an invalid name
    */
   committedOffsets(group: string): ReadonlyMap<string, ReadonlyMap<number, StoredOffset>> {
-    new ArgumentProblems('committedOffsets').text('group', group).refuse();
+    new ArgumentProblems('committedOffsets').text('group', group).throwIfAny();
     return this.#servers.kafka.groups.committedOffsets(group);
   }
 

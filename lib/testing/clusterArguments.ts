@@ -54,7 +54,7 @@ export function validateOptions(given: unknown): void {
     }
     checkTimes(problems, zookeeperProperties);
   }
-  problems.refuse();
+  problems.throwIfAny();
 }
 
 function checkTopics(problems: ArgumentProblems, given: unknown, kafka: Generation, brokers: number): void {
@@ -162,7 +162,7 @@ export function validateStart(id: unknown, changes: unknown, kafka: Generation):
     problems.fields('changes', changes, ['port', 'properties'], 'an object such as { port: 9092 }') ?? {};
   if (port !== undefined) problems.wholeNumber('port', port, 1, MAX_PORT);
   if (properties !== undefined) checkBrokerProperties(problems, 'properties', properties, kafka);
-  problems.refuse();
+  problems.throwIfAny();
 }
 
 /** Options of `clearMetadata`. */
@@ -179,7 +179,7 @@ export function validateClearing(id: unknown, options: unknown): void {
   const problems = new ArgumentProblems('clearMetadata').wholeNumber('id', id, 1);
   const { keepBrokers = false } =
     problems.fields('options', options, ['keepBrokers'], 'an object such as { keepBrokers: true }') ?? {};
-  problems.check(typeof keepBrokers === 'boolean', 'keepBrokers', 'true or false', keepBrokers).refuse();
+  problems.check(typeof keepBrokers === 'boolean', 'keepBrokers', 'true or false', keepBrokers).throwIfAny();
 }
 
 /**
@@ -189,7 +189,7 @@ export function validateClearing(id: unknown, options: unknown): void {
 export function sessionOf(call: string, id: string, sessions: readonly EmbeddedSession[]): string {
   const isId = typeof id === 'string' && /^0x[0-9a-f]{1,16}$/i.test(id);
   const expected = 'a session id as in sessions(), such as "0x15c0ffee"';
-  new ArgumentProblems(call).check(isId, 'id', expected, id).refuse();
+  new ArgumentProblems(call).check(isId, 'id', expected, id).throwIfAny();
   const known = sessions.map((session) => session.id);
   if (known.some((one) => BigInt(one) === BigInt(id))) return id;
   throw new RangeError(`Unknown session ${id}. Sessions: ${known.join(', ') || 'none'}`);
@@ -202,5 +202,5 @@ export function sessionOf(call: string, id: string, sessions: readonly EmbeddedS
 export function validatePath(call: string, path: unknown): void {
   const isPath = typeof path === 'string' && /^(\/|(\/[^/]+)+)$/.test(path);
   const expected = 'a full path without a slash at the end, such as "/consumers"';
-  new ArgumentProblems(call).check(isPath, 'path', expected, path).refuse();
+  new ArgumentProblems(call).check(isPath, 'path', expected, path).throwIfAny();
 }

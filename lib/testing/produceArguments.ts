@@ -68,7 +68,7 @@ export function checkedMessages(
     const known = CODEC_NAMES.filter((name) => name !== 'zstd' || isSince(kafka, '3.9'));
     problems.oneOf(`compression with Kafka ${kafka}`, fields.compression, known);
   }
-  problems.refuse();
+  problems.throwIfAny();
   return list.map((message) => (typeof message === 'string' ? { value: message } : message));
 }
 

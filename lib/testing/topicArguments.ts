@@ -26,7 +26,7 @@ export function validateTopic(name: unknown, options: unknown, context: TopicCon
   const problems = new ArgumentProblems('createTopic').text('name', name);
   if (typeof name === 'string') checkTopicName(problems, name, context.kafka);
   checkTopicOptions(problems, options, context);
-  problems.refuse();
+  problems.throwIfAny();
 }
 
 export function checkTopicName(problems: ArgumentProblems, name: string, kafka: Generation): boolean {

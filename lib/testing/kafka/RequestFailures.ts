@@ -97,7 +97,7 @@ function validateFailure(failure: unknown, generation: Generation): void {
     if (topic !== undefined) problems.text('topic', topic);
     if (times !== undefined) problems.wholeNumber('times', times, 1);
   }
-  problems.refuse();
+  problems.throwIfAny();
 }
 
 /**

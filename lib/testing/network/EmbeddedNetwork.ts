@@ -60,7 +60,7 @@ export class EmbeddedNetwork {
    * @throws TypeError for an invalid filter
    */
   connections(filter: ConnectionFilter = {}): readonly EmbeddedConnection[] {
-    this.#arguments('connections').filter(filter).refuse();
+    this.#arguments('connections').filter(filter).throwIfAny();
     return [...this.#open].filter((connection) => matches(filter, connection));
   }
 
@@ -69,7 +69,7 @@ export class EmbeddedNetwork {
    * @throws TypeError for an invalid filter, Error if the cluster has been stopped
    */
   drop(filter: ConnectionFilter = {}): void {
-    this.#arguments('drop').filter(filter).refuse();
+    this.#arguments('drop').filter(filter).throwIfAny();
     this.#assertRunning();
     for (const connection of this.connections(filter)) connection.drop();
   }
@@ -80,7 +80,7 @@ export class EmbeddedNetwork {
    * @throws TypeError for invalid arguments, Error if the cluster has been stopped
    */
   delay(range: DelayRange, filter: ConnectionFilter = {}, direction: Direction = 'both'): NetworkFault {
-    this.#arguments('delay').range(range).filter(filter).direction(direction).refuse();
+    this.#arguments('delay').range(range).filter(filter).direction(direction).throwIfAny();
     const { minMs, maxMs } = typeof range === 'number' ? { minMs: range, maxMs: range } : range;
     return this.#place({ kind: 'delay', direction, minMs, maxMs }, filter);
   }
@@ -91,7 +91,7 @@ export class EmbeddedNetwork {
    * @throws TypeError for invalid arguments, Error if the cluster has been stopped
    */
   blackHole(filter: ConnectionFilter = {}, direction: Direction = 'both'): NetworkFault {
-    this.#arguments('blackHole').filter(filter).direction(direction).refuse();
+    this.#arguments('blackHole').filter(filter).direction(direction).throwIfAny();
     return this.#place({ kind: 'black-hole', direction }, filter);
   }
 
@@ -101,7 +101,7 @@ export class EmbeddedNetwork {
    * @throws TypeError for an invalid filter, Error if the cluster has been stopped
    */
   refuse(filter: Omit<ConnectionFilter, 'client'> = {}): NetworkFault {
-    this.#arguments('refuse').filterOfServers(filter).refuse();
+    this.#arguments('refuse').filterOfServers(filter).throwIfAny();
     return this.#place({ kind: 'refuse' }, filter);
   }
 
@@ -113,7 +113,7 @@ export class EmbeddedNetwork {
    * @throws TypeError for invalid arguments, Error if the cluster has been stopped
    */
   cutNextAnswer(afterBytes: number, filter: ConnectionFilter = {}, times = 1): CountedFault {
-    this.#arguments('cutNextAnswer').cut(afterBytes, times).filter(filter).refuse();
+    this.#arguments('cutNextAnswer').cut(afterBytes, times).filter(filter).throwIfAny();
     const rule = { kind: 'cut' as const, afterBytes, timesLeft: times };
     return {
       ...this.#place(rule, filter),

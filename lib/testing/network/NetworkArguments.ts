@@ -58,8 +58,8 @@ export class NetworkArguments {
   }
 
   /** Throws a TypeError that lists all collected errors, if there are any. */
-  refuse(): void {
-    this.#problems.refuse();
+  throwIfAny(): void {
+    this.#problems.throwIfAny();
   }
 
   #delay(name: string, ms: unknown): this {

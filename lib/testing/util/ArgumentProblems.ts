@@ -85,7 +85,7 @@ export class ArgumentProblems {
   }
 
   /** Throws a TypeError that lists all collected errors, if there are any. */
-  refuse(): void {
+  throwIfAny(): void {
     if (this.#count > 0) throw this.asError();
   }
 

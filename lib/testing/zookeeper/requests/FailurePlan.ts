@@ -102,7 +102,7 @@ function validateFailure(failure: unknown): void {
     checkCode(problems, code);
     if (times !== undefined) problems.wholeNumber('times', times, 1);
   }
-  problems.refuse();
+  problems.throwIfAny();
 }
 
 function checkPath(problems: ArgumentProblems, path: unknown): void {
