@@ -176,12 +176,12 @@ export class ZookeeperEnsemble {
    */
   #elect(): void {
     const running = this.#running();
-    const { isLost, isWon } = this.#quorum.elect(running.map(({ number }) => number));
-    if (isLost) {
+    const { hasLostLeader, hasNewLeader } = this.#quorum.elect(running.map(({ number }) => number));
+    if (hasLostLeader) {
       this.#database.sessions.pause();
       for (const server of running) server.closeConnections();
     }
-    if (!isWon) return;
+    if (!hasNewLeader) return;
     if (this.#quorum.size > 1) this.#database.beginEpoch();
     this.#database.sessions.resume();
   }

@@ -1,7 +1,7 @@
 /** The result of a leader election: whether the previous leader was lost, and whether a new leader was elected. */
 export interface Election {
-  readonly isLost: boolean;
-  readonly isWon: boolean;
+  readonly hasLostLeader: boolean;
+  readonly hasNewLeader: boolean;
 }
 
 /** Tracks whether a majority of the ZooKeeper servers is running, and which server is the leader. */
@@ -36,6 +36,6 @@ export class Quorum {
     // All servers have the same data, so ZooKeeper's tie-breaker applies: the highest server number wins.
     if (!isKept) this.#leader = hasMajority ? Math.max(...running) : null;
     this.#followers = this.#leader === null ? 0 : running.length - 1;
-    return { isLost: before !== null && !isKept, isWon: this.#leader !== null && !isKept };
+    return { hasLostLeader: before !== null && !isKept, hasNewLeader: this.#leader !== null && !isKept };
   }
 }
