@@ -36,7 +36,7 @@ type Response = ResponseOf<typeof fetch>;
 type PartitionResponses = ReadonlyMap<WantedPartition, PartitionResponse>;
 
 /** The plan for one Fetch request: the partitions to read, and a function that builds the response from the results. */
-interface Round {
+interface FetchPlan {
   readonly wanted: readonly WantedPartition[];
   finish(responses: PartitionResponses): Response;
 }
@@ -58,8 +58,8 @@ const SESSION_ERRORS = [
 
 export const fetchHandler = requestHandler(fetch, {
   async respond(body, context) {
-    const round = beginRound(body, context);
-    const { wanted } = round;
+    const plan = planFetch(body, context);
+    const { wanted } = plan;
     // While the request waits for data, only measure the available bytes. Reading them would copy all the data after
     // every append.
     const isEnough = (): boolean => hasEnough(wanted, body, context);
@@ -67,7 +67,7 @@ export const fetchHandler = requestHandler(fetch, {
       const partitions = wanted.flatMap((one) => partitionOf(one, context) ?? []);
       await waitForData(partitions, body.maxWaitMs, context.signal, isEnough);
     }
-    return round.finish(readPartitions(wanted, body, context));
+    return plan.finish(readPartitions(wanted, body, context));
   },
 
   fail({ topics }, errorCode) {
@@ -87,8 +87,8 @@ export const fetchHandler = requestHandler(fetch, {
    */
   failOnBroker(body, errorCode, context) {
     if (SESSION_ERRORS.includes(errorCode)) return { errorCode };
-    const round = beginRound(body, context);
-    return round.finish(new Map(round.wanted.map((one) => [one, failedPartition(one.partition, errorCode)])));
+    const plan = planFetch(body, context);
+    return plan.finish(new Map(plan.wanted.map((one) => [one, failedPartition(one.partition, errorCode)])));
   },
 
   topicsOf(body, context) {
@@ -97,21 +97,21 @@ export const fetchHandler = requestHandler(fetch, {
   },
 });
 
-function beginRound(body: Request, context: RequestContext): Round {
+function planFetch(body: Request, context: RequestContext): FetchPlan {
   const { sessionId, sessionEpoch } = body;
-  if (sessionEpoch === NEW_SESSION || sessionEpoch === NO_SESSION) return fullRound(body, context);
-  const refused = (errorCode: number): Round => ({ wanted: [], finish: () => ({ errorCode }) });
+  if (sessionEpoch === NEW_SESSION || sessionEpoch === NO_SESSION) return planFullFetch(body, context);
+  const refused = (errorCode: number): FetchPlan => ({ wanted: [], finish: () => ({ errorCode }) });
   const session = context.fetchSessions.get(sessionId);
   if (session === undefined) return refused(FETCH_SESSION_ID_NOT_FOUND);
   if (session.epoch !== sessionEpoch) return refused(INVALID_FETCH_SESSION_EPOCH);
   if (session.usesTopicIds !== usesTopicIds(context)) return refused(FETCH_SESSION_TOPIC_ID_ERROR);
   session.advance(wantedIn(body, context), forgottenIn(body, context), (id) => topicNameOf(id, context));
-  if (session.size > 0) return incrementalRound(session, context);
-  return fullRound({ ...body, sessionEpoch: NO_SESSION }, context);
+  if (session.size > 0) return planIncrementalFetch(session, context);
+  return planFullFetch({ ...body, sessionEpoch: NO_SESSION }, context);
 }
 
 /** Plans a full Fetch request, which lists all its partitions. Closes the request's previous fetch session, if any. */
-function fullRound(body: Request, context: RequestContext): Round {
+function planFullFetch(body: Request, context: RequestContext): FetchPlan {
   const { fetchSessions } = context;
   fetchSessions.close(body.sessionId);
   return {
@@ -126,7 +126,7 @@ function fullRound(body: Request, context: RequestContext): Round {
 }
 
 /** Plans an incremental Fetch request. It reads all partitions of the session, but returns only those that changed. */
-function incrementalRound(session: FetchSession, context: RequestContext): Round {
+function planIncrementalFetch(session: FetchSession, context: RequestContext): FetchPlan {
   const { id: sessionId, epoch, partitions } = session;
   return {
     wanted: partitions,
