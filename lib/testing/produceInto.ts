@@ -14,7 +14,7 @@ export interface EmbeddedMessagePlace {
 }
 
 /** An encoded batch of messages that is appended to one partition. */
-interface Load {
+interface EncodedBatch {
   readonly partition: PartitionState;
   /** The position of each message of the batch in the array that was passed to `produceInto`. */
   readonly indexes: readonly number[];
@@ -25,7 +25,7 @@ interface Load {
  * Upper bounds on the encoding overhead in any message format: per batch, per message, and per key, value or header
  * field. They are used to estimate how many messages fit into a batch.
  */
-const SET_BYTES = 100;
+const BATCH_BYTES = 100;
 const MESSAGE_BYTES = 40;
 const PART_BYTES = 5;
 
@@ -43,14 +43,14 @@ export function produceInto(
   messages: readonly EmbeddedMessage[],
   codec: LogCodec = 'none',
 ): EmbeddedMessagePlace[] {
-  const loads = loadsOf(topic, messages, codec);
-  const refusals = loads.flatMap((load) => [
-    ...refusalOfSize(topic.name, load),
-    ...refusalOfTime(topic.name, load, messages),
+  const batches = encodeBatches(topic, messages, codec);
+  const refusals = batches.flatMap((batch) => [
+    ...refusalOfSize(topic.name, batch),
+    ...refusalOfTime(topic.name, batch, messages),
   ]);
   if (refusals.length > 0) throw new RangeError(refusals.join('\n'));
   const places: EmbeddedMessagePlace[] = [];
-  for (const { partition, indexes, records } of loads) {
+  for (const { partition, indexes, records } of batches) {
     const { errorCode, baseOffset } = partition.log.append(
       records,
       PRODUCE_VERSIONS[partition.log.options.format],
@@ -64,7 +64,11 @@ export function produceInto(
   return places;
 }
 
-function loadsOf(topic: TopicState, messages: readonly EmbeddedMessage[], codec: LogCodec): readonly Load[] {
+function encodeBatches(
+  topic: TopicState,
+  messages: readonly EmbeddedMessage[],
+  codec: LogCodec,
+): readonly EncodedBatch[] {
   const { partitions } = topic;
   const queues = new Map<number, number[]>();
   for (const [index, { partition = index % partitions.length }] of messages.entries()) {
@@ -79,31 +83,31 @@ function loadsOf(topic: TopicState, messages: readonly EmbeddedMessage[], codec:
     const outgoing = new Map(
       queue.map((index) => [index, outgoingMessage(messages[index] ?? { value: null })]),
     );
-    return setsOf(outgoing, maxMessageBytes).map((set) => ({
+    return splitIntoBatches(outgoing, maxMessageBytes).map((batch) => ({
       partition,
-      indexes: [...set.keys()],
-      records: encodeRecords([...set.values()], { format, codec, timestampMs }),
+      indexes: [...batch.keys()],
+      records: encodeRecords([...batch.values()], { format, codec, timestampMs }),
     }));
   });
 }
 
 /** Splits messages into batches. As a producer would, it fills each batch as far as max.message.bytes allows. */
-function setsOf(
+function splitIntoBatches(
   messages: ReadonlyMap<number, OutgoingMessage>,
   maxBytes: number,
 ): readonly ReadonlyMap<number, OutgoingMessage>[] {
-  const sets: Map<number, OutgoingMessage>[] = [];
+  const batches: Map<number, OutgoingMessage>[] = [];
   let leftBytes = 0;
   for (const [index, message] of messages) {
     const sizeBytes = maxBytesOf(message);
-    if (sets.length === 0 || sizeBytes > leftBytes) {
-      sets.push(new Map());
-      leftBytes = maxBytes - SET_BYTES;
+    if (batches.length === 0 || sizeBytes > leftBytes) {
+      batches.push(new Map());
+      leftBytes = maxBytes - BATCH_BYTES;
     }
-    sets.at(-1)?.set(index, message);
+    batches.at(-1)?.set(index, message);
     leftBytes -= sizeBytes;
   }
-  return sets;
+  return batches;
 }
 
 function maxBytesOf({ key, value, headers = [] }: OutgoingMessage): number {
@@ -127,7 +131,7 @@ export function partitionOf({ name, partitions }: TopicState, partition: number)
 /** Returns an error message if a timestamp in the batch is too far in the future, and otherwise an empty list. */
 function refusalOfTime(
   topic: string,
-  { partition: { partition, log }, indexes }: Load,
+  { partition: { partition, log }, indexes }: EncodedBatch,
   messages: readonly EmbeddedMessage[],
 ): readonly string[] {
   const latest = indexes.reduce((max, index) => Math.max(max, messages[index]?.timestampMs ?? 0), 0);
@@ -139,7 +143,10 @@ function refusalOfTime(
 }
 
 /** Returns an error message if the batch exceeds max.message.bytes, and otherwise an empty list. */
-function refusalOfSize(topic: string, { partition: { partition, log }, records }: Load): readonly string[] {
+function refusalOfSize(
+  topic: string,
+  { partition: { partition, log }, records }: EncodedBatch,
+): readonly string[] {
   const { maxMessageBytes } = log.options;
   const largest = splitEntries(records).reduce((max, { length }) => Math.max(max, length), 0);
   if (largest <= maxMessageBytes) return [];
