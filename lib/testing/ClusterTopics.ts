@@ -3,7 +3,7 @@ import type { EmbeddedTopicOptions, ResolvedClusterOptions } from './EmbeddedClu
 import type { TopicState } from './kafka/cluster/KafkaState';
 import { checkedMessages, type EmbeddedMessage, type ProduceOptions } from './produceArguments';
 import { type EmbeddedMessagePlace, partitionOf, produceInto } from './produceInto';
-import { assignmentOf, inTurn, MAX_PARTITIONS, validateTopic } from './topicArguments';
+import { assignmentOf, assignRoundRobin, MAX_PARTITIONS, validateTopic } from './topicArguments';
 import { ArgumentProblems } from './util/ArgumentProblems';
 
 /** The state of a partition. */
@@ -46,7 +46,7 @@ export class ClusterTopics {
       throw new RangeError(`Topic ${name} already has ${existing.length} partitions, so ${total} adds none`);
     }
     const replicas = existing[0]?.replicas.length ?? 1;
-    const added = inTurn(existing.length, total, this.#options.brokers, replicas);
+    const added = assignRoundRobin(existing.length, total, this.#options.brokers, replicas);
     this.#servers.kafka.addPartitions(name, added);
   }
 

@@ -80,14 +80,14 @@ export function checkTopicOptions(
 /** Returns the ids of the replica brokers for each partition. The options must have been validated. */
 export function assignmentOf(options: EmbeddedTopicOptions, brokers: number): readonly (readonly number[])[] {
   const { partitions = 1, replicas = 1 } = options;
-  return options.assignment ?? inTurn(0, partitions, brokers, replicas);
+  return options.assignment ?? assignRoundRobin(0, partitions, brokers, replicas);
 }
 
 /**
  * Assigns replicas round-robin to the partitions `from` up to, but excluding, `to`. Partition p is led by broker (p %
  * brokers) + 1, and its other replicas are on the following brokers.
  */
-export function inTurn(from: number, to: number, brokers: number, replicas: number): number[][] {
+export function assignRoundRobin(from: number, to: number, brokers: number, replicas: number): number[][] {
   return Array.from({ length: to - from }, (_, index) =>
     Array.from({ length: replicas }, (_none, replica) => ((from + index + replica) % brokers) + 1),
   );
