@@ -43,7 +43,7 @@ export interface ReadLimits {
   readonly isFirstWhole: boolean;
 }
 
-export interface Readable {
+export interface ReadSize {
   readonly errorCode: number;
   /** The number of bytes to read, as stored in the log. Conversion to an older format can change the size. */
   readonly sizeBytes: number;
@@ -54,7 +54,7 @@ export interface Readable {
   readonly isFirstCut: boolean;
 }
 
-export interface ReadResult extends Pick<Readable, 'errorCode' | 'isFirstCut'> {
+export interface ReadResult extends Pick<ReadSize, 'errorCode' | 'isFirstCut'> {
   readonly records: Buffer;
 }
 
@@ -138,7 +138,7 @@ export class PartitionLog {
   }
 
   /** Returns how many bytes `read` would read, without copying any data. */
-  measure(offset: number, { maxBytes, isFirstWhole }: ReadLimits): Readable {
+  measure(offset: number, { maxBytes, isFirstWhole }: ReadLimits): ReadSize {
     if (offset < this.#startOffset || offset > this.#endOffset) {
       return { errorCode: OFFSET_OUT_OF_RANGE, sizeBytes: 0, isFirstCut: false };
     }
