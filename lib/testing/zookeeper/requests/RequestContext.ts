@@ -67,7 +67,7 @@ export class RequestContext {
    * Parses a write request by calling `read`. If parsing fails, the request still uses up a zxid before the error is
    * rethrown.
    */
-  readWrite<T>(read: () => T): T {
+  parseWrite<T>(read: () => T): T {
     try {
       return read();
     } catch (error) {

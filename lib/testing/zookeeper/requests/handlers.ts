@@ -86,7 +86,7 @@ export const TRANSACTIONS: ReadonlySet<number> = new Set([
 /** Creates the handler for a request that writes a single znode. `read` parses the request. */
 function writing(read: (request: JuteReader) => WriteRequest): Handler {
   return (request, context, response) => {
-    const write = context.readWrite(() => read(request));
+    const write = context.parseWrite(() => read(request));
     write.writeResult(context.write(write), response);
     // Real servers send no response to a check outside of a multi, because they fail to encode it.
     return write.type === 'check' ? 'none' : 'complete';

@@ -17,7 +17,7 @@ const ERROR_TYPE = -1;
 /** Handles multi (op code 14), which applies several writes atomically. */
 export const handleMulti: Handler = (request, context, response) => {
   const { release } = context.database;
-  const parts = context.readWrite(() => readParts(request, (type) => readWritePart(type, request, release)));
+  const parts = context.parseWrite(() => readParts(request, (type) => readWritePart(type, request, release)));
   const outcome = context.writeAll(parts);
   for (const [index, part] of parts.entries()) {
     if ('failedAt' in outcome) {
