@@ -136,7 +136,7 @@ export class Controller {
       leaderEpoch: partition.leaderEpoch + 1,
       isr: [brokerId],
     });
-    this.#settle(topic);
+    this.#electLeaders(topic);
   }
 
   #attempt(act: () => void): void {
@@ -185,7 +185,7 @@ export class Controller {
     this.#registered = registered;
     const brokers = [...registered.values()].map(({ broker }) => broker).sort((a, b) => a.id - b.id);
     this.#cluster.setLiveBrokers(brokers);
-    for (const topic of this.#cluster.topics.values()) this.#attempt(() => this.#settle(topic));
+    for (const topic of this.#cluster.topics.values()) this.#attempt(() => this.#electLeaders(topic));
   }
 
   #followAdmin(): void {
@@ -223,18 +223,18 @@ export class Controller {
     if (this.#cluster.generation === '3.9' && node.topicId === null) {
       this.#session.set(path, writeTopicNode('3.9', { ...node, topicId: topic.topicId }));
     }
-    this.#settle(topic);
+    this.#electLeaders(topic);
   }
 
   /** Updates the leader and in-sync replicas of each partition of a topic to match the live brokers. */
-  #settle(topic: Topic): void {
+  #electLeaders(topic: Topic): void {
     const live = new Set(this.#registered.keys());
     const keepsEpoch = this.#cluster.generation === '4';
     const rules = { live, keepsEpoch, isUncleanAllowed: this.#isUncleanAllowed(topic) };
-    for (const partition of topic.partitions) this.#settlePartition(topic, partition, rules);
+    for (const partition of topic.partitions) this.#electLeader(topic, partition, rules);
   }
 
-  #settlePartition(topic: Topic, partition: Partition, rules: ElectionRules): void {
+  #electLeader(topic: Topic, partition: Partition, rules: ElectionRules): void {
     const stored = partition.leadership ?? this.#readState(topic, partition);
     const before = stored ?? firstLeadership(partition, rules.live);
     if (before === null) return;
