@@ -72,7 +72,7 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
     this.#socket.on('data', (chunk: Buffer) => this.#read(chunk));
     // Socket errors can be ignored, because a 'close' event always follows.
     this.#socket.on('error', () => undefined);
-    this.#socket.on('drain', () => this.#regulate());
+    this.#socket.on('drain', () => this.#applyBackpressure());
     this.#socket.on('end', () => this.#clientHasEnded());
     this.#socket.on('close', () => this.#close());
     this.rulesChanged();
@@ -103,12 +103,12 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
     if (!this.#isOpen || this.#isOver) return;
     const delayMs = this.#network.drawDelayMs(this, 'answers');
     this.#responses.push(delayMs, bytes.length, () => this.#write(bytes));
-    this.#regulate();
+    this.#applyBackpressure();
   }
 
   end(): void {
     if (!this.#isOpen || this.#isOver) return;
-    this.#fallSilent();
+    this.#stopProcessing();
     this.#responses.push(0, 0, () => this.#socket.end());
   }
 
@@ -124,7 +124,7 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
   rulesChanged(): void {
     this.#isInBlackHole = this.#network.isBlackHole(this, 'requests');
     this.#responses.hold(this.#network.isBlackHole(this, 'answers'));
-    this.#regulate();
+    this.#applyBackpressure();
   }
 
   /** True while the server cannot take another request, because it is busy or too many responses are still unsent. */
@@ -138,7 +138,7 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
    * Applies backpressure by pausing or resuming the request queue and the socket. Must be called after any state change
    * that can block or unblock requests.
    */
-  #regulate(): void {
+  #applyBackpressure(): void {
     if (!this.#isOpen) return;
     // Resuming the queue can run requests synchronously and change the state, so do it before the checks below.
     this.#requests.hold(!this.#isOver && (this.#isInBlackHole || this.#mustWait));
@@ -150,7 +150,7 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
   #write(bytes: Buffer): void {
     if (this.#socket.destroyed) return;
     this.#writeOrCut(bytes);
-    this.#regulate();
+    this.#applyBackpressure();
   }
 
   #writeOrCut(bytes: Buffer): void {
@@ -159,7 +159,7 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
       this.#socket.write(bytes);
       return;
     }
-    this.#fallSilent();
+    this.#stopProcessing();
     this.#responses.clear();
     // Reset only after the write has completed, because a reset discards unsent bytes.
     this.#socket.write(bytes.subarray(0, cutAfterBytes), () => this.reset());
@@ -185,21 +185,21 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
       if (frame === null) break;
       this.#isFirst = false;
       const delayMs = this.#network.drawDelayMs(this, 'requests');
-      this.#requests.push(delayMs, WAITING_FRAME_BYTES + frame.length, () => this.#hand(frame));
+      this.#requests.push(delayMs, WAITING_FRAME_BYTES + frame.length, () => this.#deliver(frame));
     }
-    this.#regulate();
+    this.#applyBackpressure();
   }
 
-  #hand(frame: Buffer): void {
+  #deliver(frame: Buffer): void {
     const work = this.#conversation?.received(frame);
     if (work !== undefined) {
       this.#isBusy = true;
       void work.then(() => {
         this.#isBusy = false;
-        this.#regulate();
+        this.#applyBackpressure();
       });
     }
-    this.#regulate();
+    this.#applyBackpressure();
   }
 
   #clientHasEnded(): void {
@@ -212,10 +212,10 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
   /**
    * Stops handling the connection and drops all queued requests. The socket is still read, but only to detect its end.
    */
-  #fallSilent(): void {
+  #stopProcessing(): void {
     this.#isOver = true;
     this.#requests.clear();
-    this.#regulate();
+    this.#applyBackpressure();
   }
 
   #tookPlainCommand(): boolean {
