@@ -380,11 +380,11 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Shuts down in this order: stop delivery, wait for the messages being processed (at most
-   * `rebalance.drain.timeout.ms`), commit processed messages (`auto.commit.enable`), release the partitions, leave the
-   * group, end the streams' loops.
+   * Shuts the connector down. In this order, it stops delivery, waits up to `rebalance.drain.timeout.ms` for the
+   * messages being processed, commits (if `auto.commit.enable` is true), releases the partitions, leaves the group, and
+   * ends the streams.
    *
-   * Can be called at any time and any number of times, and never rejects.
+   * You can call it at any time and any number of times. It never rejects.
    */
   shutdown(): Promise<void> {
     return this.#end(null);

@@ -10,7 +10,7 @@ import { isTotalLabel, looksLikeTotal } from './totalRows';
 const MAX_ROW_CHARS = 1 << 16;
 /** How many rows of a spreadsheet may precede its header. */
 const MAX_TITLE_ROWS = 5;
-/** A line of Kafka's ExportZkOffsets. */
+/** Matches a line that Kafka's ExportZkOffsets tool writes: `/consumers/GROUP/offsets/TOPIC/PARTITION:OFFSET`. */
 const NODE_LINE = /^\/consumers\/([^/]+)\/offsets\/([^/]+)\/([^/:]+):(.*)$/;
 /** Matches lines to ignore: blank lines, comments, empty spreadsheet rows, and Excel's `sep=` line. */
 const NOTHING = /^([\s,;"]*|#.*|"?sep=.?"?)$/;

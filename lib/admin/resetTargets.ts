@@ -108,7 +108,7 @@ export async function offsetsAt(
   const found = await offsetsAtTime(access, logs, place.getTime());
   return (log) => {
     const { offset } = orThrow(found.get(keyOf(log)) ?? noOffset(log));
-    // The log may have grown since its end was read.
+    // Cap the result at the known end offset, because the log may have grown since that was read.
     return Math.min(offset, log.end);
   };
 }

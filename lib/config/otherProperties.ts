@@ -46,8 +46,8 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Properties of the JVM connector and of the Java clients that are not supported, each with the consequence unless it
- * is obvious.
+ * Properties of the JVM connector and the Java clients that this client does not support. Each maps to the consequence
+ * of ignoring it, or to an empty string if that is obvious.
  */
 export const NOT_SUPPORTED: ReadonlyMap<string, string> = new Map([
   [

@@ -133,7 +133,7 @@ function isProviderName(name: string): boolean {
   return /^config\.providers($|\..+\.(class$|param\.))/.test(name);
 }
 
-/** Whether a name is that of a setting, or of a property of the Java clients or of the application. */
+/** True if the name is a setting, a known property of the Java clients, or an application property (`external*`). */
 export function isKnownName(name: string): boolean {
   return (
     isSettingName(name) ||

@@ -64,8 +64,8 @@ function alternatives(words: readonly string[]): string {
 }
 
 /**
- * A hint about a value that may have been copied from a properties file with a comment or quotes. A `#` inside quotes is
- * not a comment: a password in `sasl.jaas.config` may contain it.
+ * Returns a hint if a value from a properties file seems to include a trailing comment or surrounding quotes. A `#`
+ * inside quotes does not count as a comment, because a password in `sasl.jaas.config` may contain one.
  */
 export function syntaxAdvice(value: string): string | undefined {
   if (/\s#/.test(value.slice(value.lastIndexOf('"') + 1))) {

@@ -8,7 +8,7 @@ export type ConfigValue = string | number | boolean | readonly string[];
 
 interface ValidValue {
   readonly value: ConfigValue;
-  /** Unsupported items of a list that deserve a warning. */
+  /** The unsupported items that were dropped from a list, and that should be reported in a warning. */
   readonly dropped?: readonly string[];
 }
 

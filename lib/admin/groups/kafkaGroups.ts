@@ -151,7 +151,7 @@ async function readOffsets(
       stored = await pool.request(broker, offsetFetchRequest(group, partitions, { requireStable: false }));
   }
   const offsets = stored.flatMap((at) => {
-    // Kafka 0.8.2 responds with this error if nothing is stored.
+    // Kafka 0.8.2 answers UNKNOWN_TOPIC_OR_PARTITION if the partition has no committed offset.
     if (at.errorCode === UNKNOWN_TOPIC_OR_PARTITION) return [];
     if (at.errorCode !== NONE) throw groupError(at.errorCode, 'OffsetFetch', broker, group);
     const stored = positionIn(at);

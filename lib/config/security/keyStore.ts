@@ -145,7 +145,7 @@ function openKey(
   return undefined;
 }
 
-/** A PEM text, and how messages refer to it. */
+/** PEM text from a setting or a file, with the wording that error messages use to refer to it. */
 interface Source {
   readonly name: ConfigKey;
   readonly text: string;

@@ -54,7 +54,7 @@ export function pemParts(text: string): PemPart[] {
   );
 }
 
-/** Whether the text is meant to be PEM. */
+/** True if the text contains a PEM BEGIN line. The rest is not validated. */
 export function isPem(text: string): boolean {
   return text.includes('-----BEGIN ');
 }
@@ -82,7 +82,7 @@ export function certificatesOf(text: string): Certificates | { readonly wrong: s
 }
 
 export function shownSubject(certificate: X509Certificate): string {
-  // A certificate that has only alternative names has no subject.
+  // `subject` is undefined for a certificate that has only subject alternative names.
   return excerpt(((certificate.subject as string | undefined) ?? '').replaceAll('\n', ', '));
 }
 

@@ -144,7 +144,7 @@ export const FETCH_SETTINGS = {
     type: 'int',
     default: 1000,
     min: 1,
-    // Version 1.0 ignored this setting, so a file with a blank value must keep working.
+    // Version 1.0 of this package ignored `max.poll.records`, so a file that leaves it blank must keep working.
     emptyIsUnset: true,
     doc: 'The maximum number of messages in a batch of `batches` or `forEachBatch`, if you do not pass `maxMessages`. A larger `minMessages` takes precedence. Loops that deliver one message at a time are not affected.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',

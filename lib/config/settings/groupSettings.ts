@@ -112,7 +112,7 @@ export const GROUP_SETTINGS = {
   },
 } as const satisfies Settings;
 
-/** Requests store the length of a name in 16 bits. */
+/** The longest name that a request can hold, because the Kafka protocol stores a string's length in 16 bits. */
 const MAX_NAME_LENGTH = 32_767;
 
 /**
