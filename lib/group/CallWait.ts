@@ -4,16 +4,17 @@ import type { ResolvedConfig } from '../config/configTable';
 import { isRoutine } from './attemptFailures';
 
 /**
- * Limits how long the application's commit and seek calls wait for a rebalance whose attempts keep failing. Routine
- * failures are tolerated for as long as the previous owner of a partition may need to finish its messages and commit.
- * If the servers are down or refuse this member, the wait ends at once.
+ * Limits how long the application's commit and seek calls wait while rebalance attempts keep failing.
+ *
+ * Attempts normally fail while a partition's previous owner is still finishing its messages and committing. The calls
+ * wait for as long as that may take. If the servers are down or refuse this member, the calls stop waiting at once.
  */
 export class CallWait {
   readonly ended: Promise<void>;
   readonly #limitMs: number;
   #hasEnded = false;
   #resolve = (): void => undefined;
-  /** Ends the wait. It starts at the first of a series of failed attempts. */
+  /** The timer that ends the wait. It is started by the first failed rebalance attempt in a series. */
   #timer: NodeJS.Timeout | undefined;
 
   constructor(config: ResolvedConfig) {

@@ -7,8 +7,8 @@ import type { Handover } from './Handover';
 import type { RebalanceRuns } from './RebalanceRuns';
 
 /**
- * The dependencies that a `Member` passes to its driver. The driver starts and stops partitions only through
- * `handover`.
+ * The dependencies that a `Member` passes to its `Driver`, the object that implements the group protocol. A driver must
+ * start and stop partitions only through `handover`.
  */
 export interface DriverParts extends Omit<GroupMembershipOptions, 'consumption'> {
   readonly runs: RebalanceRuns;
@@ -48,13 +48,13 @@ export interface Driver extends Pick<
   /** Called with the planned backoff after a failed attempt. Returns the backoff to use, which may be shorter. */
   pauseFor?(ms: number): Promise<number>;
   /**
-   * Called when a rebalance is requested, for example by the application, so that a long-running attempt can make way
-   * for the new one.
+   * Called when a rebalance is requested, for example by the application. If an earlier rebalance attempt is still
+   * waiting for partitions, the driver can then end it early, so that the requested rebalance can start.
    */
   triggered?(): void;
   /**
-   * Returns the partitions that are assigned to other members but have no owner. Coordinator drivers omit this method,
-   * because the coordinator removes stuck members itself.
+   * Returns the partitions that are assigned to other members, but that those members have not taken over. Drivers for
+   * coordinator groups omit this method, because the coordinator itself removes members that are stuck.
    */
   findUnowned?(): Promise<TopicPartition[]>;
   topicRecreated(topic: string): void;

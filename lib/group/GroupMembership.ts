@@ -66,7 +66,7 @@ export interface GroupMembership {
    * In that case, the attempts continue in the background.
    */
   join(): Promise<void>;
-  /** Returns the partitions that are assigned to other members but have no owner. */
+  /** Returns the partitions that are assigned to other members, but that those members have not taken over. */
   findUnowned(): Promise<TopicPartition[]>;
   /** Requests a rebalance. */
   trigger(trigger: RebalanceTrigger): void;
@@ -76,7 +76,10 @@ export interface GroupMembership {
   close(): Promise<void>;
 }
 
-/** Returns `group.membership`. For a migrating member, returns the kind of group that it currently depends on. */
+/**
+ * Returns the value of `group.membership`, with `migrating` replaced by the kind of group through which the member
+ * currently consumes. If the migration phase is unknown, or the migration has paused the group, that is `zookeeper`.
+ */
 export function currentKind(
   config: ResolvedConfig,
   membership: Pick<GroupMembership, 'migration'> | null,

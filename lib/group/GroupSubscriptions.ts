@@ -10,9 +10,11 @@ import type { Registration } from './subscription';
 type StreamsOf = (topic: string) => number;
 
 /**
- * Evaluates the subscriptions of all members of a group. The topic filters of other members are evaluated with this
- * member's list of excluded topics. Thousands of topics and filters take a while, so the evaluation yields to the event
- * loop regularly, to keep the session alive.
+ * Works out which members of a group subscribe to which topics. The topics that this member excludes from its own topic
+ * filter are excluded from the other members' filters as well.
+ *
+ * Matching thousands of topics against filters takes a while. The methods therefore yield to the event loop regularly,
+ * so that heartbeats are still sent.
  */
 export class GroupSubscriptions {
   /** Each member's consumer id, with a function that returns its number of streams for a topic. */
@@ -107,9 +109,9 @@ function streamsByTopic(
   excluded: readonly string[],
 ): StreamsOf {
   if (pattern === 'static') return (topic) => subscription.get(topic) ?? 0;
-  // If a filter registration has several patterns, use only the first, as JVM members do. (For them, "first" means text
-  // order with up to four keys, and hash order with more. JavaScript moves keys that consist of digits to the front,
-  // both here and when a JavaScript member writes them.)
+  // A filter subscription normally has one regex. If it has several, use only the first, as JVM members do. They may
+  // disagree with us about which is first: with more than four keys, they order the keys by hash instead of by position
+  // in the JSON. Also, JavaScript moves all-digit keys to the front, both when parsing and when writing JSON.
   const first = subscription.entries().next();
   if (first.done === true) return () => 0;
   const [regex, streams] = first.value;
@@ -138,8 +140,8 @@ const KNOWN_TO_MEMBERS: readonly string[] = [...KNOWN_TO_OLD_MEMBERS, '__transac
  * Returns the topics that filters never match in a ZooKeeper group (`exclude.internal.topics`).
  *
  * With `roundrobin`, all members must exclude the same topics, because each extra topic shifts the assignment of all
- * later partitions. The setting `roundrobin.text.order` reveals the version of the group's JVM members, and so which
- * topics they exclude.
+ * later partitions. So this member must exclude what the group's JVM members exclude, which depends on their Kafka
+ * version. That version is inferred from the setting `roundrobin.text.order`.
  */
 export function excludedTopics(config: ResolvedConfig): readonly string[] {
   if (!config['exclude.internal.topics']) return [];

@@ -37,8 +37,8 @@ export interface RevokeOptions {
 export interface StoppedPartitions {
   readonly partitions: ReadonlySet<TopicPartition>;
   /**
-   * Runs the release step. During a shutdown, it logs errors instead of rejecting. If no partition is revoked, it emits
-   * no event.
+   * Runs `work` as a named rebalance step, and normally emits `rebalance:step` for it. During a shutdown, an error is
+   * logged instead of thrown. No event is emitted during a shutdown, or if a cooperative member gives up no partition.
    */
   readonly step: (name: RebalanceStep, work: () => Promise<void>) => Promise<void>;
 }
@@ -147,8 +147,8 @@ export class Handover {
   }
 
   /**
-   * Returns the partitions to revoke so that only those in `staying` remain. A partition in `staying` is revoked too,
-   * unless it is already being consumed on the same thread.
+   * Returns the partitions that this member has to revoke, given that it wants to keep those in `staying`. To be kept,
+   * a partition must already be running on the consumer thread that `staying` names for it.
    */
   allBut(staying: Claim['partitions']): ReadonlySet<PartitionTopicInfo> {
     const kept = staying.filter((at) => this.#keeps(at));
@@ -169,8 +169,8 @@ export class Handover {
     reason: RevokeOptions['reason'],
   ): Promise<StoppedPartitions> {
     if (this.#isCooperative && reason === 'rebalance' && this.#owned(partitions).length === 0) {
-      // No owned partition is revoked, so emit no step events. Still call `stop`, because partitions that were lost
-      // earlier may have messages in progress, and their owner znodes may still need to be deleted.
+      // This member gives up no partition that it owns, so emit no `rebalance:step` events. `stop` is needed
+      // nevertheless: partitions that were lost earlier may have messages in progress, and owner znodes left to delete.
       this.#runs.throwIfClosing();
       await this.#consumption.stop(partitions);
       return { partitions, step: (_, work) => work() };
@@ -179,7 +179,8 @@ export class Handover {
       reason === 'shutdown' ? this.#runs.try(name, work) : this.#runs.step(name, work);
     await step('stop-fetchers', () => this.#consumption.stop(partitions));
     if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
-    // Only log a failure here. It can happen if the topic was recreated with fewer partitions.
+    // If correcting the committed offsets fails, only log the error and continue. The correction can fail because the
+    // topic was recreated with fewer partitions.
     await this.#consumption.automaticCommits.correctStored(partitions).catch((error: unknown) => {
       this.#context.logger.info('stored offsets could not be corrected', { error });
     });
@@ -216,13 +217,13 @@ export class Handover {
       isClaimed = true;
       const unfinished = await this.#beforeStarting(owners ?? ownersOf(partitions), signal);
       await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));
-      // If the listener throws after its timeout, it may not have set the positions. Rebalance again to retry it, just
-      // as when it throws within the timeout.
+      // The rebalance listener may have timed out and still be running. If it throws later, it may not have set the
+      // start positions. In that case, trigger another rebalance, which calls the listener again.
       void unfinished?.succeeds.then((hasSucceeded) => hasSucceeded || this.#runs.trigger('interval'));
       return true;
     } catch (error) {
       if (signal.aborted && !isClaimed) return false;
-      // If this release fails, the next attempt releases the partitions before it claims any.
+      // Undo the assignment. If releasing the partitions fails, the next rebalance attempt releases them first.
       await this.#runs.try('release', () => this.#consumption.release(partitions));
       throw error;
     }
@@ -264,8 +265,9 @@ export class Handover {
       missing.map((at) => {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
         const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
-        // If the driver knows that the partition was added later, ignore `OldPartitions`, whose repeated look-up could
-        // reclassify the partition as old.
+        // Use what `OldPartitions` knows only if the driver has not already shown that the partition was added after
+        // the group began. `OldPartitions` could otherwise overrule the driver, and classify the partition as
+        // pre-existing.
         return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
       }),
     );
@@ -325,8 +327,8 @@ export class Handover {
   }
 
   /**
-   * Returns the rebalance listener, or throws during a shutdown, when the listener could use up the time for the last
-   * commit.
+   * Returns the object that calls the application's rebalance listener. Throws during a shutdown, because a slow
+   * listener could use up the time that is needed for the final commit.
    */
   #listener(): RebalanceCallbacks {
     this.#runs.throwIfClosing();
@@ -339,10 +341,14 @@ export class Handover {
   }
 
   /**
-   * Commits the partitions before they are released. With offsets in ZooKeeper, a failed commit fails the attempt,
-   * because the owner znodes could not be deleted either. Otherwise a failure is only logged, so that an unavailable
-   * coordinator does not hold up the group; the next owner repeats the uncommitted messages. The timeout includes the
-   * wait for the application's earlier commits.
+   * Commits the offsets of partitions that are about to be released.
+   *
+   * If a group member stores its offsets in ZooKeeper, a failed commit fails the rebalance attempt. Releasing the
+   * partitions needs ZooKeeper too, so it would fail as well.
+   *
+   * In all other cases, a failure is only logged, so that an unavailable coordinator does not hold up the group. The
+   * next owner then repeats the uncommitted messages. Such a commit has a timeout, which includes the time spent
+   * waiting for the application's earlier commits.
    */
   async #commit(partitions: Iterable<TopicPartition>): Promise<void> {
     const { config } = this.#context;

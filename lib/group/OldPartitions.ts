@@ -18,11 +18,14 @@ import { olderThanCommits, secondLook } from './olderThanCommits';
 export type PartitionCounts = ReadonlyMap<string, number>;
 
 /**
- * The placeholder count for a topic that the brokers have not described yet. It is so high that no partition counts as
- * added later.
+ * Stands in for a topic's partition count until the brokers have described the topic. Partitions with an id at or above
+ * the count are treated as newly added, so this very high value means that none is.
  */
 const UNDESCRIBED = Number.MAX_SAFE_INTEGER;
-/** The maximum time for looking up the age of partitions. It is short because the rebalance waits for the result. */
+/**
+ * The timeout for finding out whether partitions existed before the group's last commit. It is short because the
+ * rebalance waits for the result.
+ */
 const MAX_LOOK_UP_MS = 5_000;
 
 /**
@@ -36,8 +39,8 @@ const MAX_LOOK_UP_MS = 5_000;
  */
 export class OldPartitions {
   /**
-   * True if `auto.offset.reset` could skip messages, or if other members need the partition counts. If false, nothing
-   * is recorded.
+   * True if this member has to record how many partitions each topic had at the start. It has to if `auto.offset.reset`
+   * could skip the first messages of a partition that is added later, or if other members rely on its counts.
    */
   readonly isNeeded: boolean;
   readonly #config: ResolvedConfig;
@@ -50,8 +53,8 @@ export class OldPartitions {
   /** The topics whose partition counts `checkCommits` has not checked yet. */
   readonly #unchecked = new Set<string>();
   /**
-   * The partitions that count as added later only because their leaders did not respond, by {@link keyOf}. Each has a
-   * function that repeats the look-up.
+   * The partitions whose age could not be looked up because their leaders did not respond, by {@link keyOf}. For now,
+   * they are assumed to have been added after the group began. Each entry has a function that repeats the look-up.
    */
   readonly #secondLooks = new Map<string, TopicPartition & Pick<StartEvidence, 'provesOld'>>();
   #hasCommitted = false;
@@ -59,15 +62,19 @@ export class OldPartitions {
 
   constructor(config: ResolvedConfig, cluster: Cluster) {
     const { 'auto.offset.reset': reset, 'group.membership': membership } = config;
-    // With `auto.offset.reset=none`, an added partition gets no committed offset. In a coordinator group, only this
-    // member's report then tells a later owner that uses `largest` to consume it from the beginning.
+    // With `auto.offset.reset=none`, this member does not need the partition counts itself, but the other members of a
+    // coordinator group may. It commits no offset for a newly added partition. A later owner with
+    // `auto.offset.reset=largest` then relies on this member's counts to know that it must start at the beginning.
     const mayReport = membership !== 'zookeeper' && membership !== 'none';
     this.isNeeded = reset === 'none' ? mayReport : reset !== 'smallest';
     this.#config = config;
     this.#cluster = cluster;
   }
 
-  /** True once this member has received an assignment. Its partition counts then take priority over a new member's. */
+  /**
+   * True once this member has received an assignment. From then on, the partition counts that it has recorded take
+   * priority over those that newly started members report.
+   */
   get hasClaimed(): boolean {
     return this.#hasClaimed;
   }
@@ -78,8 +85,11 @@ export class OldPartitions {
   }
 
   /**
-   * Records the current partition counts. The first call records all topics; later calls add only the topics in
-   * `named`, and retry topics that could not be described. Must be called before each claim of partitions.
+   * Records how many partitions the topics have now. Must be called each time before partitions are assigned to this
+   * member.
+   *
+   * The first call records all topics. Later calls add only the topics in `named`, which the member subscribes to by
+   * name. They also retry the topics that the brokers could not describe before.
    */
   async record(
     { topics, named }: { readonly topics: Iterable<string>; readonly named: Iterable<string> },
@@ -91,7 +101,8 @@ export class OldPartitions {
     const open = new Set([...first, ...named].filter(isOpen));
     const found = await this.#cluster.partitionsOf(open, signal);
     this.#counts ??= new Map();
-    // Filter again: a migrating connector has two memberships, and the other one may have recorded a topic meanwhile.
+    // Check again which topics are unrecorded. A migrating connector is a member of two groups that share this object,
+    // so a concurrent call may have recorded a topic during the `await`.
     for (const topic of [...open].filter(isOpen)) {
       const ids = found.get(topic);
       const isDescribed = ids !== undefined && !ConnectorError.is(ids);
@@ -101,9 +112,12 @@ export class OldPartitions {
   }
 
   /**
-   * Lowers newly recorded partition counts if the group's commits show that it began with fewer partitions. Call it
-   * before joining, because afterwards the first commits of a new group look like commits of an earlier run. Rejects if
-   * the offset store is unavailable.
+   * Checks newly recorded partition counts against the group's committed offsets. A count is lowered if the offsets
+   * show that the topic had fewer partitions when the group began to consume it. Rejects if the offset store is
+   * unavailable.
+   *
+   * Call this before joining the group. Afterwards, the first commits of a brand-new group could be mistaken for
+   * commits of an earlier run.
    *
    * @param partlyRead - topics of which the application consumes only selected partitions. Missing commits prove
    *   nothing for these topics.
@@ -120,10 +134,12 @@ export class OldPartitions {
   }
 
   /**
-   * Derives from the group's commits how many partitions each topic had when the group consumed it. If a topic has
-   * committed offsets, a partition without one counts as added later, unless it or a higher partition has messages
-   * older than those commits. That exception is needed because kafkajs, librdkafka and manual commits skip idle
-   * partitions. Topics whose offsets cannot be read yet are omitted from the result.
+   * Uses the group's committed offsets to work out how many partitions each topic had when the group consumed it.
+   * Topics whose offsets cannot be read yet are omitted from the result.
+   *
+   * If only some partitions of a topic have a committed offset, the rest were probably added later. But kafkajs,
+   * librdkafka and manual commits also leave idle partitions without an offset. So a partition counts as pre-existing
+   * if it, or a partition with a higher id, has messages that are older than the commits.
    */
   async beforeCommits(
     counts: PartitionCounts,
@@ -196,16 +212,16 @@ export class OldPartitions {
   }
 
   /**
-   * Lowers the recorded count, given proof that the group already consumed the topic when it had only `count`
-   * partitions.
+   * Lowers the topic's recorded partition count to `count`. Call this when there is proof that the group was already
+   * consuming the topic when it had only that many partitions.
    */
   lower(topic: string, count: number): void {
     if (count < (this.#counts?.get(topic) ?? 0)) this.#counts?.set(topic, count);
   }
 
   /**
-   * Merges in the partition counts of other members. They can raise this member's counts only before its first
-   * assignment.
+   * Merges the partition counts that other members have reported into this member's own. Before this member's first
+   * assignment, the reported counts replace its own. After that, they can only lower them.
    */
   adopt(counts: PartitionCounts): void {
     for (const [topic, count] of counts) {
@@ -215,8 +231,9 @@ export class OldPartitions {
   }
 
   /**
-   * Accepts that the partitions beyond these counts were added later, because an older member has seen that happen.
-   * Cancels the pending timestamp look-ups for those partitions.
+   * Records that the partitions beyond these counts were certainly added after the group began, because a member that
+   * has been running for longer saw them appear. Their age then no longer needs to be looked up from message
+   * timestamps.
    */
   confirm(counts: PartitionCounts): void {
     for (const [key, { topic, partition }] of this.#secondLooks)

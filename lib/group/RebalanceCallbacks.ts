@@ -32,8 +32,8 @@ export class RebalanceCallbacks {
    */
   readonly #caller = new AsyncLocalStorage<true>();
   /**
-   * True while the rebalance waits for the listener. Disabling `#caller` is not enough: from Node 24 on, a listener
-   * that is still running keeps its store.
+   * True while the rebalance waits for the application's listener. This flag is needed in addition to `#caller`: from
+   * Node 24 on, a listener that is still running can see its AsyncLocalStorage value even after `disable()`.
    */
   #isWaiting = false;
   /** The running calls of `beforeStartingFetchers` with their start times, oldest first. */
@@ -96,8 +96,9 @@ export class RebalanceCallbacks {
 
   /**
    * Calls the listener's `beforeStartingFetchers`, and waits until it finishes, times out, or a signal is aborted.
-   * Returns null if no call is running any more. Calls from earlier rebalances count too, because they could still
-   * seek.
+   *
+   * Returns a handle if the listener is still running after that, and otherwise null. A call from an earlier rebalance
+   * that is still running also yields a handle, because it could still seek in the partitions.
    *
    * @throws ConnectorError REBALANCE_FAILED if the listener throws during that wait
    */

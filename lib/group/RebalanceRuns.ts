@@ -26,9 +26,9 @@ interface Request {
 }
 
 /**
- * Schedules a member's rebalances. Each trigger requests a run, which retries rebalance attempts until one succeeds.
- * One run is active at a time, and at most one more is queued. Once the member has joined, only `close` stops the
- * retries.
+ * Schedules a member's rebalances. Each trigger requests a "run": a series of rebalance attempts that continues until
+ * one succeeds. One run is active at a time, and at most one more is queued. Once the member has joined, only `close`
+ * stops the retries.
  */
 export class RebalanceRuns {
   /** The context for rebalance attempts. `close` aborts its signal, and its logger suppresses repeated warnings. */
@@ -47,11 +47,12 @@ export class RebalanceRuns {
    */
   #callWait: CallWait | null = null;
   /**
-   * Ends the backoff early if, since the current attempt started, something has happened that may let a retry succeed.
+   * Cuts short the backoff before the next rebalance attempt. It is woken by events that may let a retry succeed.
+   * Events from before the start of the current attempt do not count.
    */
   #retryNow = new Wakeup();
   readonly #closing = new AbortController();
-  /** True once the member has registered with its group. Until then, triggers start no run. */
+  /** True once the member has registered with its group. Until then, `trigger` starts no rebalance. */
   #hasRegistered = false;
   /** Settles the promise of `join`. Null unless `join` is waiting for the first rebalance. */
   #joining: { resolve: () => void; reject: (error: ConnectorError) => void } | null = null;
@@ -66,17 +67,23 @@ export class RebalanceRuns {
     this.context = { ...context, logger: this.#warnings.logger, signal: this.#closing.signal };
   }
 
-  /** Resolves when the current attempt has ended, as well as any retries for which `CallWait` keeps callers waiting. */
+  /**
+   * Resolves when the current rebalance attempt has ended. If attempts are failing, it also waits for the retries, up
+   * to the limit that `CallWait` sets.
+   */
   get rebalanceSettled(): Promise<void> {
     const current = this.#attempt;
     return this.#callWait?.ended.then(() => current) ?? current;
   }
 
   /**
-   * Calls `register`, and then runs the first rebalance. Resolves after the first successful attempt, or after
-   * `rebalance.max.retries` failed attempts, which then continue in the background. `register` is retried for up to
-   * `limitMs`, because the servers may still be starting. Rejects after that time, or if the member is refused
-   * permanently.
+   * Joins the group in two steps.
+   *
+   * First it calls `register`. Failures are retried for up to `limitMs`, because the servers may still be starting. The
+   * promise rejects after that time, or if the servers refuse this member permanently.
+   *
+   * Then it runs the first rebalance. The promise resolves when an attempt succeeds, or when `rebalance.max.retries`
+   * attempts have failed. In the second case, the attempts continue in the background.
    */
   async join(register: () => Promise<void>, limitMs: number): Promise<void> {
     this.#callWait = new CallWait(this.context.config);
@@ -89,7 +96,7 @@ export class RebalanceRuns {
     await joined;
   }
 
-  /** Queues a rebalance run, unless one is already queued. */
+  /** Queues a rebalance, unless one is already queued. Also ends the backoff of a rebalance that is being retried. */
   trigger(trigger: RebalanceTrigger): void {
     this.retryNow();
     if (!this.#hasRegistered || this.#isWaiting || this.#isClosing()) return;
@@ -126,8 +133,8 @@ export class RebalanceRuns {
   }
 
   /**
-   * Resolves `join`, and the calls of `request` that wait for the current attempt. A long-running attempt may call this
-   * before it ends.
+   * Resolves the promises that `join` and `request` have returned to callers who wait for the current rebalance
+   * attempt. A long-running attempt may call this early, so that those callers need not wait until it ends.
    */
   releaseCallers(): void {
     this.#joined();
@@ -213,7 +220,8 @@ export class RebalanceRuns {
     const pauseAfter = growingPauses(config);
     let failingSinceMs: number | null = null;
     for (let attempt = 1; !this.#isClosing(); attempt += 1) {
-      // Use a new Wakeup, so that earlier events, such as the trigger of this run, do not shorten the backoff.
+      // Use a new Wakeup for each attempt. Otherwise an event from before the attempt, such as the one that triggered
+      // the rebalance, would cut short the backoff after it.
       this.#retryNow = new Wakeup();
       this.#served = [...this.#requests];
       events.emit('rebalance:started', { attempt, trigger });
@@ -252,7 +260,10 @@ export class RebalanceRuns {
     }
   }
 
-  /** Lets waiting commits and seeks proceed after a run, unless another run is queued. */
+  /**
+   * Called after a rebalance. Lets the application's waiting commits and seeks proceed, unless another rebalance is
+   * queued.
+   */
   #runEnded(): void {
     if (this.#isWaiting && this.#callWait?.hasEnded === false) return;
     this.#callWait?.end();

@@ -11,8 +11,8 @@ import {
 /** The maximum backoff between failed rebalance attempts. */
 const MAX_BACKOFF_MS = 30_000;
 /**
- * Routine rebalance failures are logged as warnings once they have lasted this long. A healthy group settles sooner,
- * and the log should explain a longer gap in the messages.
+ * After rebalance attempts have been failing for this long, even routine failures are logged as warnings. A healthy
+ * group finishes its rebalance sooner, and users need to know why no messages arrive.
  */
 const WARN_AFTER_MS = 5_000;
 /**

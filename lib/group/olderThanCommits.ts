@@ -84,9 +84,11 @@ export function secondLook(
 }
 
 /**
- * Returns true if the commit has no leader epoch although the brokers support epochs, which is typical of kafkajs. Any
- * other commit may come from a client that commits all partitions it knows, and that stopped before it noticed a new
- * partition.
+ * Returns true if the committed offset has no leader epoch although the brokers support epochs. That is typical of
+ * kafkajs, which does not commit idle partitions.
+ *
+ * Other clients may commit every partition that they know of. If such a client left a partition without an offset, the
+ * partition may be new, and the client may have stopped before it noticed.
  */
 function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
   const leader = cluster.metadata.leaderOf(at);
@@ -96,8 +98,11 @@ function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
 }
 
 /**
- * Looks up offsets by timestamp, and retries failures for up to half of the remaining time, leaving the rest for later
- * look-ups. It does not use `lookUpOffset`, whose fallback to an earlier offset would make an added partition look old.
+ * Looks up offsets by timestamp. Failures are retried for up to half of the remaining time, which leaves the rest for
+ * later look-ups.
+ *
+ * It does not use `lookUpOffset`, because that function can fall back to an earlier offset. A newly added partition
+ * would then seem to be older than the group's commits.
  */
 async function lookUp<P extends TopicPartition>(
   partitions: readonly P[],

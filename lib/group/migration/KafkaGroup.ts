@@ -33,8 +33,8 @@ import { blocked } from './phases';
  */
 const LIMIT_MS = 3_000;
 /**
- * The connect timeout. It can be long enough for a slow login, because the connection is already open by the time the
- * group pauses.
+ * The timeout for connecting to the coordinator. It is long enough for a slow login. This does not lengthen the time
+ * for which a migration pauses the group, because the connection is opened before that.
  */
 const CONNECT_LIMIT_MS = 10_000;
 /** The first version of OffsetFetch that can request all offsets of a group. */
@@ -82,9 +82,9 @@ export function canMigrate(versions: BrokerVersions): boolean {
 }
 
 /**
- * Returns true if Kafka counts the retention of the group's offsets from when its last member left, regardless of later
- * commits (KIP-211). Only deleting the group changes that. With `group.protocol=consumer`, Kafka counts from each
- * commit instead.
+ * Returns true if Kafka deletes all of the group's offsets one retention period after its last member has left, even if
+ * offsets are committed in the meantime (KIP-211). The only way to prevent this is to delete the group. It does not
+ * apply with `group.protocol=consumer`, where each offset's retention counts from its commit.
  */
 export function expiresAsWhole(
   { isManaged, isConverted }: CoordinatedGroup,

@@ -50,7 +50,10 @@ export class MigratingMembership implements GroupMembership {
   readonly #sides: Readonly<Record<GroupSide, Side>>;
   /** Signals a change of the phase or of either membership. Each change aborts this controller and replaces it. */
   #changes = new AbortController();
-  /** The error with which the membership that should be consuming has failed to join. `join` throws it. */
+  /**
+   * The error from a failed attempt to join the group (ZooKeeper or coordinator) through which this member should be
+   * consuming. `join` throws this error.
+   */
   #refusal: ConnectorError | null = null;
 
   constructor(given: Context, options: GroupMembershipOptions) {
@@ -169,8 +172,8 @@ export class MigratingMembership implements GroupMembership {
   async request(trigger: RebalanceTrigger, isEnough?: () => boolean): Promise<ConnectorError | null> {
     for (;;) {
       const reader = await this.#afterPause();
-      // Also rebalance a membership that is not consuming, so that it does not start later with an outdated
-      // subscription.
+      // A migrating connector can be a member of both the ZooKeeper group and the coordinator group. Trigger a
+      // rebalance in the one that is not consuming as well, so that it has the current subscription when it takes over.
       for (const { turn, membership } of Object.values(this.#sides))
         if (turn !== 'reading') membership?.trigger(trigger);
       if (reader === null) return null;
@@ -210,8 +213,9 @@ export class MigratingMembership implements GroupMembership {
       const role = phase === null ? undefined : ROLES[phase][name];
       side.follow(role === 'reads' && (this.#holder ?? side) !== side ? 'waits' : role);
     }
-    // Forget the topics' znodes. At the coordinator, a recreated topic is detected through broker metadata, and its new
-    // znode must not be reported as a second recreation later.
+    // While consuming through the coordinator, forget which znode each topic had. A recreated topic is then detected
+    // through broker metadata. If the old znode were remembered, the same recreation would be reported a second time
+    // when ZooKeeper is read again.
     if (this.#holder === this.#sides.coordinator) this.#options.cluster.metadata.forgetNodes();
     this.#changes.abort();
     this.#changes = new AbortController();
@@ -264,8 +268,8 @@ export class MigratingMembership implements GroupMembership {
       },
       storeAfterClaim: async (session, offsets) => {
         const phase = (await new MigrationNodes(session, group).read())?.phase;
-        // Fail the attempt if the phase has changed. This membership stops consuming next, which deletes the new owner
-        // znodes.
+        // Fail the rebalance attempt if the migration has moved on, and the group no longer consumes through ZooKeeper.
+        // The owner znodes that were just created are deleted when this member follows the new phase.
         if (readsThrough(phase) !== 'zookeeper') throw this.#outdated();
         return phase === 'zookeeper' ? offsets.store : offsets.inZookeeper;
       },
@@ -275,8 +279,9 @@ export class MigratingMembership implements GroupMembership {
   #atCoordinator(): ClassicHooks {
     const watch = this.#watch;
     /**
-     * The member id for which the phase was last verified. While the coordinator still knows this id, the group has not
-     * been empty, and so cannot have moved back to ZooKeeper.
+     * The member id that this member had when it last verified that the group has moved to the coordinator. The check
+     * need not be repeated while the id stays the same: a group moves back to ZooKeeper only after all members have
+     * left the coordinator.
      */
     let confirmedId: string | null = null;
     return {

@@ -129,7 +129,8 @@ export class MigrationNodes {
     if (sessionId === undefined) return 'gone';
     const path = `${this.#members}/${sessionId}`;
     const node = await this.session.read(path);
-    // Check the znode again, because the report is also missing if the session has ended between the two reads.
+    // A missing readiness report has two possible causes: the member cannot migrate, or its session has just ended. To
+    // tell them apart, check whether its ephemeral znode still exists.
     if (node === null)
       return (await this.session.exists(ephemeral))?.ephemeralOwner === sessionId ? null : 'gone';
     const { choice, text } = fieldsOf(node.data, path);

@@ -101,11 +101,12 @@ export class OffsetCopies {
   }
 
   /**
-   * Copies the offsets from ZooKeeper back to Kafka, for a group that is configured to store them there. The
-   * coordinator's group must be empty, and ZooKeeper must have the valid offsets.
+   * Copies the offsets from ZooKeeper back to Kafka, for a group that is configured to store them in Kafka. The group
+   * must have no members at the coordinator, and ZooKeeper must have the up-to-date offsets.
    *
-   * If Kafka would expire the offsets because the group once had members, the group is deleted first, and the copy
-   * recreates it without that history. Returns false if this deletion was needed but not possible.
+   * If a group once had members at the coordinator, Kafka may expire its offsets despite new commits. To prevent that,
+   * this method first deletes the group, and the copy then creates it afresh. Returns false if the deletion was needed
+   * but not possible.
    *
    * @param inUse - partitions consumed by members that never used ZooKeeper's offsets. Their Kafka offsets are left
    *   alone.
@@ -127,11 +128,12 @@ export class OffsetCopies {
   }
 
   /**
-   * Copies the offsets from Kafka to ZooKeeper, keeping ZooKeeper's offset where Kafka has deleted its own. The
-   * coordinator's group must be empty.
+   * Copies the offsets from Kafka to ZooKeeper. If Kafka has no offset for a partition, ZooKeeper's offset is kept. The
+   * group must have no members at the coordinator.
    *
-   * It first erases the migration marks, the offset metadata that says that the group has moved to the coordinator.
-   * That commit fails if a member has joined, and a member that joins afterwards finds no mark and does not consume.
+   * Before copying, it recommits the offsets in Kafka without the metadata string that says that the group has moved to
+   * the coordinator. This keeps members from consuming there during the copy. If one has already joined, the commit
+   * fails. If one joins later, it does not find that string, and so does not consume.
    */
   async kafkaToZookeeper(existing: readonly TopicPartition[]): Promise<void> {
     const rows = await this.#read(existing);
@@ -143,9 +145,11 @@ export class OffsetCopies {
   }
 
   /**
-   * Updates ZooKeeper's copy of the offsets while the group consumes through the coordinator. A znode is written only
-   * if it has not changed since before the phase and Kafka's offset were read. So a delayed update never overwrites a
-   * newer update or a real commit.
+   * Updates ZooKeeper's copy of the offsets while the group consumes through the coordinator.
+   *
+   * It reads the offset znodes first, then the migration phase, and then Kafka's offsets. It writes a znode only if
+   * that znode has not changed since the first step. A delayed update therefore never overwrites a newer update, or a
+   * member's commit.
    */
   async refresh(): Promise<void> {
     const { nodes, kafka } = this.#options;

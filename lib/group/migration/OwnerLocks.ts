@@ -43,8 +43,8 @@ export class OwnerLocks {
       const isCreated =
         !existing.has(path) &&
         (await this.#session.createWithParents(path, Buffer.from(LOCK_OWNER), 'persistent')) === 'created';
-      // An existing persistent znode is a lock too. A create that was retried after a connection loss finds its own
-      // znode.
+      // If the owner znode already exists and is persistent, it is a lock, because members create only ephemeral ones.
+      // It may even be the lock that we have just created, if the request was retried after a connection loss.
       const isLocked = isCreated || (await this.#session.exists(path))?.ephemeralOwner === NO_SESSION;
       if (!isLocked || (await this.#session.create(`${path}/${CHILD}`, null, 'persistent')) === 'no-parent')
         return { ...at, path };

@@ -99,8 +99,8 @@ export class PhaseWatch {
   }
 
   /**
-   * Cancels a switch to the coordinator that is in progress. Never rejects, because the caller will meet its problem
-   * again and call once more.
+   * Cancels the group's switch to the coordinator, if one is in progress. A failure is only logged: the caller will run
+   * into the same reason for cancelling again, and will then repeat this call.
    */
   async callOff(why: string): Promise<void> {
     const { nodes } = this;
@@ -161,7 +161,7 @@ export class PhaseWatch {
     this.#hasSeenState = true;
     if (!this.#isTied && cluster.id !== null && state.phase !== 'finished') {
       await nodes.recordCluster(cluster.id);
-      // Read the id back, because another member may have stored a different one first.
+      // Read the cluster id back from ZooKeeper, because another member may have stored a different id before we did.
       await this.#tie(nodes);
     }
     this.error = null;
@@ -185,8 +185,8 @@ export class PhaseWatch {
     const named = await clusterOf(nodes.session, nodes.paths);
     const { config, logger, signal } = this.#context;
     const { cluster } = this.#options;
-    // Without a cluster id, the brokers may run Kafka 0.9, which never responds to ApiVersions. Read their
-    // registrations first, which show that.
+    // If ZooKeeper has no cluster id, the brokers may run Kafka 0.9, which never responds to ApiVersions. Read the
+    // brokers' registrations in ZooKeeper before connecting, because those reveal whether the brokers are that old.
     if (named === null)
       await cluster.brokers.all(new ZookeeperRegistry(nodes.session, config['security.protocol'], logger));
     await cluster.tieTo(named, signal);
@@ -227,8 +227,8 @@ export class PhaseWatch {
     this.error = error;
     // Forget the phase if the cluster ids do not match, because it may have been read from the wrong cluster's offsets.
     if (isMismatch(error)) this.#enter(null);
-    // Do not warn about an outage while consuming through ZooKeeper, because that membership's session already reports
-    // it.
+    // Do not warn about a ZooKeeper outage while this member consumes through ZooKeeper. The separate session that it
+    // uses for consuming already reports the outage.
     const isReported = readsThrough(this.phase) === 'zookeeper' && kindOfFailure(error) === 'outage';
     // Do not warn about a missing coordinator at startup, which is normal while a new cluster creates its offsets
     // topic. If that takes too long, the start fails anyway.

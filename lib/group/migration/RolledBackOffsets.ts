@@ -25,8 +25,8 @@ import { markedPhase } from './marks';
 import { missingOffsets } from './missingOffsets';
 
 /**
- * How long a rebalance waits for the coordinator's offsets. After that it continues, and only partitions without an
- * offset keep waiting.
+ * How long a rebalance waits for the offsets in Kafka, which show whether the group has migrated. After this time, the
+ * rebalance continues. Only the partitions that have no offset in the member's own store keep waiting.
  */
 const WAIT_MS = 2_000;
 const LOOK_LIMIT_MS = 10_000;

@@ -24,7 +24,7 @@ interface Current {
   readonly turn: Turn;
   /** Resolves with true once the membership has joined, or with false if joining failed. */
   readonly joined: Promise<boolean>;
-  /** Resolves after the membership's first rebalance since it was last told to consume. */
+  /** Resolves after the first rebalance since the migration last allowed this membership to consume. */
   started: Promise<unknown>;
 }
 
@@ -54,7 +54,8 @@ export class Side {
   }
 
   /**
-   * Resolves when the first rebalance since the membership was told to consume has finished or failed. Never rejects.
+   * Resolves when the first rebalance since the migration allowed this membership to consume has finished or failed.
+   * Never rejects.
    */
   get started(): Promise<unknown> | undefined {
     return this.#current?.started;

@@ -162,8 +162,10 @@ export class Steward {
         if (goal === 'zookeeper') return { phase: 'unlocking' };
         const held = await this.#lock(visit);
         if (held.length > 0) return this.#waitForOwners(state, visit, held);
-        // Read the generation before checking the members. If the commit in that generation is accepted, the check was
-        // for the same generation, so it had only migrating members. Later generations start at the copied offsets.
+        // The offsets may be copied only if all members at the coordinator use `group.membership=migrating`. Read the
+        // generation first, then check the members, and then commit in that generation. The commit is accepted only if
+        // the generation has not changed, so the check still holds. Members of later generations start at the copied
+        // offsets.
         const generation = ownGeneration();
         if (generation === null || (await this.#assertNoStrangers()) === null)
           throw failed('the members at the coordinator have changed meanwhile');
@@ -187,8 +189,8 @@ export class Steward {
         if (joined?.length !== 0) {
           const who = joined === null ? 'the members' : listOf(joined);
           if (!this.#isOverdue(visit)) return `${who} to leave the coordinator's group`;
-          // Treat this as temporary if a request has failed in this phase. After an outage, the coordinator still lists
-          // members whose LeaveGroup did not reach it.
+          // Members are still listed at the coordinator. If one of our requests has failed in this phase, treat that as
+          // a temporary problem: there may have been an outage, in which their LeaveGroup requests were lost.
           if (visit.hasFailed === true) throw failed(`${who} did not leave the coordinator's group in time`);
           throw blocked(`${who} did not leave the coordinator's group: check that they can reach ZooKeeper`);
         }
@@ -215,13 +217,14 @@ export class Steward {
 
       case 'restoring': {
         if (goal === 'coordinator') return { phase: 'unlocking' };
-        // If non-migrating members are present, keep the locks after a failure. The offsets in Kafka may already be
-        // deleted, and those members would start without them.
+        // If this step fails while members without `group.membership=migrating` are registered, the partitions must
+        // stay locked. This step may delete the offsets in Kafka, and those members would then start without any.
         visit.keepsLocks = await nodes.hasOldMembers();
         const held = await this.#lock(visit);
         visit.keepsLocks &&= held.length === 0;
-        // Do not wait for non-migrating members. They never release their partitions, and have always used the group's
-        // configured offset store.
+        // Wait only for partition owners that use `group.membership=migrating`. Other members never release their
+        // partitions for a migration. They need no copied offsets either, because they have always committed to the
+        // configured store.
         const owners = await inParallel(held, ({ path }) => nodes.readinessBehind(path));
         const awaited = held.filter((_, at) => owners[at] !== null);
         if (awaited.length > 0) return this.#waitForOwners(state, visit, awaited);
@@ -247,8 +250,9 @@ export class Steward {
     if (isPermanent && goal !== side && phase !== 'unlocking')
       return { phase: before ?? phase, goal: side, calledOff: error.message };
     const text = `this to pass: ${error.message}`;
-    // Keep retrying in `returning` until it times out. Going back would not help, because nobody can consume through a
-    // coordinator that is down.
+    // Stay in this phase and retry if there is no phase to fall back to. Do the same in the phase `returning` until it
+    // times out. Its fallback is to consume through the coordinator again, which does not help while the coordinator is
+    // down.
     if (before === undefined || (phase === 'returning' && !this.#isOverdue(visit))) return text;
     this.#options.logger.warn(`the phase "${phase}" of the migration has failed, and will be tried again`, {
       error,
@@ -292,7 +296,8 @@ export class Steward {
     const { config } = this.#options;
     // Allow the drain timeout twice: once for the messages in progress, and once for the rebalance listener.
     const workMs = 2 * config['rebalance.drain.timeout.ms'] + MARGIN_MS;
-    // In `returning`, wait until a dead member's session has timed out, because cancelling that phase is slow too.
+    // The phase `returning` waits for all members to leave the coordinator. Allow enough time for a dead member's
+    // session to expire, because giving up on that phase would be slow as well.
     const limitMs =
       phase === 'returning' ? workMs + 2 * config['session.timeout.ms'] : workMs * (1 + this.#failures);
     return performance.now() - sinceMs > limitMs;
@@ -359,8 +364,8 @@ export class Steward {
       logger.warn(`the migration is still in the phase "${visit.phase}", and waits for ${waitingFor}`);
       visit.hasWarned = true;
     }
-    // Skip the write if the text is unchanged, or if a pause has only just begun. Most pauses end before anyone could
-    // read it.
+    // Do not write the status text to ZooKeeper if it is unchanged. Also skip it if the group was paused only a moment
+    // ago, because most pauses end before anyone could read the text.
     if (waitingFor === this.#told || (readsThrough(visit.phase) === null && waitedMs < POLL.maxMs)) return;
     await nodes.tell(waitingFor);
     this.#told = waitingFor;
@@ -389,7 +394,7 @@ interface Visit extends Pick<MigrationState, 'phase' | 'goal'> {
   hasOldMembers?: boolean;
 }
 
-/** The phase that the group enters if a phase that pauses it fails. */
+/** For each migration phase that pauses the group, the phase to fall back to if it fails. */
 const BEFORE_PAUSE: Partial<Record<MigrationPhase, MigrationPhase>> = {
   preparing: 'unlocking',
   switching: 'unlocking',

@@ -18,8 +18,8 @@ interface Caller extends OffsetCopiesOptions {
   /** True if the caller has seen a migration state in this ZooKeeper before. */
   readonly hasSeenState?: boolean;
   /**
-   * True if Kafka's offsets are to be used even if old members have consumed through ZooKeeper since the migration
-   * finished.
+   * True if the offsets in Kafka are to be trusted, even if members that cannot migrate have consumed through ZooKeeper
+   * since the migration finished.
    */
   readonly isFinishing?: boolean;
 }
@@ -51,8 +51,9 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
   try {
     [offsets, described] = await Promise.all([kafka.offsets(), kafka.describe()]);
   } catch (error) {
-    // Assume that the group is in ZooKeeper if the brokers refuse this client, which then cannot have migrated. Do the
-    // same if the group has data in ZooKeeper, because such a group must not depend on the coordinator.
+    // The coordinator could not be queried. Assume that the group is in ZooKeeper in two cases. If the brokers refuse
+    // this client permanently, it cannot have migrated. And if the group has data in ZooKeeper, it must be able to
+    // start without a working coordinator.
     const isRefused = ConnectorError.is(error) && kindOfFailure(error) === 'permanent';
     if (!hasMoved && (isRefused || isInZookeeper)) return 'zookeeper';
     // The only bootstrap server may have just started. Fetch its metadata, so that the retry can ask the other brokers.

@@ -7,8 +7,11 @@ import type { OffsetStore, StoredPositions } from '../../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../../stream/partition/PartitionTopicInfo';
 
 /**
- * Replaces the offset store if there is no `group.id`. It only remembers the positions of released partitions, in case
- * they come back. A topic may merely seem deleted, for example to a filter while the Describe permission is missing.
+ * Replaces the offset store if there is no `group.id`. It keeps the positions of released partitions in memory, so that
+ * consumption resumes there if a partition comes back.
+ *
+ * That happens when a topic only seemed to be deleted. For example, a topic filter does not see a topic while the
+ * client lacks Describe permission for it.
  */
 export class UnstoredPositions implements OffsetStore {
   readonly forgets = false;

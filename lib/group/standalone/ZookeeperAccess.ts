@@ -106,7 +106,8 @@ export class ZookeeperAccess implements StandaloneAccess {
   #disconnect(): void {
     const connected = this.#connected;
     this.#connected = null;
-    // Report the loss here too. If the process was suspended, this code may run before the session's own timer fires.
+    // Report a lost session now, in case that has not happened yet. After the process was suspended, this code may run
+    // before the session's expiry timer fires.
     if (connected?.session.state === 'lost') this.#report('lost', connected.session);
     connected?.store.close();
   }

@@ -55,8 +55,8 @@ export interface Plan {
   /** The partitions assigned to this member, ordered by topic and partition. */
   readonly mine: readonly AssignedPartition[];
   /**
-   * Partitions of internal topics that this member claims but does not consume. The other members expect it to claim
-   * them.
+   * Partitions of Kafka's internal topics that are assigned to this member, but that it does not consume. It creates
+   * their owner znodes nevertheless, because the other members expect that.
    */
   readonly unread: readonly AssignedPartition[];
   /**
@@ -68,9 +68,9 @@ export interface Plan {
   readonly topics: readonly TopicToAssign[];
   readonly members: ReadonlyMap<string, RegisteredMember>;
   /**
-   * The partitions and subscribed threads of this member's topics, serialised to detect changes. Other topics are left
-   * out, so that a member that keeps restarting does not interrupt the consumers of other topics. They matter only if
-   * they change `mine`.
+   * A string that encodes the partitions and subscribers of this member's topics, so that two plans can be compared.
+   * Topics that this member does not consume are left out. Otherwise, a consumer of those topics that keeps restarting
+   * would interrupt this member each time. If such a topic affects this member's assignment, that shows in `mine`.
    */
   readonly inputs: string;
   /**
@@ -257,9 +257,11 @@ export class GroupMember {
   }
 
   /**
-   * Returns true for an internal topic that is assigned but must not be consumed. Such topics are assigned because
-   * older members do not know that they are internal. If any member subscribes to the topic by name, it is consumed
-   * after all, because that member gets only some of its partitions.
+   * Returns true for an internal Kafka topic that this member must not consume, even if its partitions are assigned to
+   * it. Such a topic takes part in the assignment because older members do not know that it is internal.
+   *
+   * Returns false if any member subscribes to the topic by name. That member gets only some of the partitions, so the
+   * other members have to consume the rest.
    */
   #isUnread(topic: string, group: GroupSubscriptions): boolean {
     const isExcluding = this.#context.config['exclude.internal.topics'];

@@ -69,7 +69,8 @@ export class MemberSessions {
   #giveUpMember(): void {
     const member = this.#member;
     this.#member = null;
-    // Report the loss here too. If the process was suspended, this code may run before the session's own timer fires.
+    // Report a lost session now, in case that has not happened yet. After the process was suspended, this code may run
+    // before the session's expiry timer fires.
     if (member?.session.state === 'lost') this.#lost(member.session);
     member?.offsets.store.close();
   }

@@ -60,8 +60,9 @@ export class NodeAges {
       const stored = await this.#firstCommit(topic, first, member);
       const since = earlierOf(first, stored ?? first);
       const hasCommitted = isBefore(stored, own) || isBefore(anyOffsets, own);
-      // Apply the clock margin only to a commit's time. If it applied to a registration too, the second member of a new
-      // group would consume old messages.
+      // Messages from this time on count as new to the group. If the time is that of the group's first commit, subtract
+      // a margin for producers whose clocks lag. If it is that of the first member's registration, subtract nothing, or
+      // the second member of a new group would consume messages from before the group existed.
       const readSinceMs = since.createdMs - (since === first ? 0 : CLOCK_MARGIN_MS);
       for (const key of asked.map(keyOf)) {
         const made = createdBy?.get(key);
@@ -112,8 +113,8 @@ export class NodeAges {
     const folder = await session.exists(this.#paths.offsetsOf(topic));
     if (folder !== null || config['offsets.storage'] !== 'kafka') return folder;
     const owners = await session.exists(this.#paths.ownersOf(topic));
-    // With auto-commit, an `owners` znode older than all registrations shows that an earlier run has committed, even if
-    // Kafka has since deleted those offsets.
+    // If the topic's `owners` znode is older than all current members, the group has consumed the topic in an earlier
+    // run. With auto-commit, that run must have committed offsets, even if Kafka has deleted them since.
     if (config['auto.commit.enable'] && isBefore(owners, firstReader)) return owners;
     const all = partitions.map((partition) => ({ topic, partition }));
     return [...(await offsets.store.read(all, signal)).values()].some(isPosition) ? owners : null;

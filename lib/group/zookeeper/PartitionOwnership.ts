@@ -21,8 +21,8 @@ export interface OwnershipConflict {
 /** An owner znode that this session has created. */
 interface OwnNode extends AssignedPartition {
   /**
-   * Stays the same across claims if a watch shows that nobody else owned the partition in between; see
-   * {@link OwnershipToken}.
+   * Identifies an uninterrupted period of ownership; see {@link OwnershipToken}. When we delete and recreate the znode,
+   * the symbol is reused if a ZooKeeper watch shows that no other member owned the partition in between.
    */
   readonly watched: symbol;
   /** True if no other member has owned the partition since our previous claim. */
@@ -120,18 +120,19 @@ export class PartitionOwnership {
       if (conflict !== null) throw conflict;
       return await this.#tokens();
     } catch (error) {
-      // If this release fails, the znodes are released before the next claim.
+      // Delete the owner znodes that were created. If that fails, the next rebalance attempt deletes them first.
       await this.release().catch(() => undefined);
       throw error;
     }
   }
 
   /**
-   * Claims the partitions that have no owner, and keeps them even if others conflict. Cooperative members use this. It
-   * cannot deadlock, because each member releases partitions without waiting for other members.
+   * Creates the owner znodes of the partitions that have no owner. Unlike `claim`, it keeps them even if some
+   * partitions still belong to other members. Cooperative members use this. They cannot deadlock, because each member
+   * releases partitions without waiting for the others.
    *
-   * The znodes are watched, because they outlast rebalances, and a Scala consumer whose session has expired deletes its
-   * former znodes by path, no matter who owns them by then.
+   * It also sets a watch on each znode, because these znodes are kept across rebalances and may be deleted by mistake.
+   * A Scala consumer whose session has expired deletes its former znodes by path, no matter who owns them by then.
    */
   async claimFree(partitions: readonly AssignedPartition[]): Promise<ClaimResult> {
     const isHeld = ({ topic, partition }: TopicPartition): boolean =>
@@ -218,8 +219,8 @@ export class PartitionOwnership {
     const wasFree = this.#free.delete(path);
     const node = this.#nodes.get(path);
     if (node?.isGuarded !== true) return !wasFree;
-    // Check the znode instead of assuming that it is lost. Watches also fire for our own create, and when there are too
-    // many to restore on a new connection.
+    // A watch event does not prove that the znode is lost, so read it again. Events are also caused by our own create
+    // request, and by a reconnect at which there were too many watches to restore.
     this.#check(path, node).catch(() => this.#lose(node));
     return false;
   }
@@ -312,15 +313,16 @@ export class PartitionOwnership {
   }
 
   /**
-   * Returns the ownership tokens of all our znodes. The tokens cannot be outdated, because nobody else can own these
-   * partitions while the znodes exist.
+   * Returns an {@link OwnershipToken} for each partition whose owner znode we hold. The requests that this takes cannot
+   * race with a change of owner, because no other member can own these partitions while our znodes exist.
    */
   async #tokens(): Promise<ReadonlyMap<string, OwnershipToken>> {
     const nodes = [...this.#nodes.values()];
     const others = await inParallel(new Set(nodes.map(({ topic }) => topic)), async (topic) => {
       const folder = await this.#session.exists(this.#paths.ownersOf(topic));
       if (folder === null) return [topic, null] as const;
-      // Include the parent znode's zxid, because its child count restarts if it is recreated.
+      // Count the owner znodes that other members have ever created for this topic. Prefix the count with the zxid that
+      // created the parent znode, because the count restarts if the parent is recreated.
       return [
         topic,
         `${folder.createdBy}: ${folder.childrenEver - (this.#createdCounts.get(topic) ?? 0)}`,

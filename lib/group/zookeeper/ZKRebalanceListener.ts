@@ -55,7 +55,10 @@ export class ZKRebalanceListener implements Driver {
   readonly #ages: NodeAges;
   readonly #move: PostponedMove;
   readonly #hooks: ZookeeperHooks;
-  /** The `Plan.inputs` of the assignment in use, to detect changes. Null if the next attempt must not be skipped. */
+  /**
+   * The `Plan.inputs` from which the current assignment was computed. A rebalance can be skipped if they have not
+   * changed. Null forces the next rebalance to run.
+   */
   #inputs: string | null = null;
   /** Aborts the signal of the current attempt. */
   #claimEnds = new AbortController();
@@ -110,8 +113,9 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Makes one rebalance attempt. Each partition that moves goes through all five steps in order, so it is never
-   * consumed without its owner znode. For an eager member, all partitions move.
+   * Makes one rebalance attempt, in five steps: stop the fetchers, delete the owner znodes, compute the assignment,
+   * create the owner znodes, and start the fetchers. This order ensures that a partition is never consumed without its
+   * owner znode. An eager member does this for all its partitions, and a cooperative member only for those that move.
    */
   async rebalance(): Promise<AttemptResult> {
     const attempt = await this.#begin();
@@ -126,8 +130,8 @@ export class ZKRebalanceListener implements Driver {
     // Fail the attempt if some partitions still have another owner. A cooperative member already consumes the free
     // ones, and the retry claims the rest.
     if (claim.conflict !== null) throw claim.conflict;
-    // If the group has changed since step 1, we may still hold partitions that the plan gives away. Clear the inputs,
-    // so that the next rebalance releases them.
+    // If the group changed during this attempt, we may still hold partitions that the new assignment gives to other
+    // members. In that case, set `#inputs` to null, which forces the next rebalance to run and release them.
     this.#inputs = this.#parts.handover.isReading(plan.mine) ? plan.inputs : null;
     return 'changed';
   }
@@ -260,9 +264,11 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Returns the plan, or null if this member cannot evaluate a topic filter in the group. Other members may be able to,
-   * and would then need this member's partitions, so null makes it release all of them before the attempt fails. A
-   * registration that is invalid for every member throws instead, and the partitions are kept.
+   * Computes the assignment. Returns null if this member cannot evaluate one of the group's topic filters. Other
+   * members may be able to evaluate it, and may need this member's partitions. The caller therefore releases all
+   * partitions before the rebalance attempt fails.
+   *
+   * If a member's registration is invalid for everyone, this method throws instead, and the partitions are kept.
    */
   async #planOrNull(member: GroupMember): Promise<Plan | null> {
     try {
@@ -274,8 +280,9 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Returns true if this member can keep its partitions for now: either they match the plan, or the move is being
-   * postponed and every partition has an owner.
+   * Returns true if this member can keep its partitions for now. That is so if they are the ones that the plan assigns
+   * to it. It is also so while `PostponedMove` delays a change of the assignment, provided that every partition of this
+   * member's topics has an owner.
    */
   async #mayKeep(member: GroupMember, plan: Plan): Promise<boolean> {
     if (!this.#parts.handover.isReading(plan.mine)) return this.#move.postpone() && member.areAllOwned(plan);
@@ -314,9 +321,11 @@ export class ZKRebalanceListener implements Driver {
 }
 
 /**
- * Delays following an assignment change that only other topics have caused. With `roundrobin`, a consumer of other
- * topics can shift this member's partitions. If that consumer keeps restarting, following every shift would leave no
- * time to consume, so a shift is followed only once it has lasted for `waitMs`.
+ * Delays this member's reaction when its assignment changes only because of topics that it does not consume.
+ *
+ * With `roundrobin`, a consumer of other topics shifts this member's partitions when it joins or leaves. If that
+ * consumer keeps restarting, rebalancing each time would leave no time to consume. So this member adopts the changed
+ * assignment only after it has lasted for `waitMs`.
  */
 class PostponedMove {
   readonly #waitMs: number;

@@ -2,9 +2,11 @@
 const MAX_DELAY_MS = 120_000;
 
 /**
- * Counts the JoinGroup requests without a member id that got no response. If such a request arrives late, the
- * coordinator mistakes it for a second process with the same `group.instance.id`, and fences this member. Each
- * abandoned request excuses only one fencing error, so two real processes cannot keep fencing each other forever.
+ * Counts a static member's abandoned joins: JoinGroup requests that had no member id and got no response.
+ *
+ * If such a request reaches the coordinator late, it looks like a second process with the same `group.instance.id`, and
+ * the coordinator fences this member. The member may therefore ignore one fencing error per abandoned join. It must not
+ * ignore more, or two real processes could keep fencing each other forever.
  */
 export class AbandonedJoins {
   #count = 0;

@@ -25,11 +25,14 @@ import { joinGroup, type JoinedGeneration } from './joinGroup';
 import { protocolsOf, reportIn } from './protocols';
 
 /**
- * The maximum number of rebalance rounds (join and sync) in one attempt. If the group keeps changing, a new run
- * continues, so that callers do not wait for this attempt forever.
+ * The maximum number of JoinGroup/SyncGroup rounds in one rebalance attempt. If the group is still changing after that,
+ * the attempt ends and a new rebalance is queued, so that callers do not wait forever.
  */
 const MAX_ROUNDS = 5;
-/** The timeout for checking whether the leader has withheld partitions. It is short because the check is optional. */
+/**
+ * The timeout for checking whether the group leader has left partitions unassigned until the second round of a
+ * cooperative rebalance. It is short because the check is optional.
+ */
 const WITHHELD_CHECK_MS = 3_000;
 
 /** Hooks through which a migrating member extends the steps of the classic driver. */
@@ -83,8 +86,8 @@ export class ClassicDriver extends CoordinatorDriver {
   /** Aborted when the current generation is over and this member has to rejoin. */
   #generationEnds = new AbortController();
   /**
-   * Aborted when the assigned partitions may no longer be started. For a cooperative member, an ordinary rebalance does
-   * not abort it.
+   * Aborted when the current assignment becomes invalid, so that its partitions must not be started any more. A
+   * cooperative member's assignment stays valid during an ordinary rebalance.
    */
   #assignmentEnds = new AbortController();
   /** Aborted during a shutdown, once the last commit is done or has become impossible. */
@@ -104,12 +107,12 @@ export class ClassicDriver extends CoordinatorDriver {
       onRebalance: () => this.#rejoin('members-changed'),
       onLost: (isRejoining) => {
         handover.abandon();
-        // During a shutdown, cancel the pending join: nothing can be committed any more, and a retry would claim
-        // partitions that other members may own by now.
+        // If the partitions are lost during a shutdown, cancel the pending JoinGroup. There is nothing left to commit,
+        // and a retried JoinGroup would list partitions as ours that other members may own by now.
         if (this.context.signal.aborted) this.#leaving.abort();
-        // If a join is pending, keep it, because it still yields a valid assignment. Joining again could cause endless
-        // rebalances: each would wait for a dead static member until the other members time out, and would also renew
-        // the dead member's session.
+        // If a JoinGroup is already pending, wait for its assignment, which is still valid, instead of joining once
+        // more. Extra joins could cause endless rebalances if the group has a dead static member. Each rebalance would
+        // renew that member's session, and would wait for it until the other members time out.
         if (isRejoining) runs.trigger('session-lost');
         else this.#rejoin('session-lost');
       },
@@ -173,11 +176,13 @@ export class ClassicDriver extends CoordinatorDriver {
         break;
       }
 
-      // Connect the offset store now, because after the join our new partitions are idle until their offsets are read.
+      // Connect to the offset store before joining. This shortens the time after the join in which the newly assigned
+      // partitions wait for their committed offsets.
       this.store.prepare();
       await this.recordOldPartitions(wanted);
       let assigned: Assigned;
-      // Join again if the assignment ends before the offsets are read, because other members may still commit offsets.
+      // Repeat steps 2 and 3 if the assignment becomes invalid before its committed offsets have been read. Other
+      // members may own the partitions by then, and may commit newer offsets.
       do {
         // 2. Join the next generation.
         assigned = this.#assigned ?? (await runs.step('assign', () => this.#join(wanted.topics)));
@@ -223,7 +228,8 @@ export class ClassicDriver extends CoordinatorDriver {
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
     await this.#hooks?.beforeClaiming(assigned.memberId);
-    // Record again, because a migrating member skips the check of the commits if it joins before it may consume.
+    // This was already called before the join. But if a migration kept this member from consuming at that time, the
+    // partition counts have not been checked against the committed offsets yet.
     await this.recordOldPartitions(wanted);
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
@@ -240,9 +246,11 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Returns true if this member should start another round of a cooperative rebalance. A member that has released
-   * partitions does so at once. In case that member has died, the leader and any member that still waits for its first
-   * partitions do so too, but only after a heartbeat interval, so that the others can receive their assignments.
+   * Returns true if this member should join again to start the second round of a cooperative rebalance.
+   *
+   * Normally, a member that has released partitions starts that round at once. But that member may have died. So the
+   * group leader also starts the round, and so does any member that is still waiting for its first partitions. These
+   * wait one heartbeat interval first, so that all members can receive their first-round assignments.
    *
    * @param awaited - newly subscribed topics of which this member has no partition yet
    */
@@ -265,9 +273,11 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Returns the topics to subscribe to. If the brokers list no topics before the first join, this waits for the
-   * coordinator and asks again. A starting broker lists no topics, so existing topics would later be mistaken for new
-   * ones; by the time it finds the coordinator, it knows them.
+   * Returns the topics to subscribe to.
+   *
+   * A broker that is starting lists no topics, so existing topics would later be mistaken for newly created ones. If
+   * the list is empty before the first join, this method therefore waits until the coordinator responds, and then lists
+   * the topics again. A broker that can find the coordinator has also loaded the topics.
    */
   async #wanted(trigger: RebalanceTrigger): Promise<WantedTopics> {
     const { config, signal } = this.context;
@@ -278,8 +288,8 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Returns true if no rebalance is needed. Clears `#assigned` if the subscription or the group's partitions have
-   * changed.
+   * Returns true if no rebalance is needed. If the subscription or the topics' partitions have changed, it also clears
+   * `#assigned`, which makes the member rejoin.
    */
   async #isUpToDate(wanted: WantedTopics): Promise<boolean> {
     if (this.#assigned === null) return this.parts.streams.areAllSilent && this.session.generation === null;
@@ -366,15 +376,17 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Reads the other members' partition counts through DescribeGroups, in case the leader has not passed them on.
-   * Returns false if a new rebalance has begun, during which the coordinator does not show them.
+   * Reads from the other members' subscriptions how many partitions each topic had when they started. It uses
+   * DescribeGroups, because the group leader may not have passed these counts on. Returns false if a new rebalance has
+   * begun, because DescribeGroups returns no subscriptions during a rebalance.
    */
   async #readReports(topics: readonly string[]): Promise<boolean> {
     if (this.#reports.report(topics).length === 0) return true;
     const { config, signal } = this.context;
     const group = (await this.session.describe(new Deadline(config['session.timeout.ms'], signal)))?.response;
     if (group === undefined) return true;
-    // DescribeGroups reports a group that was converted to KIP-848 as dead. That is no reason to join again.
+    // If the group is rebalancing, return false, so that the member joins again. The state `Dead` does not mean a
+    // rebalance: DescribeGroups reports it for any group that was converted to the KIP-848 protocol.
     if (group.state !== 'Stable') return group.state === 'Dead';
     this.#reports.adopt(group.members.map(({ metadata }) => reportIn(group.assignor, metadata)));
     return true;
@@ -382,9 +394,12 @@ export class ClassicDriver extends CoordinatorDriver {
 }
 
 /**
- * Returns an ownership token for each assigned partition. A partition keeps its token if no other member can have owned
- * it meanwhile: it is still being consumed, or was ours in this or the previous generation. The member id is compared
- * too, because generation ids restart when a group is deleted.
+ * Returns an ownership token for each assigned partition. An unchanged token means that no other member can have owned
+ * the partition since this member's last assignment.
+ *
+ * A partition keeps its token if this member is still consuming it, or if the last assignment was for the same or the
+ * preceding generation. The second case also requires the same member id, because generation ids restart when a group
+ * is deleted.
  */
 function tokensOf(
   joined: Pick<Assigned, 'generationId' | 'memberId' | 'partitions'>,
@@ -404,8 +419,9 @@ function tokensOf(
 }
 
 /**
- * Returns true if the leader seems to have withheld partitions of these topics for a second round. An assignment does
- * not show this, so the assignments of all members are read through DescribeGroups. Never rejects.
+ * Returns true if the group leader seems to have left partitions of these topics unassigned until the second round of a
+ * cooperative rebalance. This member cannot tell from its own assignment, so it reads the assignments of all members
+ * with DescribeGroups. Never rejects.
  */
 async function seemsToWithhold(
   { logger, signal }: Context,

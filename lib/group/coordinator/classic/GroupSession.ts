@@ -38,14 +38,16 @@ const HEARTBEAT_RETRY_MS = 500;
  */
 const MIN_HEARTBEATS = 3;
 /**
- * The initial heartbeat interval while a second cooperative rebalance round is expected. It is short because nobody
- * consumes the moving partitions until all members have learned of that round. If it were shorter, the group's
- * heartbeats would compete with the commits and offset look-ups for those partitions.
+ * The initial heartbeat interval while this member expects the second round of a cooperative rebalance.
+ *
+ * Members learn of that round from heartbeat responses, and nobody consumes the moving partitions until all have
+ * learned of it, so the interval is short. An even shorter one would load the coordinator with heartbeats while it
+ * handles the commits and offset look-ups for those partitions.
  */
 const HURRIED_PAUSE_MS = 60;
 /**
- * During a rebalance on an older coordinator, DescribeGroups is sent only after this fraction of the session timeout
- * has passed without a renewal.
+ * Older coordinators do not renew the session for every heartbeat during a rebalance, so the member checks the group's
+ * state with DescribeGroups. It does so only once this fraction of the session timeout has passed without a renewal.
  */
 const CONFIRM_AFTER = 1 / 4;
 
@@ -77,8 +79,8 @@ type Phase = 'syncing' | 'stable' | 'over' | 'rejoining';
 interface Generation {
   readonly identity: GenerationIdentity;
   /**
-   * Cancels the heartbeats. Consecutive generations share this controller if the member keeps its partitions through
-   * them.
+   * Stops the heartbeats when aborted. If the member keeps its partitions while it joins the next generation, that
+   * generation reuses this controller.
    */
   readonly ending: AbortController;
   /** Wakes the heartbeat loop before its interval has passed. */
@@ -131,7 +133,7 @@ export class GroupSession implements CommittingMember {
   #refusedId = '';
   #generation: Generation | null = null;
   /**
-   * The current generation, and the earlier generations since which this member has kept its partitions without a gap.
+   * The generations during which this member has owned partitions continuously up to now, including the current one.
    */
   #unbroken = new WeakSet<GenerationIdentity>();
   /** The send time of the latest request whose response showed that no rebalance was in progress. */
@@ -246,8 +248,8 @@ export class GroupSession implements CommittingMember {
     generation.phase = 'stable';
     generation.isOwner = true;
     this.#extendLease(sentAt, true);
-    // SyncGroup may have waited long for the leader, and the session counts from when it was sent. If less than half of
-    // the session is left, renew it with a heartbeat.
+    // The session timeout is counted from when SyncGroup was sent, and that request may have waited a long time for the
+    // group leader. If less than half of the timeout is left, renew the session with a heartbeat now.
     const { config } = this.#context;
     const fullMs = Math.min(config['session.timeout.ms'], rebalanceTimeoutOf(config));
     if (!this.lease.isValid || this.lease.validUntilMs - performance.now() < fullMs / 2)
@@ -270,8 +272,8 @@ export class GroupSession implements CommittingMember {
   mayRepeat(errorCode: number, identity: GenerationIdentity): boolean {
     if (!isCooperative(this.#context.config) || !this.hasOwnedSince(identity)) return false;
     const reaction = reactionTo('OffsetCommit', errorCode);
-    // Retry after REBALANCE_IN_PROGRESS. The coordinator accepts commits while members are joining, and refuses them
-    // only while it waits for the leader's assignment.
+    // Retry a commit that was refused with REBALANCE_IN_PROGRESS. The refusal is brief: the coordinator refuses commits
+    // only while it waits for the group leader's assignment, not while members are joining.
     if (reaction === 'rejoin') return true;
     const isReplaced = this.#generation?.identity !== identity || this.#generation.phase === 'rejoining';
     return reaction === 'rejoin without partitions' && isReplaced;
@@ -281,8 +283,8 @@ export class GroupSession implements CommittingMember {
   commitRefused(errorCode: number, identity: GenerationIdentity): void {
     const generation = this.#generation;
     if (generation?.identity !== identity) return;
-    // A static member may have been fenced by another process, or just by its own delayed JoinGroup. A heartbeat shows
-    // which.
+    // A static member's commit can be refused because another process has fenced it, or merely because its own delayed
+    // JoinGroup has replaced its member id. Send a heartbeat to find out which.
     if (this.#isStatic) void this.#heartbeat();
     else this.#react(reactionTo('OffsetCommit', errorCode), generation);
   }
@@ -356,17 +358,19 @@ export class GroupSession implements CommittingMember {
       await generation.wakeup.wait(signal, pauseMs);
       if (this.#generation !== generation) return;
       const startedMs = performance.now();
-      // Skip the heartbeat if `hurry` has just woken the loop. It is too early for any member to have released its
-      // partitions.
+      // Send no heartbeat if this loop was woken by `hurry`. That method is called right after an assignment, when no
+      // member can have started the expected second rebalance round yet.
       const hasResponse = generation.hurriesSinceMs !== sinceMs || (await this.#heartbeat());
-      // If the heartbeat took a whole interval, the event loop may be blocking. Send the next heartbeat without a
-      // timer, because even the shortest timer may not fire until after the next block.
+      // If the heartbeat took a whole interval, the application may be blocking the event loop repeatedly. Send the
+      // next heartbeat without waiting for a timer, because the event loop could be blocked again before the timer
+      // fires.
       if (performance.now() - startedMs >= intervalMs) generation.wakeup.wake();
       const { phase, hurriesSinceMs } = generation;
       const waitedMs =
         phase === 'stable' && hurriesSinceMs !== null ? performance.now() - hurriesSinceMs : Infinity;
-      // Align heartbeats to the start of the generation, which is the same for all members. They then all notice a
-      // rebalance at about the same time, which matters because it waits for the slowest member.
+      // Count the heartbeat intervals from the start of the generation, which is the same moment for all members. All
+      // members then notice the next rebalance at about the same time. That shortens the rebalance, which has to wait
+      // for the last member to notice.
       pauseMs = Math.min(
         Math.ceil(intervalMs - ((performance.now() - enteredMs) % intervalMs)),
         hasResponse ? Math.max(HURRIED_PAUSE_MS, waitedMs / 2) : HEARTBEAT_RETRY_MS,
@@ -424,11 +428,12 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Checks with DescribeGroups that the group is still in PreparingRebalance, and returns when that request was sent.
-   * Returns null if the group is in another state or no check is needed.
+   * Sends DescribeGroups to check that the group is still in the state PreparingRebalance. If so, returns the time at
+   * which the request was sent. Returns null if the group is in another state, or if no check is needed.
    *
-   * Older coordinators do not renew the session for every heartbeat during a rebalance. But after the returned time,
-   * either the next heartbeat or the end of PreparingRebalance is certain to renew it.
+   * Older coordinators do not renew the session for every heartbeat during a rebalance. But if the group was in
+   * PreparingRebalance at the returned time, a renewal after that time is certain: either the next heartbeat or the end
+   * of that state causes one.
    */
   async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
     const { config } = this.#context;
@@ -448,17 +453,19 @@ export class GroupSession implements CommittingMember {
     const { config } = this.#context;
     const sessionMs = config['session.timeout.ms'];
     const rebalanceMs = this.#requests.supportsRebalanceTimeout ? rebalanceTimeoutOf(config) : sessionMs;
-    // Compare the times, because responses on the two connections can arrive out of order.
+    // Only move `#settledAt` forward. Heartbeats and joins may use separate connections, so responses can arrive out of
+    // order.
     if (isSettled && sentAt.ms > this.#settledAt.ms) this.#settledAt = sentAt;
     const validMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
-    // Ignore a response that is too late to extend the lease. It must not shorten or end the lease either.
+    // Never move the session's known expiry time (the lease) backwards or into the past, as a very late response would.
     const untilMs = sentAt.ms + validMs;
     if (untilMs > performance.now() && untilMs >= this.lease.validUntilMs) this.lease.extend(sentAt, validMs);
   }
 
   /**
-   * Handles the outcome of a heartbeat or commit. Errors from an earlier generation are ignored. So are errors while
-   * the member has no partitions, because SyncGroup will report them.
+   * Acts on the coordinator's response to a heartbeat or commit. An error is ignored if it concerns an earlier
+   * generation. It is also ignored if the member has no partitions yet, because the pending SyncGroup will return the
+   * same error.
    */
   #react(reaction: Reaction, generation: Generation): void {
     if (this.#generation !== generation || !generation.isOwner) return;
@@ -466,8 +473,8 @@ export class GroupSession implements CommittingMember {
       generation.phase = 'over';
       this.#options.onRebalance();
     }
-    // Ignore ILLEGAL_GENERATION while rejoining, because the new generation may include this member. If it does not,
-    // the session times out.
+    // Ignore ILLEGAL_GENERATION while this member is rejoining. The error only says that a new generation has begun,
+    // and this member may be part of it. If it is not, its session will time out.
     if (reaction === 'rejoin without partitions' && generation.phase === 'rejoining') return;
     if (reaction === 'join as a new member') {
       this.#refusedId = this.#isStatic ? '' : this.#memberId;
@@ -484,8 +491,8 @@ export class GroupSession implements CommittingMember {
     const setting = isSessionShorter ? 'session.timeout.ms' : 'max.poll.interval.ms';
     const syncing = this.#generation?.phase === 'syncing' ? this.#generation : null;
     this.#lose(whyExpired(this.lease, setting, config[setting]), syncing !== null);
-    // Only the previous generation's partitions have timed out. Stay in the new generation, and let SyncGroup show
-    // whether this member still belongs to it.
+    // The session timed out while this member was waiting for SyncGroup, so it has lost the previous generation's
+    // partitions. It may still belong to the new generation, so enter that again. The SyncGroup response will tell.
     if (syncing !== null) this.enter({ ...syncing.identity });
   }
 

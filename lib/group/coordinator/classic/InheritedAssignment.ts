@@ -22,8 +22,9 @@ export class InheritedAssignment {
   readonly #session: GroupSession;
   readonly #metadata: MetadataCache;
   /**
-   * True if the previous process with this instance id subscribed to different topics. The value is kept across failed
-   * joins, after which the coordinator may already show the new subscription.
+   * True if the previous process with this `group.instance.id` subscribed to different topics. The value is not
+   * recomputed after a failed join, because that join may have overwritten the previous subscription at the
+   * coordinator.
    */
   #hasOtherTopics = false;
   /** The member id under which the last assignment was received. */
@@ -58,9 +59,11 @@ export class InheritedAssignment {
   }
 
   /**
-   * Returns true if the assignment was inherited and is outdated, so this member must join again. It returns true at
-   * most once per member id, because a kafkajs leader assigns all topics to all members, which would cause endless
-   * joins.
+   * Returns true if this static member has inherited an assignment that was made for different topics, so that it must
+   * join again.
+   *
+   * It returns true at most once per member id. A group leader that runs kafkajs assigns all topics to all members, so
+   * the assignment would always look outdated, and the member would rejoin forever.
    */
   refuse(
     assigned: { readonly memberId: string; readonly partitions: readonly TopicPartition[] },
@@ -79,8 +82,9 @@ export class InheritedAssignment {
   }
 
   /**
-   * Returns true if every existing topic in `topics` is assigned to some member. The previous process may have
-   * subscribed to a topic without causing a rebalance.
+   * Returns true if every existing topic in `topics` is assigned to some member. This can be false even for a topic in
+   * the subscription of the previous process with this `group.instance.id`: that process may have added the topic
+   * without causing a rebalance.
    */
   #areRead(topics: readonly string[], { members }: DescribedGroup): boolean {
     const assigned = members.flatMap(({ assignment }) => decodeAssignment(assignment).partitions);

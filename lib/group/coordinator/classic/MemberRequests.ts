@@ -140,9 +140,11 @@ export class MemberRequests {
   }
 
   /**
-   * Opens a cooperative member's heartbeat connection in the background, before messages are delivered. Later, the
-   * application may block the event loop and delay each round trip of the handshake. If this fails, the first heartbeat
+   * Opens a cooperative member's separate heartbeat connection in the background. If that fails, the first heartbeat
    * tries again.
+   *
+   * Call this before messages are delivered. Once the application processes messages, it may block the event loop,
+   * which would delay every round trip of the connection handshake.
    */
   prepareHeartbeats(deadline: Deadline): void {
     if (this.#urgent !== this.#main) this.#urgent.prepare(deadline);
@@ -228,10 +230,12 @@ export class MemberRequests {
   }
 
   /**
-   * Polls the group while a JoinGroup or SyncGroup is pending, and calls `onLost` once the group has left `states` or
-   * no longer lists this member. Resending earlier would replace the pending request, which the broker would then never
-   * answer, so it would never close that connection. If the request never arrived, the coordinator removes this member
-   * after the session timeout.
+   * Detects that a pending JoinGroup or SyncGroup request was lost. It sends DescribeGroups repeatedly, and calls
+   * `onLost` once the group is in none of `states`, or no longer lists this member. If the request never arrived, the
+   * second happens after the session timeout.
+   *
+   * The request must not be resent before that. The new request would replace the pending one, so the broker would
+   * never answer the pending one, and would never close its connection.
    */
   async #watch(
     states: readonly string[],

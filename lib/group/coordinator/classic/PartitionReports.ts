@@ -31,9 +31,12 @@ export class PartitionReports {
   }
 
   /**
-   * Runs on the leader. Returns the merged partition counts for each member that would otherwise start a partition at
-   * the wrong offset, by member id. Other members get no user data, because brokers refuse consumers with
-   * `group.protocol=consumer` while any assignment in the group has user data.
+   * Runs on the group leader, and merges the members' reports of how many partitions each topic originally had. Returns
+   * the merged counts as assignment user data, by member id.
+   *
+   * The result includes only members whose own counts would make them start a partition at the wrong offset. User data
+   * is avoided where possible: while any assignment has some, brokers refuse to let consumers with
+   * `group.protocol=consumer` join the group.
    */
   async corrections(
     userData: ReadonlyMap<string, Buffer>,
@@ -78,14 +81,16 @@ export class PartitionReports {
    */
   adopt(reports: readonly Buffer[]): void {
     const { known, hasJoinedBefore } = mergeReports(reports.flatMap((bytes) => decodeReport(bytes) ?? []));
-    // Trust an experienced member's report only before our own first assignment. After that, the report may be our own.
+    // Counts from a member that has had an assignment before are proof of which partitions were added later. Accept
+    // that proof only until our own first assignment, because afterwards the counts may be our own, sent back to us.
     if (hasJoinedBefore && !this.#old.hasClaimed) this.#old.confirm(known);
     this.#old.adopt(new Map([...known].filter(([topic]) => this.#topics.has(topic))));
   }
 
   /**
-   * Merges the reports of all members. Also checks the counts against the group's commits where no member has done so,
-   * because new members of earlier releases leave that to the leader.
+   * Merges the partition counts that all members have reported. Counts that no member has checked against the group's
+   * committed offsets are checked here. Members that run earlier releases of this library leave that check to the group
+   * leader when they first join.
    */
   async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
     const merged = mergeReports(reports);

@@ -167,14 +167,15 @@ async function groupToLead(
   const { instanceId } = session.identity;
   const { signal } = deadline;
   if (leaderId === memberId && !skipAssignment) return { ...joined, signal };
-  // Also compare the instance id, because brokers before Kafka 3.2 return the leader's member id from before its
-  // restart.
+  // Return if another member is the group leader. A different member id does not prove that: after a static leader
+  // restarts, brokers before Kafka 3.2 still return its old member id. So check the instance id as well.
   if (leaderId !== memberId && !isOfInstance(leaderId, instanceId)) return null;
 
   const response = (await session.describe(deadline))?.response;
-  // The group cannot be described. Assume that nothing is assigned, so that the leader's next check starts a rebalance.
+  // DescribeGroups was refused, so the existing assignments are unknown. Report them as empty. This member's next check
+  // for unassigned partitions then starts a rebalance.
   if (response === undefined) return { ...joined, inherited: [], signal };
-  // The next rebalance has begun, which SyncGroup will report.
+  // Another rebalance has already begun, so there is nothing to assign. The SyncGroup response will make us rejoin.
   if (response.state !== 'Stable') return null;
   // The leader is another member, whose id only looks as if it were made from our instance id.
   if (leaderId !== memberId && response.members.some((member) => member.memberId === leaderId)) return null;

@@ -11,8 +11,9 @@ import {
 import { COOPERATIVE_STICKY, KAFKAJS_ASSIGNOR, STICKY } from './assignors';
 
 /**
- * Encodes and decodes the subscription that a member sends in JoinGroup for each assignor. The user data has the format
- * that Java's assignor of the same name expects, with our partition report added where other clients ignore it.
+ * Encodes and decodes the subscriptions in a JoinGroup request, one per assignor. Their user data has the format that
+ * Java's assignor of the same name expects. This library adds its partition counts (see `PartitionReports`) at a
+ * position that other clients ignore.
  */
 
 const GENERATION_BYTES = 4;
@@ -34,8 +35,8 @@ export interface Offer {
 /** Returns the protocols for a JoinGroup request. */
 export function protocolsOf(config: ResolvedConfig, offer: Offer): { name: string; metadata: Buffer }[] {
   const names = config['partition.assignment.strategy'];
-  // A cooperative member does not offer the kafkajs assignor. It is eager, so its leader would reassign partitions that
-  // this member is still consuming.
+  // A cooperative member does not offer the kafkajs assignor, which supports only eager rebalancing. A group leader
+  // that used it would reassign partitions that this member is still consuming.
   const offered = isCooperative(config) ? names : [...names, KAFKAJS_ASSIGNOR];
   return offered.map((name) => ({ name, metadata: subscriptionFor(name, offer) }));
 }

@@ -127,8 +127,8 @@ export class ConsumerDriver extends CoordinatorDriver {
           break;
         }
 
-        // 2. Join, or update the subscription. Revoke again before a join, because a session that was lost since step 1
-        // may still have messages in progress.
+        // 2. Join the group, or update the subscription if already joined. Before joining, revoke all partitions again:
+        // the session may have been lost since step 1, and the application may still be processing their messages.
         if (this.session.assignment === null) {
           await handover.revoke(handover.allBut([]), { reason: 'rebalance' });
           wanted = await runs.step('assign', () => this.#join(wanted));
@@ -146,7 +146,8 @@ export class ConsumerDriver extends CoordinatorDriver {
         if (expected === null && unnamed.length === 0) break;
         const leftMs = (expected?.sinceMs ?? startedMs) + this.session.noticeMs - performance.now();
         if (this.#mayProceed(unnamed, leftMs <= 0)) {
-          // If another rebalance is queued, let it take over the wait.
+          // If another rebalance is queued, end this attempt. The queued one continues to wait for the missing
+          // partitions.
           if (attempt.isRunWaiting) return 'unfinished';
           runs.releaseCallers();
         }
@@ -230,11 +231,13 @@ export class ConsumerDriver extends CoordinatorDriver {
 
   /** Joins the group, and returns the topics that it actually subscribed to. */
   async #join(wanted: WantedTopics): Promise<WantedTopics> {
-    // Connect the offset store now, because after the join our new partitions are idle until their offsets are read.
+    // Connect to the offset store before joining. This shortens the time after the join in which the newly assigned
+    // partitions wait for their committed offsets.
     this.store.prepare();
     if (this.parts.oldPartitions.isUnrecorded) {
-      // Wait for the coordinator, and list the topics again if there were none. A starting broker lists no topics, so
-      // existing ones would later be mistaken for new ones. It knows them once it acts as coordinator.
+      // A broker that is starting lists no topics, so existing topics would later be mistaken for newly created ones.
+      // Wait until the coordinator responds, by which time it has loaded the topics. Then list them again if there were
+      // none.
       await this.#describe();
       if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
     }
@@ -279,7 +282,8 @@ export class ConsumerDriver extends CoordinatorDriver {
     // The revoked partitions are now stopped and committed, so the coordinator may give them to other members.
     if (!signal.aborted) this.session.keepOnly(grants);
     if (!isUpToDate) {
-      // Record again, because a topic may have been unknown at the time of the join.
+      // Record the topics' partition counts again, because the brokers may not have known a topic when this member
+      // joined.
       await this.recordOldPartitions(wanted);
       this.#claimed = granted;
       const partitions = without(mine, handover.owned);
@@ -295,7 +299,7 @@ export class ConsumerDriver extends CoordinatorDriver {
       for (const topic of new Set(partitions.map((at) => at.topic))) this.topicRecreated(topic);
     }
     if (unnamed.length > 0 && (await this.#names.lookUp(unnamed, wanted.topics))) {
-      // The topic exists now, so evaluate the subscription again.
+      // The brokers now list an assigned topic that was unknown before, so evaluate the subscription again.
       this.#wanted = null;
       this.#attempt?.news.wake();
     }
@@ -332,9 +336,9 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /**
-   * Returns true if the application should get its streams now, although some partitions are still missing. The
-   * partitions that have arrived should not sit idle while the rest are still with their previous owners. If the wait
-   * is overdue, logs the reason.
+   * Returns true if the application should get its streams now, although this member is still waiting for some of its
+   * partitions. Otherwise the partitions that it already has would sit idle until other members have released the rest.
+   * If `isOverdue` is true, it also logs why the wait is taking so long.
    */
   #mayProceed(unnamed: readonly string[], isOverdue: boolean): boolean {
     const { logger } = this.context;

@@ -77,7 +77,10 @@ interface MemberState {
   readonly wakeup: Wakeup;
   /** The heartbeat interval that the coordinator has requested. */
   intervalMs: number;
-  /** The earliest time at which the coordinator can have started the rebalance timeout for revoked partitions. */
+  /**
+   * The last time at which this member is known to have had no partitions to release. The coordinator's rebalance
+   * timeout, which limits how long a release may take, cannot have started before this time.
+   */
   settledMs: MonotonicMs;
 }
 
@@ -258,8 +261,9 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * Returns true if `identity` belongs to the current session. That is enough to retry a commit safely, because a
-   * partition is released only after its pending commits have finished.
+   * Returns true if `identity` (a member id and epoch) belongs to the current session. If so, a commit that was first
+   * sent with that identity can be retried safely. Its partitions cannot have gone to another member, because this
+   * member releases a partition only after its pending commits have finished.
    */
   hasOwnedSince(identity: GenerationIdentity): boolean {
     return this.#member?.identities.has(identity) === true;
@@ -319,8 +323,8 @@ export class ConsumerSession implements CommittingMember {
     const { logger } = this.#context;
     const { signal } = member.ending;
     /**
-     * When the first heartbeat with no partitions left to release was sent. Reset to null after each accepted
-     * heartbeat.
+     * The send time of the first heartbeat, since the last accepted one, which told the coordinator that all revoked
+     * partitions are released. Null if there has been no such heartbeat.
      */
     let releasedMs: number | null = null;
     for (let retries = 0; ;) {
@@ -389,8 +393,8 @@ export class ConsumerSession implements CommittingMember {
 
   /**
    * Waits until the next heartbeat is due. The interval counts from when the last heartbeat was sent, because a blocked
-   * event loop may have delayed its response. An overdue heartbeat is sent without a timer, because even the shortest
-   * timer may not fire until after the next block.
+   * event loop may have delayed its response. If the heartbeat is already overdue, no timer is used, because the
+   * application could block the event loop again before the timer fires.
    */
   async #untilNextBeat(member: MemberState): Promise<void> {
     const dueInMs = this.#intervalMs(member) - this.#leaseAgeMs;
@@ -403,8 +407,11 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * Returns the time between heartbeats. While this member waits for partitions, the time is short for one regular
-   * interval, within which their owners learn of the change. After that, it grows back to the regular interval.
+   * Returns the time between heartbeats. Normally this is the regular heartbeat interval.
+   *
+   * When this member starts to wait for partitions, the time is much shorter, so that it gets them as soon as they are
+   * released. Their current owners learn of the change within one regular interval. After that, the time gradually
+   * grows back to normal.
    */
   #pauseMs(member: MemberState): number {
     const waitedMs = performance.now() - (this.#hurriesSinceMs ?? -Infinity);

@@ -65,7 +65,8 @@ export class ExpectedAssignment {
     this.isHidden = group === null;
     if (group === null) return;
     const { members, groupEpoch, assignmentEpoch } = group;
-    // The member may be missing from the list. The next heartbeat then shows that it was removed.
+    // If the member is not listed, the coordinator has removed it. That needs no handling here, because the next
+    // heartbeat reports it.
     const member = members.find((one) => one.memberId === memberId);
     if (member?.topics.filter((topic) => this.topics.has(topic)).length === this.topics.size) {
       this.#groupEpoch ??= groupEpoch;

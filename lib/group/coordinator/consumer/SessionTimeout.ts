@@ -104,7 +104,8 @@ export class SessionTimeout {
   async #update(send: Send): Promise<void> {
     const { config, logger } = this.#context;
     const ofGroup = await this.#read(OF_GROUP, send);
-    // Read the brokers' maximum only if the group overrides the timeout, because their default never exceeds it.
+    // Read the brokers' maximum session timeout only if the group has its own timeout setting. Otherwise the group uses
+    // the brokers' default timeout, which never exceeds the maximum.
     if (ofGroup?.isOfGroup === true) await this.#read(OF_BROKER, send);
     else if (isTold(ofGroup)) this.#values.delete(OF_BROKER);
     const isFirst = this.#askedMs === null;

@@ -6,8 +6,9 @@ import { CONSUMER_GROUP_HEARTBEAT } from '../../../kafka/protocol/consumerGroupH
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 
 /**
- * How long a request may stay in flight after its caller has aborted. A leave request should follow it in order, but
- * must not be delayed beyond its own timeout.
+ * How long a request may stay in flight after its caller has aborted. Letting it finish ensures that the coordinator
+ * receives it before the request to leave the group. The time is short, so that the leave request does not time out
+ * while it waits.
  */
 const GRACE_MS = 1_000;
 

@@ -32,8 +32,8 @@ const MAX_INTERVAL_MS = 1_000;
 interface Silence {
   pollCount: number;
   /**
-   * True if the application was waiting for a message at the last check. It may have received one only just now, so the
-   * interval does not count as idle.
+   * True if the application was waiting for a message at the previous periodic check. The time since that check then
+   * does not count as idle, because the application may have been waiting until a moment ago.
    */
   wasWaiting: boolean;
   ms: number;
@@ -67,8 +67,8 @@ export class ActiveStreams {
   }
 
   /**
-   * Runs a rebalance, and then tells the streams that were active both before and after it that they are no longer left
-   * out of the assignment.
+   * Runs a rebalance. Streams that the application has stopped reading get no partitions in it, and are flagged as left
+   * out. Afterwards, this clears the flag on each stream that was being read both before and after the rebalance.
    */
   async include<T>(rebalance: () => Promise<T>): Promise<T> {
     const active = [...this.#options.streams()].filter((stream) => !this.#isSilent(stream));
@@ -100,8 +100,8 @@ export class ActiveStreams {
       }
       if (hasChanged) onChange();
     }
-    // Reset the streams, because a migrating member may continue in a ZooKeeper group, where `max.poll.interval.ms`
-    // does not apply.
+    // Clear the flag that marks unread streams as left out of the assignment. A migrating member may go on to use these
+    // streams in a ZooKeeper group, where `max.poll.interval.ms` does not apply.
     for (const stream of streams()) stream.setLeftOut(false);
   }
 

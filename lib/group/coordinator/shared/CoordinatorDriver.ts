@@ -69,8 +69,9 @@ export abstract class CoordinatorDriver implements Driver {
   }
 
   /**
-   * Records the topics' partition counts, and checks them against the group's commits. The check is skipped while a
-   * migration keeps this member from consuming, because the valid offsets may then be in another store.
+   * Records how many partitions the topics have, so that partitions that are added later can be recognised. Then checks
+   * these counts against the group's committed offsets. That check is skipped while a migration keeps this member from
+   * consuming, because the up-to-date offsets may then be in ZooKeeper.
    */
   protected async recordOldPartitions(wanted: WantedTopics): Promise<void> {
     const { oldPartitions, handover } = this.parts;

@@ -10,9 +10,11 @@ import type { WantedTopics } from './MemberSubscription';
 type Divide = (partitions: readonly TopicPartition[], streams: AvailableStreams) => Claim['partitions'];
 
 /**
- * Divides a member's partitions among its streams. If the application stops reading a stream, only that stream's
- * partitions move to other streams, and they move back when it is read again. All other partitions stay in place, so
- * that a loop that reads to the end of its partitions does not lose them.
+ * Divides a member's partitions among its streams. If the application stops reading a stream, that stream's partitions
+ * move to other streams. They move back when it is read again.
+ *
+ * No other partition moves in either case. An application may be reading a stream until it reaches the end of that
+ * stream's partitions, so those must not be taken away.
  */
 export class StreamAssignor {
   readonly #toAll: Divide;

@@ -2,14 +2,15 @@ import type { Holder, Holding } from './Holder';
 import type { MemberBits } from './pools';
 
 /**
- * Balances load by moving partitions along chains of members. Each member in the middle of a chain takes one partition
- * and gives one, so only the loads at the two ends change. A member "reaches" itself, and every member to which such a
- * chain leads.
+ * Balances the members' loads (their numbers of partitions) by moving partitions along chains. In a chain, each member
+ * passes one partition to the next. Only the first member (the giver) and the last (the taker) end up with a different
+ * load. A member "reaches" itself, and every member to which a chain leads from it.
  *
- * Each member has a floor: a lower bound on the loads of the members that it reaches. Floors avoid most of the
- * searching, and stay valid after a move. A move creates new chains only from members that already reached the moved
- * chain, and so its taker, and only to members that the giver reached, none of which has a smaller load than the taker
- * had.
+ * Each member has a "floor": a lower bound on the loads of the members that it reaches. Floors let most searches be
+ * skipped.
+ *
+ * Floors stay valid after a move. Any chain that the move creates starts at a member that already reached the taker. It
+ * ends at a member that the giver reached, and none of those has a smaller load than the taker had.
  */
 export class Chains {
   readonly #holders: readonly Holder[];
@@ -24,8 +25,9 @@ export class Chains {
   }
 
   /**
-   * Moves one partition from `giver` along the shortest chain to a member whose load equals `giver.floor`, the lowest
-   * load that it could reach. If there is no such member, raises the floor instead.
+   * Tries to move one partition from `giver` to the least loaded member that it can pass one to, directly or through
+   * other members. `giver.floor` is a lower bound on that member's load. If a member with exactly that load is found,
+   * the partition moves along the shortest chain. Otherwise nothing moves, and the bound is raised.
    */
   giveOrRaiseFloor(giver: Holder): void {
     let taker = this.#search(giver);
@@ -38,8 +40,9 @@ export class Chains {
   }
 
   /**
-   * Searches breadth-first for a reachable member whose load equals `giver.floor`. If there is none, raises the floors
-   * of all visited members and returns undefined.
+   * Searches breadth-first for a member to which `giver` can pass a partition, and whose load equals `giver.floor` (the
+   * lower bound on the loads of such members). If there is none, raises the `floor` of all visited members, and returns
+   * undefined.
    */
   #search(giver: Holder): Holder | undefined {
     const seen = this.#seen.fill(0);
@@ -61,8 +64,8 @@ export class Chains {
             if (next === undefined) continue;
             next.from = holding;
             if (next.load === goal) return next;
-            // Do not search beyond a member whose floor is above the goal, because it reaches no member with a load
-            // that low.
+            // `next.floor` is a lower bound on the loads of all members that `next` can pass a partition to. If it is
+            // above the load that we are looking for, there is no need to search beyond `next`.
             if (next.floor <= goal && next !== giver) reached.push(next);
             floor = Math.min(floor, next.floor <= goal ? next.load : next.floor);
           }

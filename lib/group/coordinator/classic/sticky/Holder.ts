@@ -30,7 +30,10 @@ export class Holder {
    * Used by `Chains`.
    */
   floor = 0;
-  /** The holding through which the current search in `Chains` reached this member. */
+  /**
+   * The previous step on the search path in `Chains`: the member that would pass a partition to this one, and the pool
+   * of topics that the partition would come from.
+   */
   from: Holding | undefined = undefined;
 
   own(pool: Pool, owned: number): void {
@@ -42,8 +45,8 @@ export class Holder {
     const holding = this.holdings.get(pool) ?? { pool, holder: this, owned: 0, count: 0 };
     holding.count += count;
     this.load += count;
-    // Move this holding to the end of the map. Searches try holdings in order, so the member gives from its pools in
-    // rotation.
+    // Move this entry to the end of the map. The balancing tries the entries in order when it takes a partition from
+    // this member, so it then takes from each pool of topics in turn.
     this.holdings.delete(pool);
     if (holding.count > 0 || holding.owned > 0) this.holdings.set(pool, holding);
   }

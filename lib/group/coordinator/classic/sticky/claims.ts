@@ -14,9 +14,10 @@ export interface ClaimingMember {
 export type Plan = ReadonlyMap<string, readonly TopicPartition[]>;
 
 /**
- * Resolves conflicting ownership claims. Maps each claimed partition's key to the claiming member with the highest
- * generation, or to null if there is a tie. An uncontested claim counts however old it is, because its member may only
- * have missed a SyncGroup.
+ * Decides who owns a partition if several members say that they do. Maps each such partition's key, and the key of each
+ * partition that only one member lists, to the id of the member with the highest generation. A tie maps to null.
+ *
+ * If only one member lists a partition, its generation does not matter, because it may merely have missed a SyncGroup.
  */
 export function rightfulOwners(members: readonly ClaimingMember[]): ReadonlyMap<string, string | null> {
   const owners = new Map<string, string | null>();

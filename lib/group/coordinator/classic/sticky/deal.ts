@@ -54,9 +54,11 @@ export async function deal(
 }
 
 /**
- * Takes `count` partitions away from one member: the same fraction of each topic, highest partition ids first. This
- * keeps the member's streams balanced, because they received the partitions in rotation. Ties go to the topic that
- * other members have released least, so that the receiving members get a mix of topics.
+ * Takes `count` partitions away from one member. It takes the same fraction of each topic, starting with the highest
+ * partition ids. The member's partitions were dealt to its streams in rotation, so this leaves the streams balanced.
+ *
+ * In a tie, it prefers the topic of which the fewest partitions have been taken so far, so that the receiving members
+ * get a mix of topics.
  */
 function release(owned: readonly Placement[], count: number, released: Map<string, number>): void {
   const ranked = [...groupBy(owned, ({ topic }) => topic)].flatMap(([topic, ofTopic]) =>
@@ -74,8 +76,9 @@ function release(owned: readonly Placement[], count: number, released: Map<strin
 }
 
 /**
- * Returns the member that should get the next partition: the one that still has room and has the lower
- * `(ofTopic + 1/2) / (ofTopic + room)`, or `a` in a tie. This divides each topic in proportion to the members' room.
+ * Returns which of two members should get the next partition of a topic. A member with no `room` (partitions still to
+ * receive) is never preferred. Otherwise the lower `(ofTopic + 1/2) / (ofTopic + room)` wins, and `a` wins a tie. This
+ * formula divides each topic among the members in proportion to their `room`.
  */
 function preferredTaker(a: Taker, b: Taker): Taker {
   if (a.room === 0 || b.room === 0) return a.room === 0 ? b : a;

@@ -80,15 +80,16 @@ async function placementsOf(
 }
 
 /**
- * Decides how many partitions of each pool each member gets.
+ * Decides how many partitions each member gets from each pool (a set of topics with the same subscribers).
  *
- * A plan is optimal if it minimises the sum of the squared loads. That is the case exactly if no member can pass a
- * partition, directly or along a chain (see `Chains`), to a member with at least two fewer. Proof: the difference from
- * a better plan consists of chains, and one of them must lower the sum. `takeFromHeaviest` ends in that state.
+ * A plan is optimal if it minimises the sum of the squared loads, where a load is a member's number of partitions.
+ * Equivalently, no member can pass a partition to a member with at least two fewer, either directly or along a chain of
+ * members (see `Chains`). Proof: a better plan would differ by a set of chains, and one of them would have to lower the
+ * sum. `takeFromHeaviest` continues until no such chain is left.
  *
- * If an optimal plan exists that takes no partition from its owner, `placeFree` finds one, and `takeFromHeaviest` does
- * nothing. So nothing moves in an unchanged group. Nothing moves in the second round of a cooperative rebalance either,
- * because the first round's plan is such a plan.
+ * If some optimal plan takes no partition from its owner, `placeFree` finds such a plan, and `takeFromHeaviest` does
+ * nothing. So no partition moves if the group is unchanged. None moves in the second round of a cooperative rebalance
+ * either, because the first round's plan is still optimal and takes nothing more away.
  */
 async function balance(holders: readonly Holder[], pools: readonly Pool[], slice: WorkSlice): Promise<void> {
   await placeFree(holders, pools, slice);
@@ -96,9 +97,11 @@ async function balance(holders: readonly Holder[], pools: readonly Pool[], slice
 }
 
 /**
- * Gives each unowned partition to the least loaded member that can receive it, directly or along a chain, without
- * moving any previously owned partition. The chains are the cheapest augmenting paths of a flow, so the result is the
- * most even plan that takes nothing from an owner.
+ * Gives each unowned partition to the least loaded member that can receive it. To make room, partitions that this
+ * function has already placed may be passed on to other members, but previously owned partitions never move.
+ *
+ * This is the min-cost flow algorithm with cheapest augmenting paths. The result is therefore the most even plan that
+ * takes no partition from its owner.
  */
 async function placeFree(
   holders: readonly Holder[],
@@ -118,9 +121,12 @@ async function placeFree(
 }
 
 /**
- * Goes through the members from the highest load down. Each passes partitions to the least loaded member that it can
- * reach, if that member has at least two fewer. Every move lowers the sum of the squared loads. One pass is enough,
- * because floors only rise, so a member that cannot give now cannot give later.
+ * Evens out the loads, starting with the member that has the most partitions. Each member passes partitions to the
+ * least loaded member that it can reach (see `Chains`), as long as that member has at least two fewer. Every such move
+ * lowers the sum of the squared loads.
+ *
+ * One pass is enough. The lowest load that a member can reach never falls, so a member that cannot pass on a partition
+ * now cannot do so later.
  */
 async function takeFromHeaviest(holders: readonly Holder[], slice: WorkSlice): Promise<void> {
   const chains = new Chains(holders, ({ count }) => count > 0);
