@@ -55,8 +55,9 @@ export class BrokerPool {
   /** The first error of each broker, by address. Errors are recorded only if `serverTimeoutMs` is set. */
   readonly #failures = new Map<string, unknown>();
   /**
-   * True once the pool has connected to a broker with Kafka 0.11 or later. Other brokers of the cluster that are slow
-   * to respond are then no longer suspected of running 0.9.
+   * True once the pool has connected to a broker with Kafka 0.11 or later. Until then, a broker that is slow to answer
+   * ApiVersions may be running Kafka 0.9, which never answers it. Afterwards, the pool assumes that no broker is that
+   * old.
    */
   #hasNewBroker = false;
   /** The error that the pool was closed with, or null while it is open. */

@@ -98,8 +98,9 @@ export class Cluster {
     this.#options = options;
     const listeners = new ReachableListeners((broker, signal) => this.#connect(broker, signal));
     const timeoutMs = config['socket.timeout.ms'];
-    // A member that fetches from follower replicas returns to the leaders briefly every `metadata.max.age.ms`, so keep
-    // the connections to the leaders open for that long.
+    // With `client.rack`, a member fetches from follower replicas, but asks the partition leaders again every
+    // `metadata.max.age.ms`. Keep idle connections open for that much longer, so that it can reuse those to the
+    // leaders.
     const periodMs = config['client.rack'] ? config['metadata.max.age.ms'] : 0;
     const spareMs = Math.min(SPARE_MS + periodMs, MAX_INT);
     this.pool = new BrokerPool({ connect: listeners.connect, timeoutMs, spareMs, serverTimeoutMs });
@@ -109,8 +110,9 @@ export class Cluster {
       brokers: this.brokers,
       identity: this.#identity,
       onRecreated: (topic) => this.listeners.forEach((listener) => listener.topicRecreated(topic)),
-      // Assume that a cluster with coordinator groups has an offsets topic. If the client has no group, the cluster may
-      // really be empty, but trusting the empty topic list of a starting broker would do more harm.
+      // If the client does not use ZooKeeper, assume that the cluster has the offsets topic. An empty topic list then
+      // means that the broker is still starting. For a client without a group, the cluster may really have no topics,
+      // but that mistake does less harm than believing a starting broker.
       hasOffsetsTopic: () => !usesZookeeper(config) || !this.readsZookeeper(this.#current?.session),
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
@@ -140,15 +142,17 @@ export class Cluster {
     const isNew = clusterId !== null && clusterId !== last?.clusterId && clusterId !== this.#identity.id;
     if (isNew) {
       if (this.#identity.id === null) this.#identity.adopt(clusterId);
-      // A new id alone does not prove a new cluster: if ZooKeeper loses its data, the same brokers get a new id.
+      // A new cluster id in ZooKeeper does not prove that the cluster was replaced: if ZooKeeper loses its data, the
+      // same brokers get a new id. So check whether the registered brokers are still ours.
       else if (current !== null && !(await this.#hasOurBrokers(registry, signal))) this.#replaceBy(clusterId);
     }
     this.#zookeeper = { clusterId, topicsCreatedBy };
   }
 
   /**
-   * Pins this client to the named cluster, even if ZooKeeper becomes unavailable later. If `named` is null, only asks
-   * the brokers for their cluster id.
+   * Makes this client accept only brokers with the cluster id in `named`, which was read from ZooKeeper. This stays in
+   * force even if ZooKeeper becomes unavailable. If `named` is null, the method only asks the brokers for their cluster
+   * id.
    *
    * @throws ConnectorError CONFIG_INVALID if `bootstrap.servers` belong to a different cluster. Bootstrap servers that
    *   do not respond cause no error.
@@ -283,8 +287,8 @@ export class Cluster {
 
   /**
    * Asks the brokers for the leader of each partition. A partition that cannot be read at the moment maps to an error.
-   * A leader is rejected as stale if its epoch is lower than `knownEpoch`, the leader epoch of the partition's
-   * position.
+   * `knownEpoch` is the leader epoch at the consumer's position in the partition. A leader with a lower epoch is
+   * rejected as stale.
    */
   async findLeaders<P extends TopicPartition & { readonly knownEpoch?: number }>(
     partitions: readonly P[],
@@ -307,9 +311,9 @@ export class Cluster {
   }
 
   /**
-   * Returns the partition's cached leader, or null if the cache cannot be trusted. It is trusted only if a broker has
-   * just confirmed that the topic still exists, and if the leader has an epoch. Without an epoch, nothing would stop a
-   * former leader from serving the partition.
+   * Returns the partition's cached leader, or null if the cache cannot be trusted. Two conditions must hold: a broker
+   * has just confirmed that the topic still exists, and the leader epoch is known. The epoch is needed because it lets
+   * a former leader reject our fetches instead of serving them.
    */
   knownLeader(at: TopicPartition & { readonly knownEpoch: number }): Leader | null {
     const topic = this.metadata.topic(at.topic);
@@ -324,9 +328,11 @@ export class Cluster {
   }
 
   /**
-   * Checks whether these topics were deleted and recreated, and if so, sets `isGone` on their identities. Skips topics
-   * that a broker has just confirmed. Never rejects, because commits must also work while brokers are down. The check
-   * has a short timeout, but if a topic shows signs of deletion, it first waits for ZooKeeper's response.
+   * Checks whether these topics were deleted and recreated, and if so, sets `isGone` on their identities. Topics that a
+   * broker has just confirmed are skipped.
+   *
+   * This runs before commits, which must work even while brokers are down. It therefore has a short timeout, and never
+   * rejects. Only if a topic already seems to be deleted does it wait for ZooKeeper's response without that timeout.
    */
   async confirmTopics(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
     const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);
@@ -334,7 +340,8 @@ export class Cluster {
     if (unconfirmed.length === 0) return;
     const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
     const suspects = unconfirmed.flatMap(([, identity]) => (identity.mayBeDeleted ? identity : []));
-    // The ZooKeeper request can fail while the session is still alive, if the connection keeps breaking.
+    // For topics that seem to be deleted, wait for ZooKeeper's response, and record whether there was one. The request
+    // can fail even in a live session, if the connection keeps breaking.
     if (suspects.length > 0) {
       const [{ status }] = await Promise.allSettled([ofZookeeper]);
       for (const suspect of suspects)
@@ -398,8 +405,8 @@ export class Cluster {
       return connection;
     } catch (error) {
       connection.close();
-      // Warn about a bootstrap address of another cluster. Otherwise nobody would notice it until the brokers stop
-      // registering in ZooKeeper.
+      // Warn if an address in `bootstrap.servers` leads to a different cluster. While the brokers are found through
+      // ZooKeeper, the wrong address does no harm, so it would go unnoticed until the cluster moves to KRaft.
       if (error instanceof ForeignBroker && broker.id === undefined && this.brokers.areRegistered)
         this.#warnOnce(`an address in bootstrap.servers is ignored: ${error.message}`);
       throw error;
@@ -407,8 +414,10 @@ export class Cluster {
   }
 
   /**
-   * Adds a hint whether the broker may run Kafka 0.9. The connection can only detect 0.9 reliably if 0.8 is ruled out,
-   * and a client without ZooKeeper never connects to 0.8 brokers.
+   * Returns the endpoint with a hint that says whether the broker may run Kafka 0.9. A connection can detect 0.9
+   * reliably only if it knows that the broker is not 0.8. That is known if the broker's registration in ZooKeeper has
+   * version 2. It is also known if the client does not use ZooKeeper, because such a client never connects to 0.8
+   * brokers.
    */
   #withAge(broker: BrokerEndpoint): BrokerEndpoint {
     if (!usesZookeeper(this.#context.config)) return { ...broker, kafka09: 'possible' };

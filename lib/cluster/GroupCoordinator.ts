@@ -148,8 +148,8 @@ export class GroupCoordinator {
       try {
         return await this.#sendOn(kept, request, limits);
       } catch (error) {
-        // Retry on a new connection if this one had died while it was idle. If the coordinator simply did not respond,
-        // the deadline has passed, and there is no retry.
+        // The connection may have died while it was idle, so retry on a new one if there is time left. If the request
+        // failed because the coordinator did not respond, no time is left, and the error is thrown.
         const isDead = isUnreachable(error) && deadline.leftMs > MIN_MS;
         if (!isDead || deadline.signal.aborted) throw error;
       }
@@ -176,8 +176,8 @@ export class GroupCoordinator {
         const isHeldBack = (): Promise<boolean> => this.#isCoordinator(connection.broker, signal);
         return connection.request(message, { timeoutMs, isHeldBack, signal });
       }
-      // Let the request continue after the deadline. Connecting may have used up most of the time, and aborting the
-      // request would close the new connection.
+      // At the deadline, only the caller stops waiting, and the request stays in flight. Aborting the request would
+      // close the connection, which may have taken most of the available time to open.
       const responding = connection.request(message, { timeoutMs, signal: deadline.signal });
       const ended = (): null => (this.#unanswered = null);
       this.#unanswered = responding.then(ended, ended);

@@ -108,8 +108,9 @@ export class KnownTopic {
     this.#missingSinceMs = null;
     this.identity.report('listed');
 
-    // 2. Handle a change of the topic id. It does not count while any broker still reports the cached id, or while all
-    // report the id of an earlier topic.
+    // 2. Handle a change of the topic id. The change is not accepted while any broker still reports the cached id. Nor
+    // is it accepted at once if the brokers report only ids of earlier topics with this name, which suggests stale
+    // metadata.
     let change: TopicChange = null;
     if (described.every((report) => this.#hasOtherId(report))) {
       const next = this.#successorIn(described, isComplete);
@@ -162,13 +163,14 @@ export class KnownTopic {
   markMissing(): void {
     this.identity.report('missing');
     this.#missingSinceMs ??= performance.now();
-    // Without a topic id, we could not tell if the topic is recreated, which restarts its leader epochs at 0. So forget
-    // the epochs.
+    // Recreating a topic restarts its leader epochs at 0. If the topic has no id, we would not notice the recreation,
+    // and would reject the new epochs as stale. So forget the known epochs.
     if (this.identity.id === null) this.#epochs.clear();
     if (this.missingMs < DELETED_AFTER_MS || this.partitions.size === 0) return;
     this.#forgetPartitions();
     this.identity.report('missing for long');
-    // If the topic reappears, existing positions remain valid, but partitions without a position are treated as new.
+    // Without a topic id, assume that the topic was recreated if it reappears. Partitions that already have a position
+    // continue there, and the others are consumed from the beginning.
     if (this.identity.id === null) this.identity.markRecreated();
   }
 

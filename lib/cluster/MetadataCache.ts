@@ -181,7 +181,8 @@ export class MetadataCache {
     this.#sources.brokers.advertise(views.flatMap(({ brokers }) => brokers));
     const isBlank = views.every(({ topics }) => topics.every(({ partitions }) => partitions.length === 0));
     const isStarting = isBlank && this.#sources.hasOffsetsTopic?.() === true;
-    // The known topics are missing. Request all topics to find out whether they were deleted or the broker is starting.
+    // The response lacks topics that we have cached, and describes no other topic. Request all topics, to find out
+    // whether ours were deleted, or the broker is starting and knows no topics yet.
     if (isStarting && named?.some((name) => this.topic(name).isContradictedBy(byName(views[0]).get(name)))) {
       return this.refresh('all', { signal, thorough });
     }
@@ -238,8 +239,9 @@ export class MetadataCache {
   }
 
   /**
-   * Evicts deleted topics, but only above `MAX_DELETED_TOPICS`. A topic may be recreated at any later time, and only
-   * its cached id or zxid then shows that the old offsets are invalid.
+   * Evicts deleted topics from the cache once there are more than `MAX_DELETED_TOPICS` of them. Up to that number they
+   * are kept, because a topic may be recreated at any time. Its cached topic id or zxid is then the only way to tell
+   * that the old offsets are invalid.
    */
   #forgetDeleted(): void {
     const deleted = [...this.#topics].filter(([, { missingMs }]) => missingMs > MIN_REMEMBERED_MS);

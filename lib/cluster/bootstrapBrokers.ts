@@ -3,11 +3,12 @@ import { usesZookeeper, type ResolvedConfig } from '../config/configTable';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
 /**
- * The `registrationVersion` to assume for bootstrap servers, by kind of group. Each is the version of the oldest broker
- * that such a group could meet at a bootstrap address.
+ * The Kafka version to assume for bootstrap servers, by kind of group. It is expressed as the format version of a
+ * broker's registration in ZooKeeper. Each value stands for the oldest broker that such a group could find at a
+ * bootstrap address.
  */
 const REGISTRATION_VERSIONS = {
-  // A ZooKeeper group needs bootstrap servers for KRaft brokers, which are newer than all that register in ZooKeeper.
+  // A ZooKeeper group needs bootstrap servers only to find KRaft brokers, so assume the newest registration version.
   zookeeper: 5,
   // Coordinator groups work from Kafka 0.9 on, and 0.9 brokers do not respond to ApiVersions.
   coordinator: 2,

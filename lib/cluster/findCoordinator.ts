@@ -30,7 +30,9 @@ export async function findCoordinator(
     throw failure;
   }, options);
   const found = await asking.catch((error: unknown) => {
-    // Prefer a broker's temporary error to the permanent error of a server that can never answer, such as a controller.
+    // If one server failed permanently but a broker returned a temporary error, throw the temporary one, so that the
+    // caller retries. The permanent error may come from a server that cannot handle FindCoordinator, such as a
+    // controller.
     const isPermanent = ConnectorError.is(error) && error.code === 'BROKER_ERROR';
     throw isPermanent ? (temporary ?? error) : error;
   });
@@ -39,8 +41,10 @@ export async function findCoordinator(
 }
 
 /**
- * Creates the error for a 0.8 broker that disconnects on FindCoordinator, which suggests Kafka 0.8.1. The registration
- * does not distinguish 0.8.1 from 0.8.2. TLS, the usual cause of a disconnect, does not exist in either.
+ * Creates the error for a 0.8 broker that closes the connection when it receives FindCoordinator. The likely cause is
+ * that it runs Kafka 0.8.1, which lacks that request. This cannot be checked in advance, because 0.8.1 and 0.8.2
+ * register identically in ZooKeeper. A TLS mismatch, the usual cause of a disconnect, is ruled out, because 0.8 has no
+ * TLS.
  */
 function tooOld(cause: ConnectorError): ConnectorError {
   const { broker } = cause.context;

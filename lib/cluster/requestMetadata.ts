@@ -59,8 +59,8 @@ export async function requestMetadata(
   if (wanted === 1) return { views: [first], isComplete: true };
 
   const others = first.brokers.filter((one) => brokerAddress(one) !== brokerAddress(first.from));
-  // If the first response came from an address that the metadata does not list, such as a bootstrap alias, it could be
-  // from any broker. It then does not count towards the wanted number.
+  // The first response may have come from an address that the metadata does not list, such as a bootstrap alias. We
+  // then cannot tell which broker sent it, and might ask the same broker again. So ask one more broker in that case.
   const isAdvertised = others.length < first.brokers.length;
   const asked = brokers
     .inOrderToTry(others.map((one) => brokers.at(one)))
@@ -102,13 +102,14 @@ async function firstView(sources: MetadataSources, query: MetadataQuery): Promis
   let withoutTopics = 0;
   const isFinal = (view: MetadataView | ConnectorError): boolean => {
     if (ConnectorError.is(view)) return starting.size === 0 || signal.aborted || startingDeadline.isOver;
-    // Retry a response without topics only on the client's first request. Later, the cache reveals that topics are
-    // missing.
+    // A response without topics may come from a broker that is starting. Retry it here only if this is the client's
+    // first metadata request. For later requests, `MetadataCache` notices that known topics are missing, and checks
+    // further.
     const hasTopics = view.topics.some(({ partitions }) => partitions.length > 0);
     return hasTopics || !isFirst || withoutTopics++ === RETRIES_WITHOUT_TOPICS;
   };
-  // The deadline is infinite because `isFinal` limits the retries. A response without topics is retried even if it
-  // arrives late.
+  // `isFinal` decides when to stop retrying, so no deadline is needed. A deadline could also prevent the retry of a
+  // response without topics, if that response was slow to arrive.
   const last = await retry(new Deadline(Infinity, signal), attempt, {
     pauseMs: (view, retries) => (isFinal(view) ? null : backoff(retries, BACKOFF)),
   });
