@@ -4,19 +4,27 @@ import { verdictsOf, type Verdict } from './verdict';
 
 const HEAD = `# Compatibility
 
-The package works with Kafka 0.8.1 to 4.4, including [KRaft clusters](#kraft-clusters), and reads all message formats and
-codecs. Coordinator groups need Kafka 0.9 or later.
+The package works with Kafka 0.8.1 to 4.4, including [KRaft clusters](#kraft-clusters). It reads all message formats and
+compression codecs. Groups that the brokers coordinate need Kafka 0.9 or later.
 
 ## ZooKeeper groups
 
-Each row is tested with two real brokers, a chroot, and the JVM producer of that release, which writes with each of
-its codecs. Members join and are killed, a
-broker restarts, a session expires, and a Scala connector (0.8.2.2) comes and goes. ✅ means that exactly the produced
-messages arrived, in order and without conversion by the brokers, that all were committed, and that every repeat had a
-[documented cause](delivery.md). The last columns give the message format and the version of the fetch requests.
+ZooKeeper groups are tested with each release in the table below, on two real brokers with a ZooKeeper chroot. The JVM
+producer of that release writes messages with each of its compression codecs. While the group reads them, members join
+and are killed, a broker restarts, a ZooKeeper session expires, and a Scala connector (0.8.2.2) joins and leaves.
+
+✅ means that the test passed all of these checks:
+
+- The group received exactly the messages that were produced, in order, and committed all of them.
+- Whenever a message was delivered twice, the reason was one of the [documented causes](delivery.md).
+- The brokers did not have to convert any message to an older format.
+
+The column "Format" shows the version of the message format that the brokers sent. The column "Fetch" shows the version
+of the Fetch requests that the connector used.
 `;
 
-const REPEAT = `\`npm run matrix\` repeats the tests of both tables and updates this page. Append \`-- 2.8.2\` for one release.
+const REPEAT = `To repeat the tests behind the two tables and update this page, run \`npm run matrix\` in a clone. To test only one
+release, name it, as in \`npm run matrix -- 2.8.2\`.
 `;
 
 const GREEN = '✅';
@@ -26,58 +34,87 @@ const NONE = '–';
 
 const OTHER_TESTS = `## Other tests
 
-- Coordinator groups run with hanging members and lost responses on Kafka 0.9.0.1, 0.10.2.2, 1.1.1, 3.9.1, 4.0.0 and 4.4.0,
-  and with failing coordinators on [embedded brokers](testing.md).
-- They are shared with Java consumers of 0.9.0.1 to 4.4.0, kcat and kafkajs, and each client leads in turn.
-- \`group.protocol=consumer\` runs beside Java consumers on 4.0.0 and 4.4.0, through rolling protocol changes, coordinator
-  moves and missing permissions.
-- Members replace kafka-node's \`ConsumerGroup\` (5.0.0, on Kafka 0.10.2.2 and 3.9.1) and \`HighLevelConsumer\` (2.6.1, on
-  0.8.2.2) one at a time.
-- ZooKeeper groups and migrating groups keep reading while their brokers move to KRaft (3.9.1), and on to 4.4.0.
+- Coordinator groups are tested with members that hang and with responses that get lost, on Kafka 0.9.0.1, 0.10.2.2, 1.1.1,
+  3.9.1, 4.0.0 and 4.4.0. Failures of the coordinator itself are tested on [embedded brokers](testing.md).
+- Coordinator groups are tested with a mix of clients: this package, Java consumers from Kafka 0.9.0.1 to 4.4.0, kcat and
+  kafkajs. Each of these clients is also tested as the group leader, which computes the assignment.
+- Members with \`group.protocol=consumer\` are tested in a group with Java consumers, on Kafka 4.0.0 and 4.4.0. The tests
+  cover changing the group protocol in a rolling restart, a coordinator that moves to another broker, and missing
+  permissions.
+- Moving from kafka-node is tested by replacing the members of a running group one at a time. This covers \`ConsumerGroup\`
+  of kafka-node 5.0.0 on Kafka 0.10.2.2 and 3.9.1, and \`HighLevelConsumer\` of kafka-node 2.6.1 on Kafka 0.8.2.2.
+- ZooKeeper groups, and groups that are [migrating off ZooKeeper](migrating.md), are tested while their brokers move to
+  KRaft on Kafka 3.9.1 and are then upgraded to 4.4.0. The groups keep consuming throughout.
 
 ## Kafka 0.9.0.1
 
-Avoid starting many members at once. Each sends ApiVersions, which makes this release log an error and lose other clients'
-simultaneous requests. A member repeats a lost join after 35 s, or 5 s after \`session.timeout.ms\` if that is later.
+With Kafka 0.9.0.1, avoid starting many members at the same time. A starting member sends an ApiVersions request to find
+out the broker's version. A 0.9.0.1 broker does not know this request. It logs an error, and drops the requests of other
+clients that arrive at the same moment.
+
+If the broker drops a member's request to join the group, the member sends the request again after 35 s. If
+\`session.timeout.ms\` is longer than 30 s, the member waits for that timeout plus 5 s instead.
 `;
 
 const GROUPS = `## Coordinator groups
 
-Each row is tested with two real brokers under load, while members join, leave and are killed. ✅ means that every message
-arrived, and only the killed member's uncommitted ones were repeated. With Kafka 4, ZooKeeper runs separately.
+Coordinator groups are tested with each release in the table below, on two real brokers. Messages are produced
+continuously while members join, leave and are killed. ✅ means that every message arrived, and that the only repeated
+messages were those that a killed member had not committed.
+
+With Kafka 4, the same test also runs for a ZooKeeper group. Kafka 4 brokers do not use ZooKeeper, so that group uses a
+separate ZooKeeper server. For ZooKeeper groups on earlier releases, see [the first table](#zookeeper-groups).
 `;
 
 const KIPS = `## Supported KIPs
 
-The client uses each feature from the release shown, and works without it on older brokers.
+This list shows the Kafka Improvement Proposals (KIPs) that the package implements, each under the oldest broker release
+with which the package can use it. With older brokers, the package works without that feature.
 
 - **0.9:** [cooperative rebalancing](groups.md#cooperative-rebalancing) (KIP-429)
 - **0.10.0:** timestamps (KIP-32), version negotiation (KIP-35)
 - **0.10.0 to 2.0:** [SASL](security.md) with PLAIN, SCRAM and OAUTHBEARER (KIP-43, KIP-84, KIP-152, KIP-255)
-- **0.10.1:** rebalances that wait for \`max.poll.interval.ms\` (KIP-62), a size limit for whole fetches (KIP-74),
-  [cluster ids](delivery.md#replaced-cluster) (KIP-78), offsets by time for \`seek\`, \`by_duration\` and zkconsumer (KIP-79)
-- **0.11:** headers (KIP-82), \`read_committed\` (KIP-98), commits past transaction markers (KIP-1094)
+- **0.10.1:** rebalances that wait up to \`max.poll.interval.ms\` for a busy member (KIP-62), a size limit for a whole fetch
+  response (KIP-74), [cluster ids](delivery.md#replaced-cluster) (KIP-78), and looking up offsets by timestamp (KIP-79),
+  which \`seek\`, the \`by_duration\` values of \`auto.offset.reset\`, and \`zkconsumer\` use
+- **0.11:** message headers (KIP-82), \`isolation.level=read_committed\` (KIP-98), and committing the offset after a
+  transaction marker, so that the marker does not show up as lag (KIP-1094)
 - **1.1:** [fetch sessions](brokers.md#many-partitions) (KIP-227)
-- **2.0:** pausing when throttled (KIP-219)
-- **2.1:** zstd (KIP-110)
-- **2.2:** renewed logins (KIP-368)
-- **2.3:** [static members](groups.md#static-members) (KIP-345, and KIP-814 from 3.2)
-- **2.4:** [leader epochs](delivery.md#truncated-log) (KIP-320), \`client.rack\` (KIP-392), flexible versions (KIP-482)
-- **2.5:** waiting for offsets in open transactions (KIP-447)
-- **2.8:** [topic ids](delivery.md#recreated-topic) (KIP-516), in fetches from 3.1 and in commits from OffsetCommit v10
-- **3.6:** \`until: 'end'\` with tiered storage (KIP-405)
-- **4.0:** [\`group.protocol=consumer\`](groups.md#kafka-4s-group-protocol) (KIP-848), removed request versions (KIP-896)
+- **2.0:** waiting before the next request when a broker throttles the client (KIP-219)
+- **2.1:** zstd compression (KIP-110)
+- **2.2:** SASL re-authentication on an open connection (KIP-368)
+- **2.3:** [static members](groups.md#static-members) (KIP-345); with Kafka 3.2 or later, also the improvement for a static
+  member that restarts while it is the group leader (KIP-814)
+- **2.4:** [detecting log truncation](delivery.md#truncated-log) with leader epochs (KIP-320), fetching from a nearby replica
+  with \`client.rack\` (KIP-392), and the flexible encoding of requests (KIP-482)
+- **2.5:** waiting for an open transaction that commits the group's offsets before reading those offsets (KIP-447)
+- **2.8:** [topic ids](delivery.md#recreated-topic) (KIP-516); they are also sent in fetches with Kafka 3.1 or later,
+  and in commits if the broker supports version 10 of OffsetCommit
+- **3.6:** support for topics with tiered storage in the option \`until: 'end'\` (KIP-405)
+- **4.0:** [\`group.protocol=consumer\`](groups.md#kafka-4s-group-protocol) (KIP-848), and working without the old request
+  versions that Kafka 4 has removed (KIP-896)
 `;
 
 const KRAFT = `## KRaft clusters
 
-Coordinator groups need nothing special. A ZooKeeper group keeps its members and offsets where they were, so leave ZooKeeper
-running until you have [migrated](migrating.md). KRaft brokers do not register there: add \`bootstrap.servers\`
-[before they move](migrating.md#a-cluster-that-moves-to-kraft), or nothing can be fetched (\`fetch:failed\`). These addresses are
-tried before any registered ones. JVM members cannot find KRaft brokers at all.
+Coordinator groups work on a KRaft cluster without any special settings.
 
-While \`/brokers/ids\` is empty, the connector asks the brokers for topics, because ZooKeeper's data is stale. It finds new
-partitions within \`metadata.max.age.ms\`, and may pause their topic until all members have. If no broker can be used,
+A ZooKeeper group also works with KRaft brokers, but it still needs ZooKeeper for its membership, and for any offsets that
+it stores there. Keep ZooKeeper running until you have [migrated the group](migrating.md) to the coordinator.
+
+KRaft brokers do not register in ZooKeeper, so the members of a ZooKeeper group need \`bootstrap.servers\` to find them. Add
+that setting [before the brokers move to KRaft](migrating.md#a-cluster-that-moves-to-kraft). Without it, a member cannot
+fetch any messages, and emits \`fetch:failed\`. A member that has the setting tries those addresses before any brokers that
+are registered in ZooKeeper.
+
+Kafka's old Scala connector finds brokers only through ZooKeeper, so it cannot read from KRaft brokers at all.
+
+While no broker is registered in ZooKeeper (\`/brokers/ids\` is empty), the connector gets topics and partitions from the
+brokers, because ZooKeeper's list is no longer updated. Each member then notices a new partition within
+\`metadata.max.age.ms\`, instead of immediately. Consumption of that topic may pause until all members have noticed the new
+partition.
+
+If no broker is registered in ZooKeeper, and none of \`bootstrap.servers\` is reachable and accepts the client,
 \`createMessageStreams\` rejects with \`BROKER_UNREACHABLE\` or \`BROKER_ERROR\`.
 `;
 
