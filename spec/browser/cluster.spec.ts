@@ -1,4 +1,5 @@
-import { EmbeddedCluster } from '../../lib/testing';
+import type { EmbeddedCluster } from '../../lib/testing';
+import { startCluster } from '../support/cluster/startCluster';
 import { GroupOffsets } from '../support/GroupOffsets';
 import { LocalMember } from '../support/members/LocalMember';
 import { NodeMember } from '../support/members/NodeMember';
@@ -25,7 +26,7 @@ const member = (group: string, properties: object) => ({
 });
 
 beforeEach(async () => {
-  cluster = await EmbeddedCluster.start({ topics: { orders: 4, refunds: 1 } });
+  cluster = await startCluster({ topics: { orders: 4, refunds: 1 } });
   monitor = await startMonitor();
 });
 

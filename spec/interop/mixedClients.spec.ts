@@ -3,10 +3,10 @@ import { cluster, COORDINATORS, LATEST, useBrokers, useTappedBroker } from '../r
 import { joinJava } from '../support/clients/joinJava';
 import { joinKafkajs } from '../support/clients/joinKafkajs';
 import { joinKcat } from '../support/clients/joinKcat';
-import { coordinatorGroup, type LoadedGroup } from '../support/group/loadedGroup';
+import { LOADED, type LoadedGroup } from '../support/group/loadedGroup';
 import type { Member } from '../support/group/Member';
 import { leadInTurn } from '../support/group/scenarios';
-import { FLAWLESS } from '../support/group/TestGroup';
+import { FLAWLESS, TestGroup } from '../support/group/TestGroup';
 import { isSince } from '../tools/matrix/releases';
 
 interface Client {
@@ -37,7 +37,7 @@ describe.each(COORDINATORS)('a mixed group on Kafka %s', (kafka) => {
   else useBrokers(kafka);
 
   it.each(clients)('shares the partitions with $name, whichever client leads', async ({ join }) => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     await leadInTurn(group, () => join(group, 'earliest'));
     expect(await group.flaws()).toEqual(FLAWLESS);
   });
@@ -45,7 +45,7 @@ describe.each(COORDINATORS)('a mixed group on Kafka %s', (kafka) => {
   it.each(clients)(
     'with auto.offset.reset=latest is led by our member, then by $name with all clients',
     async (client) => {
-      await using group = await coordinatorGroup(cluster, 12);
+      await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 12 });
       const first = await group.join({ properties: LATEST });
       await group.settle(first);
       await group.countFromNow();

@@ -1,8 +1,8 @@
 // From range to cooperative-sticky and back, one member at a time and under load, on real brokers.
 import { cluster, LATEST, LONG_SESSION, tap, useTappedBroker } from '../real/support/coordinators';
-import { coordinatorGroup, type LoadedGroup } from '../support/group/loadedGroup';
+import { LOADED, type LoadedGroup } from '../support/group/loadedGroup';
 import type { Member } from '../support/group/Member';
-import { FLAWLESS, NO_AUTO_COMMIT } from '../support/group/TestGroup';
+import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../support/group/TestGroup';
 import { memberScriptOf } from '../support/members/memberScriptOf';
 import { Generations } from './support/Generations';
 import { java, ours } from './support/stickyClients';
@@ -61,7 +61,7 @@ describe.each(['3.9.1', '4.4.0'])('a rolling upgrade to cooperative-sticky and b
   useTappedBroker(kafka);
 
   it('loses and repeats nothing while the members of each stage lead those of the next', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     using generations = new Generations(tap, group.name);
     for await (const { older, assignor } of upgradeAndRollBack(group)) {
       expect(generations.last).toEqual({ leader: older, assignor });
@@ -70,7 +70,7 @@ describe.each(['3.9.1', '4.4.0'])('a rolling upgrade to cooperative-sticky and b
   });
 
   it('loses and repeats nothing while a Java consumer with its default list leads', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     using generations = new Generations(tap, group.name);
     await java(kafka)(group, 'java');
     await group.settle();

@@ -6,7 +6,7 @@ import path from 'node:path';
 
 import { build } from 'esbuild';
 
-import { EmbeddedCluster } from '../../lib/testing';
+import { startCluster } from '../support/cluster/startCluster';
 import { waitFor } from '../support/waitFor';
 import { npmInstall, ROOT, run } from './support/commands';
 import { installedIn } from './support/installedIn';
@@ -167,7 +167,7 @@ describe('the package, installed in an empty folder', () => {
     });
 
     it('has the command zkconsumer, and its functions in /admin', async () => {
-      await using cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });
+      await using cluster = await startCluster({ topics: { orders: 1 } });
       cluster.produce('orders', ['a', 'b', 'c']);
       const args = [
         'consume',
@@ -194,7 +194,7 @@ describe('the package, installed in an empty folder', () => {
   });
 
   it("serves the monitor's page on the oldest Node, with the licence of uPlot", async () => {
-    await using cluster = await EmbeddedCluster.start();
+    await using cluster = await startCluster();
     const args = ['node_modules/.bin/zkconsumer', 'monitor', '-b', cluster.bootstrapServers, '--port', '0'];
     const monitor = spawn(nodeBinary('20.0.0'), args, { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
     const exited = once(monitor, 'exit');

@@ -3,7 +3,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-import { EmbeddedCluster } from '../../lib/testing';
+import type { EmbeddedCluster } from '../../lib/testing';
+import { startCluster } from '../support/cluster/startCluster';
 import { waitFor, withDeadline } from '../support/waitFor';
 import { ROOT, run } from './support/commands';
 import { unpackInto } from './support/tarball';
@@ -66,7 +67,7 @@ describe('the programs on the pages', () => {
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'programs-'));
     await unpackInto(folder);
-    cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { orders: 1, images: 1 } });
+    cluster = await startCluster({ kafka: '1.1', topics: { orders: 1, images: 1 } });
     cluster.produce('orders', [MESSAGE]);
     cluster.produce('images', [MESSAGE]);
   });

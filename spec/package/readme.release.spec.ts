@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { GroupAdmin } from '../../lib/admin';
-import { KraftCluster } from '../support/cluster/KraftCluster';
+import type { KraftCluster } from '../support/cluster/KraftCluster';
 import { RealCluster } from '../support/cluster/RealCluster';
+import { startCluster } from '../support/cluster/startCluster';
 import { Producer } from '../support/produce/Producer';
 import { BUSY_MS, waitFor, withDeadline } from '../support/waitFor';
 import { LIMIT_MS, ROOT, run } from './support/commands';
@@ -116,7 +117,7 @@ describe("the README's lines, typed in a fresh clone,", () => {
   }
 
   it('end with the example reading from a real Kafka 0.8.2.2', async () => {
-    await using cluster = await RealCluster.start({ kafka: '0.8.2.2' });
+    await using cluster = await startCluster({ on: 'real', kafka: '0.8.2.2' });
     await expectToRead(
       cluster,
       await commandFor('zookeeper', 'localhost:2181/kafka', cluster.zookeeperConnect),
@@ -129,7 +130,7 @@ describe("the README's lines, typed in a fresh clone,", () => {
   });
 
   it('end with the example reading from a real Kafka 4.4.0', async () => {
-    await using cluster = await KraftCluster.start({ kafka: '4.4.0' });
+    await using cluster = await startCluster({ on: 'real', kraft: true, kafka: '4.4.0' });
     const servers = cluster.brokers.map(({ host, port }) => `${host}:${port}`).join(',');
     await expectToRead(cluster, await commandFor('kafka4', 'localhost:9092', servers));
     const admin = new GroupAdmin({ 'bootstrap.servers': servers }, { timeoutMs: BUSY_MS });

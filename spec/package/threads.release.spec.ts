@@ -6,7 +6,7 @@ import path from 'node:path';
 
 import { build } from 'esbuild';
 
-import { EmbeddedCluster } from '../../lib/testing';
+import { startCluster } from '../support/cluster/startCluster';
 import { range } from '../support/members/readOn';
 import { waitFor } from '../support/waitFor';
 import { ROOT } from './support/commands';
@@ -107,7 +107,7 @@ describe.each(NODES.filter((version) => version !== '20.0.0'))('under tsx on Nod
   });
 
   it('the installed ConsumerGroupExample runs with --worker-threads', async () => {
-    await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+    await using cluster = await startCluster({ topics: { t: 1 } });
     cluster.produce('t', ['hello']);
     const file = `node_modules/${PACKAGE}/examples/ConsumerGroupExample.ts`;
     const options = [cluster.zookeeperConnect, 'g', 't', '1', '--from-beginning', '--worker-threads'];

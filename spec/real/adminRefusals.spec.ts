@@ -1,6 +1,7 @@
 import { GroupAdmin } from '../../lib/admin';
-import { KraftCluster } from '../support/cluster/KraftCluster';
-import { RealCluster } from '../support/cluster/RealCluster';
+import type { KraftCluster } from '../support/cluster/KraftCluster';
+import type { RealCluster } from '../support/cluster/RealCluster';
+import { startCluster } from '../support/cluster/startCluster';
 import { BrokerConnection } from '../support/produce/BrokerConnection';
 import { waitFor } from '../support/waitFor';
 import { containing, LONG_TIMEOUT, zkconsumer } from '../support/zkconsumer';
@@ -27,7 +28,9 @@ async function expectRefusals(servers: string, group: string, reason: string): P
 }
 
 it('refuses live share groups and streams groups, and names their type', async () => {
-  await using cluster = await KraftCluster.start({
+  await using cluster = await startCluster({
+    on: 'real',
+    kraft: true,
     kafka: '4.4.0',
     brokerProperties: {
       'share.coordinator.state.topic.replication.factor': '1',
@@ -97,7 +100,8 @@ it('refuses live share groups and streams groups, and names their type', async (
 });
 
 it('names the permission if the client may describe neither the group nor the offsets topic', async () => {
-  await using cluster = await RealCluster.start({
+  await using cluster = await startCluster({
+    on: 'real',
     kafka: '3.9.1',
     brokerProperties: {
       'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',

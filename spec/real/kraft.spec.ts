@@ -5,8 +5,9 @@ import { compareDeliveries } from '../support/checker/deliveries';
 import { settingsFor } from '../support/clientSecurity';
 import type { BrokerAddress } from '../support/cluster/clusterFiles';
 import { freePorts } from '../support/cluster/freePorts';
-import { KraftCluster } from '../support/cluster/KraftCluster';
-import { RealCluster } from '../support/cluster/RealCluster';
+import type { KraftCluster } from '../support/cluster/KraftCluster';
+import type { RealCluster } from '../support/cluster/RealCluster';
+import { startCluster } from '../support/cluster/startCluster';
 import type { ZookeeperAdmin } from '../support/cluster/ZookeeperAdmin';
 import { LocalMember } from '../support/members/LocalMember';
 import { Producer } from '../support/produce/Producer';
@@ -29,8 +30,8 @@ let producer: Producer;
 
 beforeAll(async () => {
   [groups, brokers] = await Promise.all([
-    RealCluster.start({ kafka: KAFKA, brokers: 0 }),
-    KraftCluster.start({ kafka: KAFKA }),
+    startCluster({ on: 'real', kafka: KAFKA, brokers: 0 }),
+    startCluster({ on: 'real', kraft: true, kafka: KAFKA }),
   ]);
   [broker = broker] = brokers.brokers;
   zookeeper = await groups.zookeeper();

@@ -4,8 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 
 import type { ConnectorConfig } from '../../lib';
-import { KraftCluster } from '../support/cluster/KraftCluster';
-import { RealCluster } from '../support/cluster/RealCluster';
+import { startCluster } from '../support/cluster/startCluster';
 import { STORES } from '../support/group/MigratingGroup';
 import { TestGroup, type Cluster, type TestGroupOptions } from '../support/group/TestGroup';
 import { GroupOffsets } from '../support/GroupOffsets';
@@ -75,7 +74,11 @@ async function play(cluster: Cluster, { properties, ...options }: TestGroupOptio
 
 describe('quiet partitions keep the offsets of a transactional producer for longer than the retention', () => {
   it('in a running ZooKeeper group', async () => {
-    await using cluster = await RealCluster.start({ kafka: '3.9.1', brokerProperties: SHORT_RETENTION });
+    await using cluster = await startCluster({
+      on: 'real',
+      kafka: '3.9.1',
+      brokerProperties: SHORT_RETENTION,
+    });
     const properties = {
       ...STORES.kafka,
       'auto.commit.interval.ms': 5_000,
@@ -85,7 +88,12 @@ describe('quiet partitions keep the offsets of a transactional producer for long
   });
 
   it("when the last member with Kafka 4's protocol leaves", async () => {
-    await using cluster = await KraftCluster.start({ kafka: '4.4.0', brokerProperties: SHORT_RETENTION });
+    await using cluster = await startCluster({
+      on: 'real',
+      kraft: true,
+      kafka: '4.4.0',
+      brokerProperties: SHORT_RETENTION,
+    });
     expect(
       await play(cluster, { membership: 'coordinator', properties: { 'group.protocol': 'consumer' } }),
     ).toEqual(RENEWED);

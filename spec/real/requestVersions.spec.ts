@@ -32,7 +32,9 @@ import { offsetCommitRequest } from '../../lib/kafka/protocol/offsetCommit';
 import { offsetFetchRequest } from '../../lib/kafka/protocol/offsetFetch';
 import { offsetForLeaderEpochRequest } from '../../lib/kafka/protocol/offsetForLeaderEpoch';
 import type { KafkaRequest } from '../../lib/kafka/protocol/wire';
-import { startRealBrokers, type Brokers } from '../support/cluster/startRealBrokers';
+import { usesZookeeper } from '../support/cluster/kafkaJars';
+import { startCluster } from '../support/cluster/startCluster';
+import type { BasicCluster } from '../support/cluster/TestCluster';
 import { Producer } from '../support/produce/Producer';
 import { waitFor } from '../support/waitFor';
 import { CLIENT_REQUESTS, clientVersionsOf } from '../unit/kafka/support/clientRequests';
@@ -45,12 +47,14 @@ const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: ['t']
 const assignment = encodeAssignment({ partitions: [AT], userData: NO_DATA });
 
 describe.each(['0.8.2.2', '0.9.0.1', '0.10.2.2', '1.1.1', '2.8.2', '3.9.1', '4.4.0'])('Kafka %s', (kafka) => {
-  let cluster: Brokers;
+  let cluster: BasicCluster;
   let connection: BrokerConnection;
   let topicId: string | null;
 
   beforeAll(async () => {
-    cluster = await startRealBrokers({
+    cluster = await startCluster({
+      on: 'real',
+      kraft: !usesZookeeper(kafka),
       kafka,
       brokerProperties: { 'group.initial.rebalance.delay.ms': '0' },
     });

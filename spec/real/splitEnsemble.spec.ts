@@ -5,7 +5,8 @@ import type { SessionState } from '../../lib/common/lease';
 import { silentLogger } from '../../lib/common/logger';
 import { ZookeeperSession } from '../../lib/zookeeper/ZookeeperSession';
 import { lostSessions } from '../support/checker/excuses';
-import { RealCluster } from '../support/cluster/RealCluster';
+import type { RealCluster } from '../support/cluster/RealCluster';
+import { startCluster } from '../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../support/cluster/ZookeeperAdmin';
 import { addressOf, rolesOf, serversWith, type Roles } from '../support/ensemble';
 import { MORE_WORDS } from '../support/fourLetterWord';
@@ -48,7 +49,8 @@ describe.each(['0.8.2.2', '3.9.1'])(
 
     beforeAll(async () => {
       quorum = new QuorumNetwork();
-      cluster = await RealCluster.start({
+      cluster = await startCluster({
+        on: 'real',
         kafka,
         zookeepers: 3,
         chroot: CHROOT,

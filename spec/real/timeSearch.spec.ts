@@ -1,5 +1,7 @@
 import { ZookeeperConsumerConnector, type ConnectorConfig } from '../../lib';
-import { startRealBrokers, type Brokers } from '../support/cluster/startRealBrokers';
+import { usesZookeeper } from '../support/cluster/kafkaJars';
+import { startCluster } from '../support/cluster/startCluster';
+import type { BasicCluster } from '../support/cluster/TestCluster';
 import { range } from '../support/members/readOn';
 import { BrokerConnection, type BrokerAddress } from '../support/produce/BrokerConnection';
 import { ByteWriter } from '../support/produce/bytes';
@@ -27,7 +29,7 @@ const LOGS = [
 
 // 2.8.2 does not tell the largest timestamp.
 describe.each(['2.8.2', '4.4.0'])('a search by time on Kafka %s', (kafka) => {
-  let cluster: Brokers;
+  let cluster: BasicCluster;
   let broker: BrokerAddress;
   let servers: string;
 
@@ -37,7 +39,7 @@ describe.each(['2.8.2', '4.4.0'])('a search by time on Kafka %s', (kafka) => {
       'log.cleaner.backoff.ms': '5000',
       'log.cleaner.dedupe.buffer.size': '4000000',
     };
-    cluster = await startRealBrokers({ kafka, brokerProperties });
+    cluster = await startCluster({ on: 'real', kraft: !usesZookeeper(kafka), kafka, brokerProperties });
     broker = cluster.brokers[0] as BrokerAddress;
     servers = `${broker.host}:${broker.port}`;
   });

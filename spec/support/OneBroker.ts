@@ -1,5 +1,6 @@
 import type { Codecs, ConnectorConfig, Message } from '../../lib';
-import { RealCluster } from './cluster/RealCluster';
+import type { RealCluster } from './cluster/RealCluster';
+import { startCluster } from './cluster/startCluster';
 import type { BrokerProperties, TopicOptions } from './cluster/TestCluster';
 import type { ZookeeperAdmin } from './cluster/ZookeeperAdmin';
 import { JvmProducer, type JvmProducerOptions } from './jvm/JvmProducer';
@@ -45,7 +46,7 @@ export class OneBroker implements AsyncDisposable {
   }
 
   static async start(kafka: string, brokerProperties: BrokerProperties = {}): Promise<OneBroker> {
-    const cluster = await RealCluster.start({ kafka, brokerProperties });
+    const cluster = await startCluster({ on: 'real', kafka, brokerProperties });
     return new OneBroker(cluster, await cluster.zookeeper());
   }
 

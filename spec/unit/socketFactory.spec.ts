@@ -8,7 +8,8 @@ import { decoders, ZookeeperConsumerConnector, type SocketFactory } from '../../
 import { GroupAdmin } from '../../lib/admin';
 import { silentLogger } from '../../lib/common/logger';
 import { setUpClient } from '../../lib/setUpClient';
-import { EmbeddedCluster } from '../../lib/testing';
+import type { EmbeddedCluster } from '../../lib/testing';
+import { startCluster } from '../support/cluster/startCluster';
 import { SocksProxy } from '../support/proxy/SocksProxy';
 import { waitFor } from '../support/waitFor';
 import { fixture } from './config/support/tlsFixtures';
@@ -32,7 +33,7 @@ const fronts: Server[] = [];
 
 beforeEach(async () => {
   proxy = await SocksProxy.start();
-  cluster = await EmbeddedCluster.start({
+  cluster = await startCluster({
     brokers: 2,
     topics: { orders: 2 },
     brokerProperties: ({ id }) => ({ 'advertised.listeners': `PLAINTEXT://${brokerAt(id)}` }),

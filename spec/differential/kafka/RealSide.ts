@@ -1,6 +1,6 @@
 import { usesZookeeper } from '../../support/cluster/kafkaJars';
-import { KraftCluster } from '../../support/cluster/KraftCluster';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { BrokerProperties } from '../../support/cluster/TestCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { readJson } from './readJson';
@@ -44,10 +44,17 @@ export async function startReal(release: Release): Promise<Side> {
     ...stopAtOnce(release),
   };
   if (!usesZookeeper(release.kafka)) {
-    return KraftCluster.start({ kafka: release.kafka, brokers: BROKERS, brokerProperties });
+    return startCluster({
+      on: 'real',
+      kraft: true,
+      kafka: release.kafka,
+      brokers: BROKERS,
+      brokerProperties,
+    });
   }
   for (let starts = 1; ; starts++) {
-    const cluster = await RealCluster.start({
+    const cluster = await startCluster({
+      on: 'real',
       kafka: release.kafka,
       brokers: BROKERS,
       brokerProperties,

@@ -1,5 +1,4 @@
-import { EmbeddedTestCluster } from '../../support/cluster/EmbeddedTestCluster';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
 import { waitFor } from '../../support/waitFor';
 
@@ -46,7 +45,7 @@ it.each([
 ])(
   'requests to delete topics $what with the default settings of Kafka $kafka, on real and embedded brokers',
   async ({ kafka, left }) => {
-    await expect(leftBy(EmbeddedTestCluster.start({ kafka }))).resolves.toEqual(left);
-    await expect(leftBy(RealCluster.start({ kafka }))).resolves.toEqual(left);
+    await expect(leftBy(startCluster({ on: 'embedded', kafka }))).resolves.toEqual(left);
+    await expect(leftBy(startCluster({ on: 'real', kafka }))).resolves.toEqual(left);
   },
 );

@@ -1,6 +1,6 @@
 import { EmbeddedNetwork } from '../../../lib/testing/network/EmbeddedNetwork';
 import { ZookeeperEnsemble } from '../../../lib/testing/zookeeper/ZookeeperEnsemble';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { MAX_SESSION_MS } from './requestFrames';
 import type { ScriptedServer } from './ScriptedServer';
 
@@ -24,7 +24,8 @@ export async function withRealServer<T>(
   { kafka }: ScriptedRelease,
   use: (server: ScriptedServer) => Promise<T>,
 ): Promise<T> {
-  await using cluster = await RealCluster.start({
+  await using cluster = await startCluster({
+    on: 'real',
     kafka,
     brokers: 0,
     chroot: '',

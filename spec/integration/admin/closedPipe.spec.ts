@@ -1,5 +1,6 @@
 import { Writable } from 'node:stream';
 
+import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { zkconsumer } from '../../support/zkconsumer';
 
@@ -12,7 +13,8 @@ it.each([
   ['describe --watch', 0],
   ['describe --watch --json', 0],
 ])('ends %s with %i if the pipe is closed', async (line, code) => {
-  await using group = await CommandedGroup.start();
+  await using cluster = await startCluster();
+  await using group = await CommandedGroup.on(cluster);
   await group.inZookeeper(async (zookeeper) => {
     await zookeeper.mkdirp(group.paths.offsetsOf('t'));
     await zookeeper.create(group.offset(0), 'no number');

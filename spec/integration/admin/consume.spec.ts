@@ -1,6 +1,7 @@
 import { Writable } from 'node:stream';
 
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { waitFor } from '../../support/waitFor';
 import { containing, startZkconsumer, zkconsumer } from '../../support/zkconsumer';
 
@@ -9,7 +10,7 @@ describe.each(['zookeeper', 'coordinator'])('zkconsumer consume in a %s group', 
   let consume: string;
 
   beforeEach(async () => {
-    cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { orders: 1, payments: 2 } });
+    cluster = await startCluster({ kafka: '3.9', topics: { orders: 1, payments: 2 } });
     const address =
       kind === 'zookeeper' ? `--zookeeper ${cluster.zookeeperConnect}` : `-b ${cluster.bootstrapServers}`;
     consume = `consume ${address} --group debug --from-beginning --topic orders`;

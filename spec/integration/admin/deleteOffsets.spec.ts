@@ -1,4 +1,7 @@
+import type { ConnectorConfig } from '../../../lib';
 import { GroupAdmin, type Progress } from '../../../lib/admin';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { columnsOf, containing, LONG_TIMEOUT, zkconsumer } from '../../support/zkconsumer';
 
@@ -6,8 +9,12 @@ const DELETE = 'delete-offsets -t old --execute';
 const IN_BOTH = ['zookeeper 0', 'zookeeper 1', 'kafka 0', 'kafka 1'];
 
 /** A group that has once read the topic `old`, with dual commit. */
-async function start(...args: Parameters<typeof CommandedGroup.start>): Promise<CommandedGroup> {
-  const group = await CommandedGroup.start(args[0], { topics: { old: 2 }, ...args[1] });
+async function formerReader(
+  cluster: EmbeddedCluster,
+  properties: Partial<ConnectorConfig> = {},
+): Promise<CommandedGroup> {
+  cluster.createTopic('old', { partitions: 2 });
+  const group = await CommandedGroup.on(cluster, { properties });
   for (const store of ['zookeeper', 'kafka'])
     await group.run(`reset-offsets -t old,t --to-earliest --execute --offsets-storage ${store}`);
   return group;
@@ -21,7 +28,8 @@ function stored({ cluster, nodes, paths }: CommandedGroup, topic = 'old'): strin
 }
 
 it('deletes only what is named, and only with --execute', async () => {
-  await using group = await start();
+  await using cluster = await startCluster();
+  await using group = await formerReader(cluster);
   const plan = await group.run('delete-offsets -t old:1');
   expect(columnsOf(plan, 'TOPIC', 'PARTITION', 'CURRENT-OFFSET', 'STORE')).toEqual([
     'old 1 0 zookeeper',
@@ -44,7 +52,8 @@ it('deletes only what is named, and only with --execute', async () => {
 });
 
 it('ends the errors about a deleted topic', async () => {
-  await using group = await start();
+  await using cluster = await startCluster();
+  await using group = await formerReader(cluster);
   group.cluster.deleteTopic('old');
   expect(await group.run(DELETE)).toMatchObject({ code: 0 });
   expect(group.nodes.filter((path) => path.includes('old'))).toEqual([]);
@@ -55,7 +64,8 @@ it.each([
   { 'group.membership': 'zookeeper', 'offsets.storage': 'kafka', 'dual.commit.enabled': true },
   { 'group.membership': 'coordinator' },
 ] as const)('waits until a running member has dropped the topic: %j', async (properties) => {
-  await using group = await start(properties);
+  await using cluster = await startCluster();
+  await using group = await formerReader(cluster, properties);
   group.cluster.produce('old', ['x']);
   const member = await group.join({ topics: { t: 1, old: 1 } });
   await member.untilReceived(7);
@@ -79,7 +89,8 @@ describe('with offsets only in Kafka, on KRaft', () => {
   it.each(['delete-offsets -t t --execute', 'delete-group --offsets-storage kafka'])(
     'lets "largest" start at the end after %s',
     async (line) => {
-      await using group = await CommandedGroup.start(settings, { kafka: '4' });
+      await using cluster = await startCluster({ kafka: '4' });
+      await using group = await CommandedGroup.on(cluster, { properties: settings });
       await group.leave(await group.joinAndCommit());
       await group.run('delete-offsets -t t:1 --execute');
       expect(group.nodes).toContain(group.paths.ownersOf('t'));
@@ -93,14 +104,16 @@ describe('with offsets only in Kafka, on KRaft', () => {
 });
 
 it("keeps ZooKeeper's offsets if Kafka refuses", async () => {
-  await using group = await start();
+  await using cluster = await startCluster();
+  await using group = await formerReader(cluster);
   group.cluster.failNextRequest({ api: 'OffsetDelete', errorCode: 'GROUP_AUTHORIZATION_FAILED' });
   expect(await group.run(DELETE)).toMatchObject({ code: 1, stderr: containing('needs Delete permission') });
   expect(stored(group)).toEqual(IN_BOTH);
 });
 
 it('fails if Kafka refuses single partitions', async () => {
-  await using group = await start();
+  await using cluster = await startCluster();
+  await using group = await formerReader(cluster);
   const onProgress = ({ step }: Progress): void => {
     if (step === 'deleting offsets') group.cluster.deleteTopic('old');
   };
@@ -114,14 +127,16 @@ it('fails if Kafka refuses single partitions', async () => {
 });
 
 it('warns that it cannot see ZooKeeper without its address', async () => {
-  await using group = await start();
+  await using cluster = await startCluster();
+  await using group = await formerReader(cluster);
   expect((await zkconsumer(`delete-offsets -t old -G g -b ${group.bootstrapServers}`)).stderr).toContain(
     'its offsets in ZooKeeper stay',
   );
 });
 
 it('says what old brokers cannot do, before it changes anything', async () => {
-  await using group = await start({}, { kafka: '1.1' });
+  await using cluster = await startCluster({ kafka: '1.1' });
+  await using group = await formerReader(cluster);
   for (const line of ['delete-offsets -t old', DELETE, 'remove-member --instance-id a'])
     expect(await group.run(line)).toMatchObject({ code: 1, stderr: containing('before Kafka 2.4') });
   expect(stored(group)).toEqual(IN_BOTH);

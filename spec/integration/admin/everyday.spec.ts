@@ -3,7 +3,8 @@ import path from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 
 import { GroupAdmin } from '../../../lib/admin';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 import { containing, LONG_TIMEOUT, startZkconsumer, zkconsumer } from '../../support/zkconsumer';
@@ -16,7 +17,7 @@ let brokers: string;
 let admin: GroupAdmin;
 
 beforeEach(async () => {
-  cluster = await EmbeddedCluster.start({
+  cluster = await startCluster({
     kafka: '3.9',
     brokers: 2,
     topics: { orders: { partitions: 2, replicas: 1 }, [LONG_TOPIC]: 2 },

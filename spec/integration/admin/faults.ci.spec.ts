@@ -8,7 +8,8 @@ import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection
 import { encodeAssignment, encodeSubscription } from '../../../lib/kafka/protocol/consumerProtocol';
 import { findCoordinatorRequest } from '../../../lib/kafka/protocol/findCoordinator';
 import { joinGroupRequest, syncGroupRequest } from '../../../lib/kafka/protocol/groupRequests';
-import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
+import type { EmbeddedClusterOptions, EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { keywords, withKeywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { BUSY_MS, waitFor, withDeadline } from '../../support/waitFor';
@@ -25,7 +26,7 @@ const rewind = (group: string, topic: string, store: 'zookeeper' | 'kafka' = 'zo
 
 /** The group `billing` has one unread message in each partition of `orders`. */
 async function start(options: EmbeddedClusterOptions = {}, partitions = 3): Promise<void> {
-  cluster = await EmbeddedCluster.start({
+  cluster = await startCluster({
     kafka: '3.9',
     topics: { orders: { partitions, replicas: 1 } },
     ...options,

@@ -1,6 +1,7 @@
 import { ZookeeperConsumerConnector, type Message } from '../../../lib';
 import { GroupAdmin } from '../../../lib/admin';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { blocksOf, run } from '../../support/pageCode';
 
 const HOUR_MS = 3_600_000;
@@ -11,7 +12,7 @@ let admin: GroupAdmin;
 
 /** Partition 0 has a message for each hour from 7:00 to 11:00, partition 1 has one of 8:30, and partition 2 has none. */
 beforeAll(async () => {
-  cluster = await EmbeddedCluster.start({ topics: { orders: 3 } });
+  cluster = await startCluster({ topics: { orders: 3 } });
   const at = (partition: number, hour: number) => ({
     partition,
     value: String(hour),

@@ -1,4 +1,4 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { joinStatic } from '../../support/members/joinStatic';
 import { columnsOf, containing, zkconsumer } from '../../support/zkconsumer';
 
@@ -6,7 +6,7 @@ it.each([
   ['classic', '-'],
   ['consumer', 'away'],
 ] as const)('lists and removes a static member with group.protocol=%s', async (protocol, mark) => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '4', topics: { orders: 2 } });
+  await using cluster = await startCluster({ kafka: '4', topics: { orders: 2 } });
   const run = (line: string): ReturnType<typeof zkconsumer> =>
     zkconsumer(`${line} -b ${cluster.bootstrapServers} -G ${protocol}`);
   await using member = await joinStatic(cluster.bootstrapServers, protocol, 'pod-1');

@@ -1,6 +1,7 @@
 import { GroupAdmin, type MigrationStatus } from '../../../lib/admin';
 import { silentLogger } from '../../../lib/common/logger';
 import type { PlannedFailure } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { STORES } from '../../support/group/MigratingGroup';
 import { containing, LONG_TIMEOUT, zkconsumer } from '../../support/zkconsumer';
@@ -22,7 +23,8 @@ function untilPhaseIs(group: CommandedGroup, phase: string): Promise<unknown> {
 }
 
 it('takes a group to the coordinator, back, there again and out of ZooKeeper, and says what comes next', async () => {
-  await using group = await CommandedGroup.start();
+  await using cluster = await startCluster();
+  await using group = await CommandedGroup.on(cluster);
   const member = await group.joinAndCommit();
   expect(await group.run('migrate status --wait')).toMatchObject({
     code: 0,
@@ -62,7 +64,8 @@ it('takes a group to the coordinator, back, there again and out of ZooKeeper, an
 
 describe('status', () => {
   it('knows no unknown group, and does not create the offsets topic for a group of old members', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     expect(await group.run('migrate status --wait')).toMatchObject({
       code: 1,
       stderr: containing('GROUP_NOT_FOUND'),
@@ -76,7 +79,8 @@ describe('status', () => {
   });
 
   it('waits for the end of a rolling deploy', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     const old = await group.join(OLD);
     await group.join();
     const steps: string[] = [];
@@ -91,7 +95,8 @@ describe('status', () => {
   });
 
   it('reads the marks while ZooKeeper is away, and does not guess without them', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     const atBrokers = `-b ${group.bootstrapServers} -G g`;
     await group.leave(await group.joinStranger());
     expect(await zkconsumer(`migrate status ${atBrokers}`)).toMatchObject({
@@ -122,7 +127,8 @@ describe('status', () => {
 
 describe('switch', () => {
   it('refuses with all reasons at once, and records nothing', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.join();
     await group.join({ properties: STORES.kafka });
     await group.join(OLD);
@@ -135,13 +141,15 @@ describe('switch', () => {
   });
 
   it('refuses a group without members', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.join());
     expect(await group.run('migrate switch')).toMatchObject({ code: 1, stderr: containing('no members') });
   });
 
   it.each(['0.8', '0.9'] as const)('refuses on Kafka %s', async (kafka) => {
-    await using group = await CommandedGroup.start({}, { kafka });
+    await using cluster = await startCluster({ kafka });
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndCommit(OLD));
     const member = await group.join();
     group.produce(1);
@@ -153,7 +161,8 @@ describe('switch', () => {
   });
 
   it('names the member that has no permission', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     for (const api of ['Heartbeat', 'DescribeGroups'] as const)
       group.cluster.failNextRequest({ api, errorCode: 'GROUP_AUTHORIZATION_FAILED', times: ALWAYS });
     await group.join();
@@ -166,7 +175,8 @@ describe('switch', () => {
   });
 
   it('waits a moment for a member that has not reached the coordinator yet', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     const fault = group.cluster.failNextRequest({
       api: 'Heartbeat',
       errorCode: 'COORDINATOR_LOAD_IN_PROGRESS',
@@ -182,7 +192,8 @@ describe('switch', () => {
   });
 
   it('records the store that the members have now, not that of the first one', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.join());
     await group.joinAndCommit({ properties: STORES.kafka });
     await group.admin.switchToCoordinator('g', { waitMs: 90_000 });
@@ -193,7 +204,8 @@ describe('switch', () => {
   });
 
   it('fails when the time is over, when it is called off, and when back overtakes it', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.join();
     refuseJoins(group);
     expect((await group.run('migrate switch --wait --max-wait 0.3s')).stderr).toMatch(
@@ -224,7 +236,8 @@ describe('switch', () => {
   });
 
   it('waits through an outage of ZooKeeper', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.join();
     const joins = refuseJoins(group);
     const warnings: string[] = [];
@@ -242,7 +255,8 @@ describe('switch', () => {
   });
 
   it('goes on after the command was interrupted', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.join();
     using joins = refuseJoins(group);
     const command = group.begin('migrate switch --wait');
@@ -257,7 +271,8 @@ describe('back', () => {
   it.each(['zookeeper', 'kafka'] as const)(
     'refuses while a stranger lives, and then takes its offsets to %s without any member',
     async (store) => {
-      await using group = await CommandedGroup.start();
+      await using cluster = await startCluster();
+      await using group = await CommandedGroup.on(cluster);
       const member = await group.joinAndCommit({ properties: STORES[store] });
       await group.admin.switchToCoordinator('g', { waitMs: 90_000 });
       await group.leave(member);
@@ -285,7 +300,8 @@ describe('back', () => {
   );
 
   it('leaves nothing in the way if it is interrupted while it takes the steps', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     using commits = group.cluster.failNextRequest({
       api: 'OffsetCommit',
@@ -306,7 +322,8 @@ describe('back', () => {
 });
 
 it('tells that a member at the coordinator reads all messages a second time before the switch', async () => {
-  await using group = await CommandedGroup.start();
+  await using cluster = await startCluster();
+  await using group = await CommandedGroup.on(cluster);
   await group.leave(await group.joinAndCommit());
   await group.joinStranger();
   const member = await group.join();
@@ -317,7 +334,8 @@ it('tells that a member at the coordinator reads all messages a second time befo
 });
 
 it('tells an old member why it gets no partitions after the switch', async () => {
-  await using group = await CommandedGroup.start();
+  await using cluster = await startCluster();
+  await using group = await CommandedGroup.on(cluster);
   await group.joinAndSwitch();
   const old = await group.join({ ...OLD, properties: { ...OLD.properties, 'rebalance.max.retries': 1 } });
   expect(old.eventsOf('rebalance:failed')[0]?.error.message).toContain(
@@ -327,7 +345,8 @@ it('tells an old member why it gets no partitions after the switch', async () =>
 
 describe('finish', () => {
   it('refuses before the switch, and while an old member is registered', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.join({ consume: false }));
     expect(await group.run('migrate finish')).toMatchObject({ code: 1, stderr: containing('"zookeeper"') });
     await group.joinAndSwitch();
@@ -342,7 +361,8 @@ describe('finish', () => {
   });
 
   it("restores what Kafka has deleted from ZooKeeper's copy, so that a member can start without ZooKeeper", async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     await group.run('delete-group --offsets-storage kafka');
     expect(group.inKafka).toEqual([]);
@@ -357,7 +377,8 @@ describe('finish', () => {
   });
 
   it('leaves its mark at once, and coordinator members keep it, so that a migrating one can start again', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     const member = await group.joinAndSwitch();
     await group.admin.finishMigration('g');
     await group.until(
@@ -379,7 +400,8 @@ describe('finish', () => {
   });
 
   it('removes what an old member has left in ZooKeeper since', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.joinAndSwitch();
     await group.admin.finishMigration('g');
     const old = await group.join(OLD);
@@ -392,7 +414,8 @@ describe('finish', () => {
   });
 
   it('warns if strangers have replaced all marks', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     const stranger = await group.joinStranger();
     group.produce(1);
@@ -407,7 +430,8 @@ describe('finish', () => {
   });
 
   it('keeps the state until all else is gone, and can be repeated', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.joinAndSwitch();
     group.cluster.failNextOperation({ operation: 'delete', path: /offsets\/t$/, code: 'NO_AUTH' });
     expect(await group.run('migrate finish')).toMatchObject({ code: 1, stderr: containing('NO_AUTH') });

@@ -1,3 +1,4 @@
+import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { STORES } from '../../support/group/MigratingGroup';
 import { columnsOf, containing, zkconsumer } from '../../support/zkconsumer';
@@ -13,7 +14,8 @@ it.each([
   ['kafka', '3'],
   ['both', '4'],
 ] as const)('counts the store that the members declare: %s', async (store, offset) => {
-  await using group = await CommandedGroup.start();
+  await using cluster = await startCluster();
+  await using group = await CommandedGroup.on(cluster);
   // The other store has an offset from earlier times, which is larger.
   group.produce(1);
   const other = store === 'zookeeper' ? 'kafka' : 'zookeeper';
@@ -40,7 +42,10 @@ it.each([
 });
 
 it('shows a member once while it is on both sides', async () => {
-  await using group = await CommandedGroup.start({ 'rebalance.drain.timeout.ms': 90_000 });
+  await using cluster = await startCluster();
+  await using group = await CommandedGroup.on(cluster, {
+    properties: { 'rebalance.drain.timeout.ms': 90_000 },
+  });
   let release = (): void => undefined;
   const busy = new Promise<void>((resolve) => (release = resolve));
   await (await group.join({ handle: () => busy })).untilReceived(1);
@@ -65,7 +70,8 @@ it('shows a member once while it is on both sides', async () => {
 
 describe('after the switch', () => {
   it("counts Kafka's offsets, even if ZooKeeper's are larger or offsets.storage names it", async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     group.produce(2);
     await group.inZookeeper((zookeeper) => zookeeper.set(group.offset(0), '7'));
@@ -88,7 +94,8 @@ describe('after the switch', () => {
   });
 
   it('takes locks for what they are, and finds an old member and a partition without one', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     const member = await group.joinAndSwitch();
     expect(await group.run('verify')).toMatchObject({
       code: 0,
@@ -111,14 +118,16 @@ describe('after the switch', () => {
   });
 
   it('calls locks stale that no migration explains', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     await group.inZookeeper((zookeeper) => zookeeper.removeRecursive(group.paths.migration));
     expect((await group.run('verify')).stdout).toContain(`deleteall ${group.owner(0)}\n`);
   });
 
   it('keeps the marks in a reset, also without ZooKeeper', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     await group.run(RESET);
     expect(group.inKafka).toEqual(Array(2).fill('1 migration:coordinator'));
@@ -130,7 +139,8 @@ describe('after the switch', () => {
   });
 
   it('deletes the group with its state and locks', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     expect((await group.run('delete-group')).stdout).toBe('Deleted g from ZooKeeper and Kafka.\n');
     expect([group.nodes, group.inKafka]).toEqual([[], []]);
@@ -138,7 +148,8 @@ describe('after the switch', () => {
 });
 
 it("counts ZooKeeper's offsets of a stopped group that has come back", async () => {
-  await using group = await CommandedGroup.start();
+  await using cluster = await startCluster();
+  await using group = await CommandedGroup.on(cluster);
   await group.leave(await group.joinAndSwitch());
   await group.admin.switchToZookeeper('g');
   await group.inZookeeper((zookeeper) => zookeeper.set(group.offset(0), '2'));
@@ -149,7 +160,8 @@ it("counts ZooKeeper's offsets of a stopped group that has come back", async () 
 });
 
 it('refuses a reset of a group that has stopped in the middle of a switch, until back has run', async () => {
-  await using group = await CommandedGroup.start();
+  await using cluster = await startCluster();
+  await using group = await CommandedGroup.on(cluster);
   const member = await group.joinAndCommit();
   group.cluster.failNextRequest({ api: 'JoinGroup', errorCode: 'COORDINATOR_LOAD_IN_PROGRESS', times: 1e6 });
   await group.admin.switchToCoordinator('g');

@@ -1,6 +1,7 @@
 import { GroupAdmin, type GroupList, type OffsetsStorage } from '../../../lib/admin';
 import type { GroupsView } from '../../../lib/cli/monitor/views';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { RunningMonitor } from '../../support/RunningMonitor';
@@ -27,7 +28,7 @@ function hasRows(...expected: string[]): (view: GroupsView) => boolean {
 }
 
 beforeEach(async () => {
-  cluster = await EmbeddedCluster.start({ kafka: '3.9', brokers: 1, topics: { orders: 1 } });
+  cluster = await startCluster({ kafka: '3.9', brokers: 1, topics: { orders: 1 } });
   cluster.produce('orders', ['unread']);
   await rewind('in-kafka', 'kafka');
   await rewind('in-zookeeper', 'zookeeper');

@@ -6,7 +6,8 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 
 import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { RunningMonitor } from '../../support/RunningMonitor';
 import { WAIT_LIMIT_MS, waitFor, withDeadline } from '../../support/waitFor';
 import { containing, zkconsumer } from '../../support/zkconsumer';
@@ -19,7 +20,7 @@ let monitor: RunningMonitor;
 let address: string;
 
 beforeAll(async () => {
-  cluster = await EmbeddedCluster.start({ kafka: '3.9', brokers: 1 });
+  cluster = await startCluster({ kafka: '3.9', brokers: 1 });
   address = `-b ${cluster.bootstrapServers}`;
   monitor = await RunningMonitor.start(`${address} --interval 600 --allow-host Lag.example,proxy.example`);
 });

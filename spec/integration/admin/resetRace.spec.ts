@@ -1,5 +1,6 @@
-import { EmbeddedCluster } from '../../../lib/testing';
-import { committedOf, tappedGroup } from '../../support/group/embeddedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { committedOf, GROUP_G } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
@@ -7,7 +8,7 @@ import { zkconsumer } from '../../support/zkconsumer';
 
 describe('a member that joins during a reset', () => {
   it('fails the command in a ZooKeeper group, because it may have read the old offsets', async () => {
-    await using cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { t: 1 } });
+    await using cluster = await startCluster({ kafka: '3.9', topics: { t: 1 } });
     await using tap = await ZookeeperTap.start(cluster);
     const writing = tap.hold(({ op }) => op === 'setData');
     const reset = zkconsumer(
@@ -29,12 +30,13 @@ describe('a member that joins during a reset', () => {
   });
 
   it('fails the command in a coordinator group, whose offsets stay as they were', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 1 } });
-    group.cluster.produce('t', ['unread']);
-    const line = `reset-offsets --bootstrap-server ${group.tap.proxy.address} -G g --topic t --execute`;
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
+    cluster.produce('t', ['unread']);
+    const line = `reset-offsets --bootstrap-server ${cluster.taps.of(1).proxy.address} -G g --topic t --execute`;
     expect(await zkconsumer(`${line} --to-earliest`)).toMatchObject({ code: 0 });
     // The command asks for the ends of the log after it has found the group empty.
-    const lookup = group.tap.hold('ListOffsets');
+    const lookup = cluster.taps.of(1).hold('ListOffsets');
     const reset = zkconsumer(`${line} --to-latest`);
     await lookup.arrived;
     await group.join({ name: 'late', consume: false });

@@ -1,5 +1,6 @@
 import { GroupAdmin, type GroupList } from '../../../lib/admin';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { RunningMonitor } from '../../support/RunningMonitor';
 import { waitFor } from '../../support/waitFor';
 import { columnsOf, containing, LONG_TIMEOUT, startZkconsumer, zkconsumer } from '../../support/zkconsumer';
@@ -9,7 +10,7 @@ let admin: GroupAdmin;
 let address: string;
 
 beforeEach(async () => {
-  cluster = await EmbeddedCluster.start({
+  cluster = await startCluster({
     brokers: 2,
     topics: { old: { assignment: [[1]] }, fresh: { assignment: [[2]] } },
   });

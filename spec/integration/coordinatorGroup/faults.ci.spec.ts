@@ -1,13 +1,14 @@
+import { startCluster } from '../../support/cluster/startCluster';
 import {
   committedOf,
-  embeddedGroup,
   generationOf,
+  GROUP_G,
   memberIdsOf,
   numbered,
-  tappedGroup,
   untilReceived,
   valuesOf,
 } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
@@ -40,8 +41,8 @@ describe('a temporary error of the coordinator', () => {
     ['OffsetCommit', '3.9'],
     ['OffsetFetch', '3.9'],
   ] as const)('in response to %s (%s) only repeats the request', async (api, kafka) => {
-    await using group = await embeddedGroup({ kafka, brokers: 2, topics: { t: 3 } });
-    const { cluster } = group;
+    await using cluster = await startCluster({ kafka, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 3 } });
     cluster.produce('t', numbered(30, 'a'));
     const first = await group.join({ name: 'first' });
     await untilReceived([first], numbered(30, 'a'));
@@ -60,8 +61,8 @@ describe('a temporary error of the coordinator', () => {
   });
 
   it('leads to the new coordinator when the group has moved, also for commits', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', brokers: 2, topics: { t: 2 } });
-    const { cluster } = group;
+    await using cluster = await startCluster({ kafka: '3.9', brokers: 2 });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const member = await group.join({ name: 'member' });
     const generation = generationOf(group);
     for (const { partition, leader } of cluster.describeTopic('__consumer_offsets')) {
@@ -76,12 +77,11 @@ describe('a temporary error of the coordinator', () => {
   });
 
   it('does not end the membership when the broker that coordinates the group stops', async () => {
-    await using group = await embeddedGroup({
-      kafka: '1.1',
-      brokers: 2,
+    await using cluster = await startCluster({ kafka: '1.1', brokers: 2 });
+    await using group = await TestGroup.on(cluster, {
+      ...GROUP_G,
       topics: { t: { partitions: 2, replicas: 2 } },
     });
-    const { cluster } = group;
     const first = await group.join({ name: 'first' });
     const second = await group.join({ name: 'second' });
     await group.settle(first, second);
@@ -96,12 +96,11 @@ describe('a temporary error of the coordinator', () => {
 
 describe('a member that waits for the others to join', () => {
   it('finds the new coordinator if the old one disappears without closing the connection', async () => {
-    await using group = await embeddedGroup({
-      kafka: '3.9',
-      brokers: 2,
+    await using cluster = await startCluster({ kafka: '3.9', brokers: 2 });
+    await using group = await TestGroup.on(cluster, {
+      ...GROUP_G,
       topics: { t: { partitions: 2, replicas: 2 } },
     });
-    const { cluster } = group;
     cluster.produce('t', numbered(2));
     const busy = await group.join({
       name: 'busy',
@@ -133,8 +132,9 @@ describe('a member that waits for the others to join', () => {
 
 describe('a refused commit', () => {
   it('that was sent before a rebalance neither delays it nor is repeated', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 4 } });
-    const { cluster, tap } = group;
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 4 } });
+    const tap = cluster.taps.of(1);
     cluster.produce('t', numbered(40));
     const first = await group.join({
       name: 'first',
@@ -159,8 +159,9 @@ describe('a refused commit', () => {
   ])(
     'with error %s rejects clearly, is not repeated, and makes the member join at once',
     async (code, text) => {
-      await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
-      const { cluster, tap } = group;
+      await using cluster = await startCluster({ kafka: '3.9', taps: true });
+      await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+      const tap = cluster.taps.of(1);
       cluster.produce('t', numbered(10));
       const member = await group.join({
         name: 'member',
@@ -189,8 +190,9 @@ describe('a refused commit', () => {
   );
 
   it('of an earlier generation, or such a heartbeat, does not end the present one', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
-    const { cluster, tap } = group;
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    const tap = cluster.taps.of(1);
     cluster.produce('t', numbered(10));
     const first = await group.join({
       name: 'first',
@@ -216,13 +218,14 @@ describe('a refused commit', () => {
 
 describe('heartbeats', () => {
   it('go on after one that has failed for another reason', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const member = await group.join({ name: 'member' });
     const generation = generationOf(group);
-    const failure = group.cluster.failNextRequest({ api: 'Heartbeat', errorCode: -1 });
+    const failure = cluster.failNextRequest({ api: 'Heartbeat', errorCode: -1 });
     await waitFor(() => failure.timesLeft === 0, { description: 'the failure' });
-    const beats = group.tap.requests('Heartbeat').length;
-    await waitFor(() => group.tap.requests('Heartbeat').length > beats + 3, {
+    const beats = cluster.taps.of(1).requests('Heartbeat').length;
+    await waitFor(() => cluster.taps.of(1).requests('Heartbeat').length > beats + 3, {
       description: 'more heartbeats',
     });
     expect(generationOf(group)).toBe(generation);
@@ -230,16 +233,17 @@ describe('heartbeats', () => {
   });
 
   it('whose responses are lost are repeated in time, and the partitions stay', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const member = await group.join({
       name: 'member',
       properties: { 'session.timeout.ms': 30_000, 'heartbeat.interval.ms': 300 },
     });
     const generation = generationOf(group);
-    const held = group.tap.hold('Heartbeat');
+    const held = cluster.taps.of(1).hold('Heartbeat');
     await held.arrived;
-    const beats = group.tap.requests('Heartbeat').length;
-    await waitFor(() => group.tap.requests('Heartbeat').length > beats + 1, {
+    const beats = cluster.taps.of(1).requests('Heartbeat').length;
+    await waitFor(() => cluster.taps.of(1).requests('Heartbeat').length > beats + 1, {
       description: 'more heartbeats',
     });
     expect(generationOf(group)).toBe(generation);
@@ -248,18 +252,19 @@ describe('heartbeats', () => {
   });
 
   it('follow a SyncGroup whose response comes late', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
-    const held = group.tap.hold('SyncGroup');
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    const held = cluster.taps.of(1).hold('SyncGroup');
     const properties = { 'session.timeout.ms': 6_000 };
     const starting = group.join({ name: 'member', properties });
     await held.arrived;
     await new Promise((resolve) => setTimeout(resolve, 6_500)); // the coordinator has removed the member
     held.release();
     const member = await starting;
-    group.cluster.produce('t', numbered(10));
+    cluster.produce('t', numbered(10));
     await untilReceived([member], numbered(10));
-    const beats = group.tap.requests('Heartbeat').length;
-    await waitFor(() => group.tap.requests('Heartbeat').length > beats + 1, {
+    const beats = cluster.taps.of(1).requests('Heartbeat').length;
+    await waitFor(() => cluster.taps.of(1).requests('Heartbeat').length > beats + 1, {
       description: 'more heartbeats',
     });
     expect(valuesOf([member])).toHaveLength(10);

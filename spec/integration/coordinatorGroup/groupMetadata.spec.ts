@@ -1,11 +1,12 @@
 import { ZookeeperConsumerConnector } from '../../../lib';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 
 describe('groupMetadata', () => {
   let cluster: EmbeddedCluster;
 
   beforeAll(async () => {
-    cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { orders: 1 } });
+    cluster = await startCluster({ kafka: '3.9', topics: { orders: 1 } });
   });
   afterAll(() => cluster.stop());
 

@@ -1,12 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { tappedGroup } from '../../support/group/embeddedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { GROUP_G } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 
 const TIMEOUT_MS = 12_000;
 
 it('a member renews its lease before it starts, if its assignment has taken more than half of it', async () => {
-  await using group = await tappedGroup({ kafka: '3.9', topics: { t: 1 } });
-  const { tap } = group;
+  await using cluster = await startCluster({ kafka: '3.9', taps: true });
+  await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
+  const tap = cluster.taps.of(1);
   const properties = {
     'session.timeout.ms': TIMEOUT_MS,
     'max.poll.interval.ms': TIMEOUT_MS,

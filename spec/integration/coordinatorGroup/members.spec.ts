@@ -1,14 +1,14 @@
 import { ConnectorError } from '../../../lib';
+import { startCluster } from '../../support/cluster/startCluster';
 import {
-  embeddedGroup,
   generationOf,
+  GROUP_G,
   memberIdsOf,
   numbered,
-  tappedGroup,
   untilReceived,
   valuesOf,
 } from '../../support/group/embeddedGroup';
-import type { JoinOptions } from '../../support/group/TestGroup';
+import { TestGroup, type JoinOptions } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
@@ -24,16 +24,17 @@ describe('members that join at once', () => {
     ['1.1', 20],
     ['3.9', 20],
   ] as const)('settle, and own each partition once (%s)', async (kafka, count) => {
-    await using group = await tappedGroup({ kafka, topics: { t: 40 } });
+    await using cluster = await startCluster({ kafka, taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 40 } });
     const members = await Promise.all(numbered(count, 'm').map((name) => group.join({ name })));
     await group.settle(...members);
     const generation = generationOf(group);
-    group.cluster.produce('t', numbered(400));
+    cluster.produce('t', numbered(400));
     await untilReceived(members, numbered(400));
     expect(valuesOf(members)).toHaveLength(400);
     expect(generationOf(group)).toBe(generation);
     expect(members.map(({ owned }) => owned.length)).toEqual(members.map(() => 2));
-    for (const { rebalanceTimeoutMs } of group.tap.requests('JoinGroup')) {
+    for (const { rebalanceTimeoutMs } of cluster.taps.of(1).requests('JoinGroup')) {
       expect(rebalanceTimeoutMs).toBe(300_000);
     }
   });
@@ -41,8 +42,9 @@ describe('members that join at once', () => {
 
 describe('a member that joins', () => {
   it('waits for a member that is still busy, without a ghost of its own', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
-    group.cluster.produce('t', numbered(2));
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    cluster.produce('t', numbered(2));
     const busy = await group.join({
       name: 'busy',
       consume: false,
@@ -64,30 +66,32 @@ describe('a member that joins', () => {
   });
 
   it('keeps the id that the coordinator gives it, even from a late response', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
-    const held = group.tap.hold('JoinGroup');
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    const held = cluster.taps.of(1).hold('JoinGroup');
     const starting = group.join({ name: 'first' });
     await held.arrived;
     held.release();
     await starting;
-    const ids = group.tap.requests('JoinGroup').map(({ memberId }) => memberId);
+    const ids = cluster.taps
+      .of(1)
+      .requests('JoinGroup')
+      .map(({ memberId }) => memberId);
     expect(ids.filter((id) => id === '')).toHaveLength(1);
     expect(memberIdsOf(group)).toEqual([ids.at(-1)]);
   });
 
   it('replaces a leader that is gone before it has assigned the partitions', async () => {
     const short = { 'group.min.session.timeout.ms': '100' };
-    await using group = await tappedGroup({
-      kafka: '3.9',
-      brokerProperties: short,
-      topics: { t: 4 },
-    });
+    await using cluster = await startCluster({ kafka: '3.9', brokerProperties: short, taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 4 } });
     const first = await group.join({ name: 'first', properties: { 'session.timeout.ms': 2_000 } });
     // The leader gets no response to its next join, so it assigns nothing. It is cut off then, because it would
     // repeat the join just when its session ends.
-    const cutOff = group.tap
+    const cutOff = cluster.taps
+      .of(1)
       .hold('JoinGroup', 'first')
-      .arrived.then(() => group.cluster.network.blackHole({ client: 'first' }));
+      .arrived.then(() => cluster.network.blackHole({ client: 'first' }));
     const second = await group.join({ name: 'second' });
     await group.settle(second);
     (await cutOff).heal();
@@ -99,12 +103,9 @@ describe('a member that joins', () => {
 describe('a member whose application is slow', () => {
   it('stays in the group while a message takes longer than the session timeout', async () => {
     const short = { 'group.min.session.timeout.ms': '100' };
-    await using group = await embeddedGroup({
-      kafka: '3.9',
-      brokerProperties: short,
-      topics: { t: 1 },
-    });
-    group.cluster.produce('t', numbered(3));
+    await using cluster = await startCluster({ kafka: '3.9', brokerProperties: short });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
+    cluster.produce('t', numbered(3));
     const member = await group.join({
       name: 'member',
       consume: false,
@@ -123,12 +124,9 @@ describe('a member whose application is slow', () => {
 
   it('joins again after its event loop was blocked for longer, and says why', async () => {
     const short = { 'group.min.session.timeout.ms': '100' };
-    await using group = await embeddedGroup({
-      kafka: '3.9',
-      brokerProperties: short,
-      topics: { t: 1 },
-    });
-    group.cluster.produce('t', numbered(3));
+    await using cluster = await startCluster({ kafka: '3.9', brokerProperties: short });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
+    cluster.produce('t', numbered(3));
     const member = await group.join({
       name: 'member',
       consume: false,
@@ -146,11 +144,8 @@ describe('a member whose application is slow', () => {
 
   it('keeps its place while its rebalance listener takes longer than the session timeout', async () => {
     const short = { 'group.min.session.timeout.ms': '100' };
-    await using group = await embeddedGroup({
-      kafka: '3.9',
-      brokerProperties: short,
-      topics: { t: 2 },
-    });
+    await using cluster = await startCluster({ kafka: '3.9', brokerProperties: short });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const first = group.prepare({
       name: 'first',
       properties: { 'session.timeout.ms': 2_000, 'rebalance.drain.timeout.ms': 60_000 },
@@ -178,14 +173,15 @@ describe('a stream that asks for no message within max.poll.interval.ms', () => 
   };
 
   it('loses its partitions to the other streams of the topic', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const member = await group.join({ name: 'member', consume: false, topics: { t: 2 }, properties });
     const generation = generationOf(group);
     const seen: string[] = [];
     const reading = (async () => {
       for await (const { value } of member.stream('t', 1)) seen.push(String(value));
     })();
-    group.cluster.produce('t', numbered(10));
+    cluster.produce('t', numbered(10));
     await waitFor(() => seen.length === 10, { description: 'all messages in one stream' });
     expect(generationOf(group)).toBe(generation);
     const other = member.stream('t', 0).messages();
@@ -201,7 +197,8 @@ describe('a stream that asks for no message within max.poll.interval.ms', () => 
   });
 
   it('makes the member give up a topic that no other stream reads', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2, u: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2, u: 2 } });
     const topics = { t: 1, u: 1 };
     const half = await group.join({ name: 'half', consume: false, topics, properties });
     const reading = half.stream('t').messages().next();
@@ -210,7 +207,7 @@ describe('a stream that asks for no message within max.poll.interval.ms', () => 
       description: 'only "t" for the member that does not read "u"',
       details: () => half.owned.join(),
     });
-    group.cluster.produce('u', numbered(10));
+    cluster.produce('u', numbered(10));
     await untilReceived([other], numbered(10));
     const asking = half.stream('u').messages().next();
     await waitFor(() => half.owned.some((at) => at.startsWith('u')), { description: '"u" again' });
@@ -221,10 +218,11 @@ describe('a stream that asks for no message within max.poll.interval.ms', () => 
   });
 
   it('makes the member leave the group until it asks again, if no stream is read', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const other = await group.join({ name: 'other' });
     const hung = await group.join({ name: 'hung', consume: false, properties });
-    group.cluster.produce('t', numbered(10));
+    cluster.produce('t', numbered(10));
     const loop = hung.stream('t').messages();
     await loop.next();
     await group.settle(other);
@@ -239,13 +237,14 @@ describe('a stream that asks for no message within max.poll.interval.ms', () => 
 
 describe('shutdown of a member', () => {
   it('gives its partitions to the others at once, at whatever moment', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 4 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 4 } });
     const stays = await group.join({ name: 'stays', properties: { 'session.timeout.ms': 300_000 } });
     // This one has certainly joined. On a busy machine, none of the brief ones may get that far.
     await group.leave(await group.join({ name: 'joined', properties: { 'session.timeout.ms': 300_000 } }));
     expect(memberIdsOf(group)).toHaveLength(1);
 
-    group.cluster.network.delay(2, { client: /^brief/ });
+    cluster.network.delay(2, { client: /^brief/ });
     for (let waitMs = 0; waitMs < 100; waitMs += 5) {
       const brief = group.prepare({ name: `brief${waitMs}`, properties: { 'session.timeout.ms': 300_000 } });
       const starting = brief.connector.createMessageStreams({ t: 1 }).catch((error: unknown) => error);
@@ -259,8 +258,9 @@ describe('shutdown of a member', () => {
   });
 
   it('does not wait for a join that others hold up', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
-    group.cluster.produce('t', numbered(2));
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    cluster.produce('t', numbered(2));
     const busy = await group.join({
       name: 'busy',
       consume: false,
@@ -287,7 +287,8 @@ describe('static members', () => {
   });
 
   it('keep their partitions when they restart, also the leader, which still notices new partitions', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 4 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 4 } });
     const [one, two] = [
       await group.join({ name: 'one', ...asStatic('one') }),
       await group.join({ name: 'two', ...asStatic('two') }),
@@ -295,7 +296,7 @@ describe('static members', () => {
     await group.settle(one, two);
     const [generation, ofOne, ofTwo] = [generationOf(group), one.owned, two.owned];
     await Promise.all([one.stop(), two.stop()]);
-    group.cluster.produce('t', numbered(10));
+    cluster.produce('t', numbered(10));
     const [one2, two2] = [
       await group.join({ name: 'one', ...asStatic('one') }),
       await group.join({ name: 'two', ...asStatic('two') }),
@@ -305,7 +306,7 @@ describe('static members', () => {
     expect(generationOf(group)).toBe(generation);
     await untilReceived([one2, two2], numbered(10));
     await group.addPartitions(6);
-    group.cluster.produce('t', [
+    cluster.produce('t', [
       { value: 'added', partition: 4 },
       { value: 'too', partition: 5 },
     ]);
@@ -313,7 +314,8 @@ describe('static members', () => {
   });
 
   it('that leave the group while nobody reads them come back as the same member', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const member = await group.join({
       name: 'member',
       consume: false,
@@ -327,15 +329,16 @@ describe('static members', () => {
     await waitFor(() => member.owned.length === 0, { description: 'the release of the partitions' });
     member.consume();
     await group.settle(member);
-    group.cluster.produce('t', numbered(10));
+    cluster.produce('t', numbered(10));
     await untilReceived([member], numbered(10));
     expect(memberIdsOf(group)).toEqual(ids);
     expect(member.errors).toEqual([]);
   });
 
   it('go on if a join that they had given up arrives after the next one', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
-    const late = group.tap.delay('JoinGroup', 'member');
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    const late = cluster.taps.of(1).delay('JoinGroup', 'member');
     const member = await group.join({
       name: 'member',
       properties: {
@@ -346,13 +349,14 @@ describe('static members', () => {
     });
     await late.deliver();
     await waitFor(() => lostBy(member) > 0, { description: 'the loss of the partitions' });
-    group.cluster.produce('t', numbered(10));
+    cluster.produce('t', numbered(10));
     await untilReceived([member], numbered(10));
     expect(member.errors).toEqual([]);
   });
 
   it('stop for good, with a clear error, when another process takes their group.instance.id', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const first = await group.join({ name: 'first', ...asStatic('same') });
     const second = await group.join({ name: 'second', ...asStatic('same') });
     await waitFor(() => first.eventsOf('connector:closed').length > 0, {
@@ -362,7 +366,7 @@ describe('static members', () => {
     const [error] = first.errors;
     expect(ConnectorError.is(error) && error.message).toContain('group.instance.id');
     expect(first.eventsOf('connector:closed')).toEqual([{ error }]);
-    group.cluster.produce('t', numbered(10));
+    cluster.produce('t', numbered(10));
     await untilReceived([second], numbered(10));
     expect(second.errors).toEqual([]);
   });

@@ -1,14 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { embeddedGroup, memberIdsOf, tappedGroup } from '../../support/group/embeddedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { GROUP_G, memberIdsOf } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 import { waitFor } from '../../support/waitFor';
 
 describe('a broker is not mistaken for Kafka 0.9', () => {
   const headers = [{ key: 'h', value: Buffer.from('v') }];
 
   it.each(['late', 'cut off'])('if its response to ApiVersions is %s', async (fault) => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
-    const { cluster } = group;
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
     cluster.produce('t', [{ value: 'a', headers }]);
     if (fault === 'cut off') cluster.network.cutNextAnswer(6);
     else cluster.network.blackHole({ server: 'broker' }, 'answers');
@@ -24,10 +26,11 @@ describe('a broker is not mistaken for Kafka 0.9', () => {
 
 describe('a member whose request gets no response from a healthy coordinator', () => {
   it.each(['JoinGroup', 'SyncGroup'] as const)('repeats %s after a session timeout', async (api) => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const member = await group.join({ name: 'member', properties: { 'session.timeout.ms': 6_000 } });
-    const held = group.tap.hold(api);
-    group.cluster.failNextRequest({ api: 'Heartbeat', errorCode: 'REBALANCE_IN_PROGRESS' });
+    const held = cluster.taps.of(1).hold(api);
+    cluster.failNextRequest({ api: 'Heartbeat', errorCode: 'REBALANCE_IN_PROGRESS' });
     await held.arrived;
     expect(member.owned).toEqual([]);
     await waitFor(() => member.owned.length > 0, { description: 'the next assignment' });

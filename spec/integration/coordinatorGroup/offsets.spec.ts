@@ -1,17 +1,12 @@
-import {
-  committedOf,
-  embeddedGroup,
-  numbered,
-  tappedGroup,
-  untilReceived,
-  valuesOf,
-} from '../../support/group/embeddedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { committedOf, GROUP_G, numbered, untilReceived, valuesOf } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 import { waitFor } from '../../support/waitFor';
 
 describe.each(['0.9', '0.10.2', '1.1', '3.9'] as const)('a group that brokers of %s coordinate', (kafka) => {
   it('shares the partitions, and orderly changes neither lose nor repeat messages', async () => {
-    await using group = await embeddedGroup({ kafka, brokers: 2, topics: { t: 6 } });
-    const { cluster } = group;
+    await using cluster = await startCluster({ kafka, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 6 } });
     cluster.produce('t', numbered(300, 'a'));
     const first = await group.join({ name: 'first' });
     await group.settle(first);
@@ -30,8 +25,9 @@ describe.each(['0.9', '0.10.2', '1.1', '3.9'] as const)('a group that brokers of
 
 describe('the offsets of a coordinated group', () => {
   it('are read before a gained partition is fetched, again after an error', async () => {
-    await using group = await tappedGroup({ topics: { t: 4 } });
-    const { cluster, tap } = group;
+    await using cluster = await startCluster({ taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 4 } });
+    const tap = cluster.taps.of(1);
     cluster.produce('t', numbered(100, 'old'));
     const first = await group.join({ name: 'first' });
     const second = await group.join({ name: 'second' });
@@ -51,20 +47,22 @@ describe('the offsets of a coordinated group', () => {
   });
 
   it('are committed before a member joins again, so the next owner repeats nothing', async () => {
-    await using group = await embeddedGroup({ kafka: '1.1', topics: { t: 4 } });
-    group.cluster.produce('t', numbered(1_000));
+    await using cluster = await startCluster({ kafka: '1.1' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 4 } });
+    cluster.produce('t', numbered(1_000));
     const first = await group.join({ name: 'first' });
     await untilReceived([first], numbered(1_000));
     const second = await group.join({ name: 'second' });
     await group.settle(first, second);
-    group.cluster.produce('t', numbered(100, 'later'));
+    cluster.produce('t', numbered(100, 'later'));
     await untilReceived([first, second], [...numbered(1_000), ...numbered(100, 'later')]);
     expect(valuesOf([first, second])).toHaveLength(1_100);
   });
 
   it('are committed when the streams have stopped, so that no message comes after the commit', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
-    const { cluster, tap } = group;
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    const tap = cluster.taps.of(1);
     cluster.produce('t', numbered(10));
     const first = await group.join({ name: 'first' });
     await untilReceived([first], numbered(10));
@@ -81,12 +79,13 @@ describe('the offsets of a coordinated group', () => {
   });
 
   it('are stored when a member starts at the newest message, so nothing is skipped after a restart', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
-    group.cluster.produce('t', numbered(10, 'old'));
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    cluster.produce('t', numbered(10, 'old'));
     const properties = { 'auto.offset.reset': 'largest' } as const;
     const first = await group.join({ name: 'first', properties });
     await first.stop();
-    group.cluster.produce('t', numbered(10, 'missed'));
+    cluster.produce('t', numbered(10, 'missed'));
     const second = await group.join({ name: 'second', properties });
     const third = await group.join({ name: 'third', properties });
     await group.settle(second, third);
@@ -95,8 +94,8 @@ describe('the offsets of a coordinated group', () => {
   });
 
   it('never go back when a member marks a message of a partition that it has lost and regained', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
-    const { cluster } = group;
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
     cluster.produce('t', numbered(10));
     const slow = await group.join({
       name: 'slow',
@@ -119,15 +118,17 @@ describe('the offsets of a coordinated group', () => {
   });
 
   it('of a partition without new messages are committed again, because old brokers delete them after a time', async () => {
-    await using group = await tappedGroup({ kafka: '1.1', topics: { t: 2 } });
-    group.cluster.produce('t', [
+    await using cluster = await startCluster({ kafka: '1.1', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    cluster.produce('t', [
       { value: 'a', partition: 0 },
       { value: 'b', partition: 1 },
     ]);
     const member = await group.join({ name: 'member', properties: { 'auto.commit.interval.ms': 20 } });
     await untilReceived([member], ['a', 'b']);
     const commits = (partition: number): number =>
-      group.tap
+      cluster.taps
+        .of(1)
         .requests('OffsetCommit')
         .flatMap(({ topics }) => topics)
         .flatMap(({ partitions }) => partitions)
@@ -141,8 +142,8 @@ describe('the offsets of a coordinated group', () => {
 
 describe('a revoked partition of a coordinated group', () => {
   it('delivers nothing more, even if it comes straight back', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 4 } });
-    const { cluster } = group;
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 4 } });
     const values = numbered(2_000);
     cluster.produce('t', values);
     const first = await group.join({ name: 'first', consume: false });

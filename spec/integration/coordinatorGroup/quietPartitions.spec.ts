@@ -1,4 +1,6 @@
-import { embeddedGroup, type EmbeddedGroup } from '../../support/group/embeddedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { GROUP_G, type EmbeddedGroup } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 import { GroupOffsets } from '../../support/GroupOffsets';
 
 const MINUTE_MS = 60_000;
@@ -29,22 +31,25 @@ describe('with auto.offset.reset=largest, partitions after the last one with an 
     ['are read in doubt, as without timestamps', '0.9', [2, 60], [1]],
     ['need much older messages if the brokers have no leader epochs', '1.1', [2, 60, 3], [2]],
   ] as const)('%s', async (_, kafka, ages, read) => {
-    await using group = await embeddedGroup({ kafka, topics: { t: ages.length } });
+    await using cluster = await startCluster({ kafka });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: ages.length } });
     produce(group, ages);
-    await new GroupOffsets(group.cluster.brokers, group.name).store('t', 0, 1);
+    await new GroupOffsets(cluster.brokers, group.name).store('t', 0, 1);
     expect(await readWithLargest(group)).toEqual(read);
   });
 
   it.concurrent('are read if only messages that the group has not committed are newer', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     produce(group, [60, 30]);
     produce(group, [0, null]);
-    await new GroupOffsets(group.cluster.brokers, group.name).store('t', 0, 1);
+    await new GroupOffsets(cluster.brokers, group.name).store('t', 0, 1);
     expect(await readWithLargest(group)).toEqual([0, 1]);
   });
 
   it.concurrent('are read if the last member has stopped before it noticed them', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { t: 1 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
     const first = await group.join({ properties: { 'metadata.max.age.ms': 300_000 } });
     await group.addPartitions(2);
     produce(group, [0, 1]);

@@ -8,7 +8,8 @@ import {
   ZookeeperConsumerConnector,
   type ConnectorSettings,
 } from '../../../lib';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 
 const GROUP = 'billing: EU';
 
@@ -16,7 +17,7 @@ let cluster: EmbeddedCluster;
 let folder: string;
 
 beforeAll(async () => {
-  cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { orders: 3 } });
+  cluster = await startCluster({ kafka: '1.1', topics: { orders: 3 } });
   folder = await mkdtemp(path.join(tmpdir(), 'java-consumer-'));
 });
 

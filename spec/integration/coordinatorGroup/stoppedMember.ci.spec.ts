@@ -1,10 +1,6 @@
-import {
-  committedOf,
-  embeddedGroup,
-  numbered,
-  untilReceived,
-  valuesOf,
-} from '../../support/group/embeddedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { committedOf, GROUP_G, numbered, untilReceived, valuesOf } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 import { waitFor } from '../../support/waitFor';
 
 const short = { 'group.min.session.timeout.ms': '100' };
@@ -14,12 +10,8 @@ describe('a member of a coordinated group whose process', () => {
   it.each(['in the loop body', 'between two turns'] as const)(
     'stands still for longer than its session (%s) delivers and commits nothing until it has joined again',
     async (place) => {
-      await using group = await embeddedGroup({
-        kafka: '3.9',
-        brokerProperties: short,
-        topics: { t: 4 },
-      });
-      const { cluster } = group;
+      await using cluster = await startCluster({ kafka: '3.9', brokerProperties: short });
+      await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 4 } });
       const other = await group.join({ name: 'other', properties });
       const still = await group.joinProcess({ name: 'still', properties, workMs: 5 });
       await waitFor(() => still.owned.size === 2 && other.owned.length === 2, { description: 'two members' });
@@ -55,16 +47,13 @@ describe('a member of a coordinated group whose process', () => {
   );
 
   it('is killed loses its partitions to the others after its session timeout', async () => {
-    await using group = await embeddedGroup({
-      kafka: '1.1',
-      brokerProperties: short,
-      topics: { t: 4 },
-    });
+    await using cluster = await startCluster({ kafka: '1.1', brokerProperties: short });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 4 } });
     const killed = await group.joinProcess({ name: 'killed', properties });
     const other = await group.join({ name: 'other', properties });
     await waitFor(() => killed.owned.size === 2 && other.owned.length === 2, { description: 'two members' });
     await killed.kill();
-    group.cluster.produce('t', numbered(100));
+    cluster.produce('t', numbered(100));
     await untilReceived([other], numbered(100));
     expect(valuesOf([other])).toHaveLength(100);
   });

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 
 import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
-import { EmbeddedCluster } from '../../../lib/testing';
 import { freePorts } from '../../support/cluster/freePorts';
+import { startCluster } from '../../support/cluster/startCluster';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import type { ProducedMessage } from '../../support/produce/Producer';
 import { BUSY_MS, waitFor, withDeadline } from '../../support/waitFor';
@@ -99,7 +99,7 @@ describe('wrong arguments', () => {
 
 describe('--worker-threads', () => {
   it('gives ConsumerGroupExample a thread for each stream, which prints the same lines', async () => {
-    await using kafka = await EmbeddedCluster.start({ topics: { t: 2 } });
+    await using kafka = await startCluster({ topics: { t: 2 } });
     kafka.produce('t', [
       { partition: 0, key: 'k', value: 'one' },
       { partition: 1, value: 'two' },
@@ -169,7 +169,7 @@ describe('--bootstrap-server', () => {
   it.each([...EXAMPLES, 'kubernetes.ts'])(
     'lets %s read and commit on Kafka 4, without ZooKeeper',
     async (file) => {
-      await using kafka = await EmbeddedCluster.start({ kafka: '4', topics: { t: 1 } });
+      await using kafka = await startCluster({ kafka: '4', topics: { t: 1 } });
       kafka.produce('t', ['"hello"']);
       const example = start(file, '--bootstrap-server', kafka.bootstrapServers, ...named);
       await until('the message', () => example.stdout.some((line) => line.includes('t/0')));
@@ -182,7 +182,7 @@ describe('--bootstrap-server', () => {
   );
 
   it('keeps the group in ZooKeeper if --zookeeper is given too', async () => {
-    await using kafka = await EmbeddedCluster.start({ kafka: '3.9', topics: { t: 1 } });
+    await using kafka = await startCluster({ kafka: '3.9', topics: { t: 1 } });
     kafka.produce('t', ['hello']);
     const servers = ['--zookeeper', kafka.zookeeperConnect, '--bootstrap-server', kafka.bootstrapServers];
     const example = start('ConsumerGroupExample.ts', ...servers, ...named);

@@ -4,7 +4,8 @@ import path from 'node:path';
 
 import * as recipes from '../../../examples/recipes';
 import { ZookeeperConsumerConnector, type Message } from '../../../lib';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { LineProcess } from '../../support/LineProcess';
 import { range } from '../../support/members/readOn';
 import { randomOf } from '../../support/randomOf';
@@ -23,7 +24,7 @@ describe('the recipes', () => {
   let child: LineProcess | undefined;
 
   beforeEach(async () => {
-    cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { orders: 4, 'orders.dead': 1 } });
+    cluster = await startCluster({ kafka: '3.9', topics: { orders: 4, 'orders.dead': 1 } });
     folder = mkdtempSync(path.join(tmpdir(), 'recipes-'));
   });
   afterEach(async () => {

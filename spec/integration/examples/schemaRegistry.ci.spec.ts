@@ -6,7 +6,8 @@ import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { promisify } from 'node:util';
 
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const ADDRESS = 'http://registry:8081';
@@ -62,7 +63,7 @@ it("the recipe for a schema registry reads Avro with Confluent's client", async 
   const page = readFileSync(path.join(ROOT, 'docs/reference/decoding.md'), 'utf8');
   const blocks = Array.from(page.matchAll(/^```js\n(.*?)^```$/gms), ([, code = '']) => code);
   const recipe = blocks.find((code) => code.includes(ADDRESS)) ?? '';
-  await using cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });
+  await using cluster = await startCluster({ topics: { orders: 1 } });
   const values = [order(1, 7), order(2, 8, 'tea'), order(3, 9), null, order(1, 10)];
   cluster.produce(
     'orders',

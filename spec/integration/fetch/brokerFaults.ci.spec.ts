@@ -8,7 +8,6 @@ import type { TestCluster } from '../../support/cluster/TestCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { LocalMember } from '../../support/members/LocalMember';
 import { SteadyLoad, type ProducedAt } from '../../support/produce/SteadyLoad';
-import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import type { KafkaTap } from '../../support/proxy/KafkaTap';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 
@@ -41,19 +40,15 @@ function cutInside(tap: KafkaTap, most: number, minBytes: number): { readonly co
 }
 
 describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
-  const taps = new BrokerTaps(kafka);
   let made = 0;
 
-  const advertise: typeof taps.advertise = async (broker) => ({
+  const brokerProperties = {
     // Producers do not wait long for a stopped broker.
     'replica.lag.time.max.ms': '1000',
     // Brokers stop as if they had failed: a controlled shutdown would have to connect through the taps.
     'controlled.shutdown.enable': 'false',
-    ...(await taps.advertise(broker)),
-  });
-  useCluster({ kafka, brokers: 2, brokerProperties: advertise });
-
-  afterAll(() => taps[Symbol.asyncDispose]());
+  };
+  useCluster({ kafka, brokers: 2, brokerProperties, taps: { clients: 'member' } });
 
   /** Starts a load on a new topic and a member with two streams, and waits for messages from each partition. */
   async function start({
@@ -173,7 +168,11 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
         expect(load.countOf(OF_FIRST)).toBeGreaterThan(taken);
         if (which === 'another') {
           await cluster.stopBroker(1);
-          await cluster.startBrokerOn(cluster.brokers[0]?.port ?? 0, 1, await taps.advertise(brokerOf(1)));
+          await cluster.startBrokerOn(
+            cluster.brokers[0]?.port ?? 0,
+            1,
+            await cluster.taps.advertise(brokerOf(1)),
+          );
         }
       },
     );
@@ -182,14 +181,14 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       await using reader = await start({ replicas: 2 });
       const { member, load } = reader;
       const rebalances = rebalancesOf(member);
-      const tap = taps.of(1);
+      const tap = cluster.taps.of(1);
       // Only the member cannot reach it, so the metadata still names it as the leader.
-      const before = taps.metadataRequests.length;
+      const before = cluster.taps.metadataRequests.length;
       tap.isRefusing = true;
       tap.proxy.cut();
       try {
         await failed(reader, 4);
-        expect(taps.metadataRequests.length - before).toBeGreaterThanOrEqual(4);
+        expect(cluster.taps.metadataRequests.length - before).toBeGreaterThanOrEqual(4);
         await progress(reader, OF_SECOND);
         const taken = load.countOf(OF_FIRST);
         await cluster.stopBroker(1);
@@ -256,13 +255,13 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       const { member } = reader;
       const rebalances = rebalancesOf(member);
       // Half of such a response contains at least one whole message, because each send has three.
-      const cuts = taps.all.map((tap) => cutInside(tap, 20, 3 * 5000));
+      const cuts = cluster.taps.all.map((tap) => cutInside(tap, 20, 3 * 5000));
       await waitFor(() => cuts.every(({ count }) => count === 20), {
         timeoutMs: LIMIT_MS,
         description: '20 broken responses from each broker',
         details: () => cuts.map(({ count }) => count).join(' '),
       });
-      for (const tap of taps.all) tap.tamper = (response) => response;
+      for (const tap of cluster.taps.all) tap.tamper = (response) => response;
       await progress(reader, ALL);
       const failures = member.eventsOf('fetch:failed');
       expect(failures).toHaveLength(40);
@@ -275,7 +274,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       await using reader = await start({ properties: { 'socket.timeout.ms': timeoutMs } });
       const { member } = reader;
       const rebalances = rebalancesOf(member);
-      const tap = taps.of(1);
+      const tap = cluster.taps.of(1);
       const silentMs = performance.now();
       let firstFailureMs = 0;
       member.connector.on('fetch:failed', () => (firstFailureMs ||= performance.now()));
@@ -315,7 +314,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
       await using reader = await start({ properties: { 'socket.timeout.ms': 20_000 } });
       const { member, load } = reader;
       const rebalances = rebalancesOf(member);
-      const tap = taps.of(1);
+      const tap = cluster.taps.of(1);
       const clientId = `member-${Object.keys(member.topics).join('')}`;
       const [links, slowMs] = [tap.fetchersOf(clientId, 'all'), performance.now()];
       tap.proxy.delayMs = delayMs;

@@ -1,4 +1,5 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
@@ -22,7 +23,7 @@ describe.each(['zookeeper', 'coordinator'] as const)('client.rack with group.mem
   }
 
   it('reads from the broker in its rack, and from the others when that one stops', async () => {
-    await using cluster = await EmbeddedCluster.start({
+    await using cluster = await startCluster({
       brokers: 2,
       topics: { t: { partitions: PARTITIONS, replicas: 2 } },
       brokerProperties: ({ id }) => ({

@@ -11,7 +11,6 @@ import type { LoadOptions, LoadReport } from '../../support/members/loadProcess'
 import { LocalMember } from '../../support/members/LocalMember';
 import { offsetsIn, range, readOn } from '../../support/members/readOn';
 import { Producer } from '../../support/produce/Producer';
-import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { report } from '../../support/report';
 import { waitFor, withDeadline } from '../../support/waitFor';
 
@@ -114,9 +113,8 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('under load from Kafka
 describe('a full queue', () => {
   it('stops fetching until there is room again', async () => {
     const kafka = '0.8.2.2';
-    await using taps = new BrokerTaps(kafka);
-    await using cluster = await startCluster({ on: 'both', kafka, brokerProperties: taps.advertise });
-    const tap = taps.of(1);
+    await using cluster = await startCluster({ on: 'both', kafka, taps: { clients: 'member' } });
+    const tap = cluster.taps.of(1);
     await using producer = new Producer({ brokers: cluster.brokers });
     await cluster.createTopic('full', { partitions: 2 });
     for (const partition of [0, 1]) {

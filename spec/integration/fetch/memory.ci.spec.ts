@@ -1,4 +1,5 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { report } from '../../support/report';
 import { inMib, MIB } from '../../tools/soak/figures';
 import { MeasuredMember } from '../../tools/soak/MeasuredMember';
@@ -15,7 +16,7 @@ describe('30 stuck streams with highly compressed messages', () => {
   let cluster: EmbeddedCluster;
 
   beforeAll(async () => {
-    cluster = await EmbeddedCluster.start();
+    cluster = await startCluster();
     createCompressedTopic(cluster, SET_BYTES);
   });
 

@@ -1,6 +1,6 @@
 import { ZookeeperConsumerConnector } from '../../../lib';
 import { GroupAdmin } from '../../../lib/admin';
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 
 const KAFKA_NODE = 'kafka-node/lib/kafkaClient';
 
@@ -18,7 +18,7 @@ it.each([
   ],
   ['GroupAdmin', (address: string) => new GroupAdmin({ 'zookeeper.connect': address }).listGroups()],
 ])('%s loads kafka-node before it opens a session', async (_, use) => {
-  await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  await using cluster = await startCluster({ topics: { t: 1 } });
   const before = cluster.sessions().length;
   const sessionsAtLoad: number[] = [];
   jest.resetModules().doMock(KAFKA_NODE, (): unknown => {

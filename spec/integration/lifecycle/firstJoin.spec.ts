@@ -2,7 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 
 import { ZookeeperConsumerConnector, type ConnectorConfig, type Logger } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { waitFor } from '../../support/waitFor';
 
@@ -12,7 +12,7 @@ function configOf(zookeeperConnect: string, more: Partial<ConnectorConfig> = {})
 
 describe('the first join', () => {
   it('waits for a chroot that the brokers have not created yet', async () => {
-    await using cluster = await EmbeddedCluster.start({ brokers: 0 });
+    await using cluster = await startCluster({ brokers: 0 });
     await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
     const config = configOf(`${cluster.zookeeperConnect}/kafka`, {
       'zookeeper.connection.timeout.ms': 10_000,
@@ -30,7 +30,7 @@ describe('the first join', () => {
   it.each(['while it connects', 'while it rebalances'])(
     'ended by shutdown() %s resolves with streams whose loops end at once',
     async (when) => {
-      await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+      await using cluster = await startCluster({ topics: { t: 1 } });
       cluster.produce('t', ['0']);
       const config = configOf(cluster.zookeeperConnect, { 'auto.offset.reset': 'smallest' });
       const connector = new ZookeeperConsumerConnector(config, { logger: null });
@@ -63,7 +63,7 @@ describe('without a logger', () => {
   afterEach(() => void jest.restoreAllMocks());
 
   it('the console shows a misspelt setting and a missing topic once, and the topic again if it existed in the meantime', async () => {
-    await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+    await using cluster = await startCluster({ topics: { t: 1 } });
     const config = { ...configOf(cluster.zookeeperConnect), 'auto.offset.rest': 'smallest' };
     await using connector = new ZookeeperConsumerConnector(config);
     const owned = (count: number): Promise<true> =>
@@ -86,7 +86,7 @@ describe('without a logger', () => {
   });
 
   it('the console shows a rebalance that keeps failing, but not one that only waits for another member', async () => {
-    await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+    await using cluster = await startCluster({ topics: { t: 1 } });
     await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
     await zookeeper.mkdirp('/consumers/g/owners/t');
     await zookeeper.create('/consumers/g/owners/t/0', 'somebody_else-0', { ephemeral: true });
@@ -101,7 +101,7 @@ describe('without a logger', () => {
   });
 
   it('nothing is written with `logger: null`', async () => {
-    await using cluster = await EmbeddedCluster.start();
+    await using cluster = await startCluster();
     const config = { ...configOf(cluster.zookeeperConnect), 'auto.offset.rest': 'smallest' };
     await using connector = new ZookeeperConsumerConnector(config, { logger: null });
     await connector.createMessageStreams({ missing: 1 });

@@ -1,9 +1,10 @@
 import { getEventListeners } from 'node:events';
 
 import { ZookeeperConsumerConnector } from '../../../lib';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
 import { waitFor } from '../../support/waitFor';
-import { LIMIT_MS, PROPERTIES, startTwoBrokers } from '../support/originalSetUp';
+import { LIMIT_MS, PROPERTIES, TWO_BROKERS } from '../support/originalSetUp';
 
 const ROUNDS = 5;
 /** Resources that a connector could leak and that keep a process alive. */
@@ -12,7 +13,7 @@ const KINDS = ['Timeout', 'TCPSocketWrap', 'TCPConnectWrap', 'GetAddrInfoReqWrap
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  cluster = await startTwoBrokers();
+  cluster = await startCluster({ on: 'both', ...TWO_BROKERS });
   await cluster.createTopic('metrics', { partitions: 2 });
 });
 

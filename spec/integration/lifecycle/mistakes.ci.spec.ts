@@ -1,7 +1,7 @@
 import { decoders, Whitelist, ZookeeperConsumerConnector, type StreamOptions } from '../../../lib';
 import { GroupAdmin } from '../../../lib/admin';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { withKeywords } from '../../support/keywords';
 import { waitFor } from '../../support/waitFor';
@@ -12,7 +12,7 @@ describe.each(['0.8', '3.9', '4'] as const)(
   'the port of a broker of Kafka %s in zookeeper.connect',
   (kafka) => {
     it.concurrent('is named as the cause, by a connector and by GroupAdmin', async () => {
-      await using cluster = await EmbeddedCluster.start({ kafka });
+      await using cluster = await startCluster({ kafka });
       const settings = { 'zookeeper.connect': cluster.bootstrapServers };
       await using connector = new ZookeeperConsumerConnector(
         { ...settings, 'group.id': 'g' },
@@ -39,7 +39,7 @@ it.concurrent.each([
   ['named topics', 'topic "t" does not exist: no broker has ever used'],
   ['a filter', 'there are no topics: no broker has ever used'],
 ])('points to a forgotten chroot in health(), with %s', async (how, text) => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '3.9', chroot: '/kafka', topics: { t: 1 } });
+  await using cluster = await startCluster({ kafka: '3.9', chroot: '/kafka', topics: { t: 1 } });
   const [hosts = ''] = cluster.zookeeperConnect.split('/');
   const settings = { 'zookeeper.connect': hosts, 'group.id': 'g' };
   await using connector = new ZookeeperConsumerConnector(settings, { logger: null });
@@ -57,7 +57,7 @@ it.concurrent.each([
 });
 
 it.concurrent('warns of a decoder that is undefined, in each call that takes decoders', async () => {
-  await using cluster = await EmbeddedCluster.start({ topics: { a: 1, b: 1, c: 1 } });
+  await using cluster = await startCluster({ topics: { a: 1, b: 1, c: 1 } });
   const warnings: string[] = [];
   const open = (group: string): ZookeeperConsumerConnector =>
     new ZookeeperConsumerConnector(

@@ -1,7 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { keywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
@@ -15,7 +16,7 @@ describe('shutdown() in a rebalance that waits for ZooKeeper', () => {
     warn.mockClear();
     // The server grants a longer session than requested, so that no single request fails before the shutdown ends.
     const zookeeperProperties = { minSessionTimeout: 300_000, maxSessionTimeout: 300_000 };
-    cluster = await EmbeddedCluster.start({ topics: { t: 1 }, zookeeperProperties });
+    cluster = await startCluster({ topics: { t: 1 }, zookeeperProperties });
     member = await LocalMember.start({
       zookeeperConnect: cluster.zookeeperConnect,
       group: 'g',
@@ -54,7 +55,7 @@ describe('shutdown() in a rebalance that waits for ZooKeeper', () => {
 });
 
 it('shutdown() logs an error if the session is lost before the last commit', async () => {
-  await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  await using cluster = await startCluster({ topics: { t: 1 } });
   const error = jest.fn();
   await using member = await LocalMember.start({
     zookeeperConnect: cluster.zookeeperConnect,
@@ -77,7 +78,7 @@ it('shutdown() logs an error if the session is lost before the last commit', asy
 
 describe.each(['zookeeper', 'coordinator'] as const)('shutdown() while a %s group drains', (membership) => {
   it.each([true, false])('calls no listener and logs no error; auto.commit.enable=%s', async (commits) => {
-    await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+    await using cluster = await startCluster({ topics: { t: 1 } });
     const [error, beforeReleasingPartitions] = [jest.fn(), jest.fn()];
     await using member = new LocalMember({
       zookeeperConnect: cluster.zookeeperConnect,

@@ -1,8 +1,10 @@
+import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { columnsOf, containing } from '../../support/zkconsumer';
 
 it('deletes the offsets of a switched group with their copy, so that the way back does not restore them', async () => {
-  await using group = await CommandedGroup.start({}, { topics: { old: 2 } });
+  await using cluster = await startCluster({ topics: { old: 2 } });
+  await using group = await CommandedGroup.on(cluster);
   await group.run('reset-offsets -t old --to-earliest --execute');
   await group.joinAndSwitch();
   expect(columnsOf(await group.run('members'), 'ASSIGNMENT')).toEqual(['t:0,1']);

@@ -1,5 +1,6 @@
 // Kafka counts the retention of a group that once had members from when the last one left. So the way back replaces it.
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { MigratingGroup, phasesOf, STORES } from '../../support/group/MigratingGroup';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { zkconsumer } from '../../support/zkconsumer';
@@ -10,7 +11,7 @@ let cluster: EmbeddedCluster;
 let group: MigratingGroup;
 
 beforeEach(async () => {
-  cluster = await EmbeddedCluster.start({
+  cluster = await startCluster({
     kafka: '3.9',
     zookeeperProperties: { maxSessionTimeout: '60000' },
   });

@@ -1,7 +1,9 @@
+import type { ConnectorConfig } from '../../../lib';
 import { GroupAdmin } from '../../../lib/admin';
 import { messageLine } from '../../../lib/common/consoleLogger';
 import { silentLogger, type Logger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { phasesOf, STORES } from '../../support/group/MigratingGroup';
@@ -25,15 +27,18 @@ function untilWarned(group: CommandedGroup, { logged }: LocalMember, text: strin
 }
 
 /** A stopped group at offset 5. */
-async function finishedGroup(...given: Parameters<typeof CommandedGroup.start>): Promise<CommandedGroup> {
-  const group = await CommandedGroup.start(...given);
+async function finishedGroup(
+  cluster: EmbeddedCluster,
+  properties: Partial<ConnectorConfig> = {},
+): Promise<CommandedGroup> {
+  const group = await CommandedGroup.on(cluster, { properties });
   await group.leave(await group.joinAndSwitch());
   await group.admin.finishMigration('g');
   return group;
 }
 
 describe('the brokers of another cluster', () => {
-  const startStaging = (): Promise<EmbeddedCluster> => EmbeddedCluster.start({ seed: 2, topics: { t: 2 } });
+  const startStaging = (): Promise<EmbeddedCluster> => startCluster({ seed: 2, topics: { t: 2 } });
   const hasGroups = (cluster: EmbeddedCluster): boolean =>
     cluster.znodes('/').has('/brokers/topics/__consumer_offsets');
 
@@ -44,7 +49,8 @@ describe('the brokers of another cluster', () => {
     ['4', 'after'],
   ] as const)('are refused by members and commands on Kafka %s, %s the switch', async (kafka, when) => {
     await using staging = await startStaging();
-    await using group = await CommandedGroup.start({}, { kafka });
+    await using cluster = await startCluster({ kafka });
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await (when === 'before' ? group.joinAndCommit() : group.joinAndSwitch()));
     const before = [group.cluster.znodes('/consumers'), group.inKafka];
     const properties = { 'bootstrap.servers': staging.bootstrapServers };
@@ -72,7 +78,10 @@ describe('the brokers of another cluster', () => {
 
   it.concurrent('are ignored by an ordinary member, and refused once no broker is registered', async () => {
     await using staging = await startStaging();
-    await using group = await CommandedGroup.start({ 'bootstrap.servers': staging.bootstrapServers });
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster, {
+      properties: { 'bootstrap.servers': staging.bootstrapServers },
+    });
     const member = await group.joinAndCommit({ properties: { 'group.membership': 'zookeeper' } });
     await untilWarned(group, member, 'an address in bootstrap.servers is ignored');
     await group.leave(member);
@@ -83,7 +92,10 @@ describe('the brokers of another cluster', () => {
 
   it.concurrent('keep a member from being ready if they respond only after its start', async () => {
     await using staging = await startStaging();
-    await using group = await CommandedGroup.start({ 'bootstrap.servers': staging.bootstrapServers });
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster, {
+      properties: { 'bootstrap.servers': staging.bootstrapServers },
+    });
     for (const { id } of staging.brokers) await staging.stopBroker(id);
     await group.leave(await group.join({ properties: OLD }));
     await group.join();
@@ -104,7 +116,8 @@ describe('a wrong chroot', () => {
     ['4', '', 'add that chroot'],
     ['4', '/other', 'knows nothing of its migration'],
   ] as const)('does not look like a finished migration (Kafka %s, "%s")', async (kafka, chroot, text) => {
-    await using group = await CommandedGroup.start({}, { kafka, chroot: '/kafka' });
+    await using cluster = await startCluster({ kafka, chroot: '/kafka' });
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     const root = group.zookeeperConnect.replace('/kafka', '');
     await using zookeeper = await ZookeeperAdmin.connect(root);
@@ -126,7 +139,8 @@ describe('a wrong chroot', () => {
   });
 
   it.concurrent('does not finish the migration for a member that has started without ZooKeeper', async () => {
-    await using group = await CommandedGroup.start({}, { chroot: '/kafka' });
+    await using cluster = await startCluster({ chroot: '/kafka' });
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     await group.inZookeeper((zookeeper) => zookeeper.mkdirp('/other'));
     const { proxy, connectString } = await tapFor(group);
@@ -145,7 +159,8 @@ describe('a wrong chroot', () => {
   it.concurrent.each(['3.9', '4'] as const)(
     'does not start a second group before the switch (Kafka %s)',
     async (kafka) => {
-      await using group = await CommandedGroup.start({}, { kafka, chroot: '/kafka' });
+      await using cluster = await startCluster({ kafka, chroot: '/kafka' });
+      await using group = await CommandedGroup.on(cluster);
       await group.joinAndCommit({ properties: { 'group.membership': 'zookeeper' } });
       const zookeeperConnect = group.zookeeperConnect.replace('/kafka', '');
       await expect(group.join({ zookeeperConnect })).rejects.toThrow('belongs below "/kafka"');
@@ -155,7 +170,8 @@ describe('a wrong chroot', () => {
   it.concurrent.each(['3.9', '4'] as const)(
     'does not get the offsets of a group that goes back (Kafka %s)',
     async (kafka) => {
-      await using group = await finishedGroup({}, { kafka, chroot: '/kafka' });
+      await using cluster = await startCluster({ kafka, chroot: '/kafka' });
+      await using group = await finishedGroup(cluster);
       const offsets = await group.admin.exportOffsets('g');
       const importAt = (address: string): Promise<unknown> =>
         new GroupAdmin(
@@ -176,7 +192,8 @@ describe('a wrong chroot', () => {
   );
 
   it.concurrent('that does not exist ends a wait', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.joinAndSwitch();
     for (const command of ['status', 'back']) {
       const where = `-G g --zookeeper ${group.zookeeperConnect}/kafak -b ${group.bootstrapServers}`;
@@ -196,7 +213,8 @@ describe('a deploy that is rolled back after finish', () => {
   ] as const)(
     'warns, and neither skips nor repeats (Kafka %s, offsets in %s, %s)',
     async (kafka, store, reset) => {
-      await using group = await finishedGroup(STORES[store], { kafka });
+      await using cluster = await startCluster({ kafka });
+      await using group = await finishedGroup(cluster, STORES[store]);
       await group.addPartitions(3);
       group.produce(1);
       const member = await group.join({ properties: { ...OLD, 'auto.offset.reset': reset } });
@@ -209,7 +227,8 @@ describe('a deploy that is rolled back after finish', () => {
   it.concurrent(
     'waits for a coordinator that is loading, and copies the offsets of quiet partitions',
     async () => {
-      await using group = await finishedGroup();
+      await using cluster = await startCluster();
+      await using group = await finishedGroup(cluster);
       group.cluster.produce('t', [{ partition: 0, value: 'x' }]);
       const loading = group.cluster.failNextRequest({
         api: 'OffsetFetch',
@@ -225,7 +244,8 @@ describe('a deploy that is rolled back after finish', () => {
   );
 
   it.concurrent('warns even if other members have erased the marks', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     const stranger = await group.joinStranger();
     expect(await group.run('migrate finish')).toMatchObject({ code: 0, stderr: containing('old settings') });
@@ -234,7 +254,8 @@ describe('a deploy that is rolled back after finish', () => {
   });
 
   it.concurrent('does not make a new group skip what arrives while the coordinator is loading', async () => {
-    await using group = await finishedGroup();
+    await using cluster = await startCluster();
+    await using group = await finishedGroup(cluster);
     await group.admin.deleteGroup('g');
     const loading = group.cluster.failNextRequest({
       api: 'OffsetFetch',
@@ -249,7 +270,8 @@ describe('a deploy that is rolled back after finish', () => {
   });
 
   it.concurrent('can be prepared with the commands that finish names', async () => {
-    await using group = await finishedGroup();
+    await using cluster = await startCluster();
+    await using group = await finishedGroup(cluster);
     expect((await group.run('migrate finish')).stdout).toMatch(
       /skip messages.*export-offsets.*import-offsets/,
     );
@@ -267,7 +289,8 @@ describe('a deploy that is rolled back after finish', () => {
 
 describe('an old member that has run after finish', () => {
   it.concurrent.each(['kafka', 'both'] as const)('keeps the marks with its offsets in %s', async (store) => {
-    await using group = await finishedGroup(STORES[store]);
+    await using cluster = await startCluster();
+    await using group = await finishedGroup(cluster, STORES[store]);
     group.produce(1);
     const old = await group.join({ properties: OLD });
     await old.untilReceived(2);
@@ -277,7 +300,8 @@ describe('an old member that has run after finish', () => {
   });
 
   it.concurrent('does not keep migrating members from starting, if it has read nothing new', async () => {
-    await using group = await finishedGroup();
+    await using cluster = await startCluster();
+    await using group = await finishedGroup(cluster);
     const old = await group.join({ properties: OLD });
     await expect(group.join()).rejects.toThrow('Stop them');
     await group.leave(old);
@@ -292,7 +316,8 @@ describe('an old member that has run after finish', () => {
     ['migrate finish', 'finished', ['0:5', '0:6', '1:5', '1:6']],
     ['delete-group --offsets-storage kafka', 'zookeeper', ['0:6', '1:6']],
   ])('otherwise leaves the choice to the operator: %s', async (cure, phase, expected) => {
-    await using group = await finishedGroup();
+    await using cluster = await startCluster();
+    await using group = await finishedGroup(cluster);
     group.produce(1);
     const old = await group.join({ properties: OLD });
     await old.untilReceived(2);
@@ -309,9 +334,10 @@ describe('an old member that has run after finish', () => {
 it.concurrent.each(['zookeeper', 'kafka'] as const)(
   'a switch is called off if the brokers have no room for the mark (offsets in %s)',
   async (store) => {
-    await using group = await CommandedGroup.start(STORES[store], {
+    await using cluster = await startCluster({
       brokerProperties: { 'offset.metadata.max.bytes': '20' },
     });
+    await using group = await CommandedGroup.on(cluster, { properties: STORES[store] });
     const member = await group.joinAndCommit();
     await expect(group.admin.switchToCoordinator('g', WAIT)).rejects.toThrow(
       /called off.*offset.metadata.max.bytes/,
@@ -325,7 +351,8 @@ it.concurrent.each(['zookeeper', 'kafka'] as const)(
 
 describe('the advice', () => {
   it.concurrent('is "migrate back" when all members are locked out', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
     group.produce(1);
     const old = await group.join({ properties: { ...OLD, 'rebalance.max.retries': 1 } });
@@ -336,7 +363,8 @@ describe('the advice', () => {
   });
 
   it.concurrent('of a waiting switch names the members', async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.joinAndCommit();
     const joins = group.cluster.failNextRequest({
       api: 'JoinGroup',
@@ -358,7 +386,8 @@ describe('the advice', () => {
   });
 
   it.concurrent('blames a KIP-848 member, not the migrating one beside it', async () => {
-    await using group = await CommandedGroup.start({}, { kafka: '4' });
+    await using cluster = await startCluster({ kafka: '4' });
+    await using group = await CommandedGroup.on(cluster);
     await group.joinAndSwitch();
     await group.join({
       name: 'new',
@@ -375,7 +404,8 @@ describe('the advice', () => {
 it.concurrent(
   'after the switch, a member commits as often as a coordinator group, unless it has an interval',
   async () => {
-    await using group = await CommandedGroup.start();
+    await using cluster = await startCluster();
+    await using group = await CommandedGroup.on(cluster);
     await group.join({ properties: { 'auto.commit.interval.ms': 600_000 } });
     const member = await group.join({ properties: DEFAULT_INTERVAL });
     await group.switch();
@@ -401,7 +431,7 @@ it.concurrent(
 it.concurrent.each(['zookeeper', 'none'] as const)(
   'without bootstrap.servers, group.membership=%s warns when the brokers begin to move to KRaft',
   async (kind) => {
-    await using cluster = await EmbeddedCluster.start();
+    await using cluster = await startCluster();
     await using group = await TestGroup.on(cluster, { properties: { 'group.membership': kind } });
     const running = await group.join();
     const prepared = await group.join({ properties: { 'bootstrap.servers': cluster.bootstrapServers } });

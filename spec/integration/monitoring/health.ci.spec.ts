@@ -9,10 +9,10 @@ import {
   type HealthProblem,
   type HealthProblemCode,
 } from '../../../lib';
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { LocalMember } from '../../support/members/LocalMember';
-import { monitoredMember, type MonitoredMember } from '../../support/members/MonitoredMember';
+import { monitoredMember, SPLIT_ORDERS, type MonitoredMember } from '../../support/members/MonitoredMember';
 import { StandInResolver } from '../../support/names/StandInResolver';
 import { KafkaTap } from '../../support/proxy/KafkaTap';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
@@ -56,10 +56,11 @@ it.concurrent.each([
 ])('reports a stream that %s', async (how, text) => {
   const gate = new AbortController();
   const handle = ({ offset }: { offset: number }): unknown => offset === 0 && once(gate.signal, 'abort');
-  await using scene = await monitoredMember('zookeeper', { consume: how.includes('await'), handle });
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, 'zookeeper', { consume: how.includes('await'), handle });
   if (how.includes('forEach')) void scene.member.stream().forEach(handle, { concurrency: 5, order: 'none' });
   const producedMs = Date.now();
-  scene.cluster.produce(
+  cluster.produce(
     'orders',
     ['stuck', 'next'].map((value) => ({ value, partition: 1 })),
   );
@@ -75,18 +76,22 @@ it.concurrent.each([
   const atRelease = new Promise<readonly HealthProblem[]>((resolve) =>
     scene.connector.on('partitions:released', () => resolve(scene.connector.health().problems)),
   );
-  scene.cluster.addPartitions('orders', 3);
+  cluster.addPartitions('orders', 3);
   expect((await atRelease).some(({ since }) => since === problem.since)).toBe(how !== 'has no loop');
   gate.abort();
   await recovered(scene);
 });
 
 it.concurrent('reports no stream that is idle, paused or slow', async () => {
-  await using idle = await monitoredMember('coordinator');
-  await using paused = await monitoredMember('zookeeper');
-  await using slow = await monitoredMember('zookeeper', { handle: () => delay(1000) });
+  await using idleCluster = await startCluster(SPLIT_ORDERS);
+  await using idle = await monitoredMember(idleCluster, 'coordinator');
+  await using pausedCluster = await startCluster(SPLIT_ORDERS);
+  await using paused = await monitoredMember(pausedCluster, 'zookeeper');
+  await using slowCluster = await startCluster(SPLIT_ORDERS);
+  await using slow = await monitoredMember(slowCluster, 'zookeeper', { handle: () => delay(1000) });
   paused.member.stream().pause();
-  for (const { cluster } of [paused, slow]) cluster.produce('orders', Array<string>(200).fill('waiting'));
+  for (const cluster of [pausedCluster, slowCluster])
+    cluster.produce('orders', Array<string>(200).fill('waiting'));
   await slow.member.untilReceived(34);
   expect([idle, paused, slow].map(({ connector }) => connector.health())).toEqual(
     Array(3).fill({ ok: true, problems: [] }),
@@ -94,8 +99,9 @@ it.concurrent('reports no stream that is idle, paused or slow', async () => {
 });
 
 it.concurrent.each(['stuck', 'stale'])('reports the partitions of another member that is %s', async (how) => {
-  await using scene = await monitoredMember('zookeeper');
-  await using zookeeper = await ZookeeperAdmin.connect(scene.cluster.zookeeperConnect);
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, 'zookeeper');
+  await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
   const [id, owner] = ['/consumers/billing/ids/zombie', '/consumers/billing/owners/orders/1'];
   await zookeeper.create(id, '{"pattern":"static","subscription":{"orders":1}}', {
     ephemeral: how === 'stuck',
@@ -114,15 +120,16 @@ it.concurrent.each(['stuck', 'stale'])('reports the partitions of another member
 it.concurrent.each(KINDS)(
   'reports a rebalance that keeps failing in a %s group, and its unread partitions',
   async (kind) => {
-    await using scene = await monitoredMember(kind, {
+    await using cluster = await startCluster(SPLIT_ORDERS);
+    await using scene = await monitoredMember(cluster, kind, {
       properties: { 'metadata.max.age.ms': 500, 'offsets.storage': 'kafka', 'rebalance.max.retries': 1000 },
     });
-    const failure = scene.cluster.failNextRequest({
+    const failure = cluster.failNextRequest({
       api: 'OffsetFetch',
       errorCode: 'INVALID_GROUP_ID',
       times: 10_000,
     });
-    scene.cluster.addPartitions('orders', 3);
+    cluster.addPartitions('orders', 3);
     expect(await reported(scene, 'REBALANCE_FAILED')).toMatchObject({
       message: containing('INVALID_GROUP_ID'),
     });
@@ -134,8 +141,9 @@ it.concurrent.each(KINDS)(
 );
 
 it.concurrent.each(KINDS)('reports a missing session in a %s group whose server is silent', async (kind) => {
-  await using scene = await monitoredMember(kind);
-  const fault = scene.cluster.network.blackHole({
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, kind);
+  const fault = cluster.network.blackHole({
     server: kind === 'zookeeper' ? 'zookeeper' : 'broker',
     number: 1,
   });
@@ -148,8 +156,9 @@ it.concurrent.each(KINDS)('reports a missing session in a %s group whose server 
 });
 
 it.concurrent.each(['is silent', 'refuses connections'])('reports a broker that %s', async (how) => {
-  await using scene = await monitoredMember('coordinator');
-  const { network, brokers } = scene.cluster;
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, 'coordinator');
+  const { network, brokers } = cluster;
   const second = { server: 'broker', number: 2 } as const;
   const fault = how === 'is silent' ? network.blackHole(second) : network.refuse(second);
   if (how !== 'is silent') network.drop(second);
@@ -163,19 +172,23 @@ it.concurrent.each(['is silent', 'refuses connections'])('reports a broker that 
 });
 
 it.concurrent.each(KINDS)('reports a partition without a leader in a %s group', async (kind) => {
-  await using scene = await monitoredMember(kind);
-  await scene.cluster.stopBroker(2);
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, kind);
+  await cluster.stopBroker(2);
   expect(await reported(scene, 'NO_LEADER')).toMatchObject({
     message: containing('orders/1 has no leader'),
     partitions: [SECOND],
   });
-  await scene.cluster.startBroker(2);
+  await cluster.startBroker(2);
   await recovered(scene);
 });
 
 it.concurrent.each(KINDS)('reports failed commits in a %s group until one succeeds', async (kind) => {
-  await using scene = await monitoredMember(kind, { properties: { 'auto.commit.interval.ms': 100 } });
-  const { cluster, connector } = scene;
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, kind, {
+    properties: { 'auto.commit.interval.ms': 100 },
+  });
+  const { connector } = scene;
   cluster.failNextRequest({ api: 'OffsetCommit', errorCode: 'TOPIC_AUTHORIZATION_FAILED', times: 10_000 });
   cluster.failNextOperation({ operation: 'set', path: /offsets/, code: 'NO_AUTH', times: 10_000 });
   cluster.produce('orders', [{ value: 'a', partition: 1 }]);
@@ -186,8 +199,11 @@ it.concurrent.each(KINDS)('reports failed commits in a %s group until one succee
 });
 
 it.concurrent('reports a partition that has stopped at a message, until a seek', async () => {
-  await using scene = await monitoredMember('zookeeper', { streams: { valueDecoder: decoders.json } });
-  scene.cluster.produce('orders', [{ value: 'not JSON', partition: 1 }]);
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, 'zookeeper', {
+    streams: { valueDecoder: decoders.json },
+  });
+  cluster.produce('orders', [{ value: 'not JSON', partition: 1 }]);
   expect(await reported(scene, 'PARTITION_FAILED')).toMatchObject({
     message: containing('offset 0'),
     partitions: [SECOND],
@@ -197,21 +213,25 @@ it.concurrent('reports a partition that has stopped at a message, until a seek',
 });
 
 it.concurrent('reports a topic that it may not read, until it may', async () => {
-  await using scene = await monitoredMember('zookeeper');
-  scene.cluster.failNextRequest({ api: 'Fetch', errorCode: 'TOPIC_AUTHORIZATION_FAILED', times: 10_000 });
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, 'zookeeper');
+  cluster.failNextRequest({ api: 'Fetch', errorCode: 'TOPIC_AUTHORIZATION_FAILED', times: 10_000 });
   await waitFor(() => scene.member.errors.length > 0, { description: 'the error' });
   expect(await reported(scene, 'PARTITION_FAILED')).toMatchObject({
     message: containing('TOPIC_AUTHORIZATION_FAILED'),
   });
-  scene.cluster.clearFailures();
+  cluster.clearFailures();
   await recovered(scene);
 });
 
 it.concurrent('keeps reporting a silent broker when its connection times out', async () => {
-  await using scene = await monitoredMember('zookeeper', { properties: { 'socket.timeout.ms': 8000 } });
-  scene.cluster.produce('orders', [{ value: 'connected', partition: 1 }]);
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, 'zookeeper', {
+    properties: { 'socket.timeout.ms': 8000 },
+  });
+  cluster.produce('orders', [{ value: 'connected', partition: 1 }]);
   await scene.member.untilReceived(1);
-  scene.cluster.network.blackHole({ server: 'broker', number: 2 });
+  cluster.network.blackHole({ server: 'broker', number: 2 });
   const { since } = await reported(scene, 'BROKER_UNREACHABLE');
   await waitFor(() => scene.member.eventsOf('fetch:failed').length > 0, { description: 'the timeout' });
   expect(scene.connector.health().problems).toMatchObject([{ code: 'BROKER_UNREACHABLE', since }]);
@@ -225,7 +245,7 @@ it.concurrent(
     await using tap = await KafkaTap.start();
     const broker = tap.proxy.address.replace('127.0.0.1', 'broker.test');
     const brokerProperties = { 'advertised.listeners': `PLAINTEXT://${broker}` };
-    await using cluster = await EmbeddedCluster.start({
+    await using cluster = await startCluster({
       kafka: '3.9',
       topics: { orders: 1 },
       brokerProperties,
@@ -245,26 +265,30 @@ it.concurrent(
 );
 
 it.concurrent('follows the leader of a partition while the queue is full', async () => {
-  await using scene = await monitoredMember('zookeeper', { properties: { 'queued.max.message.chunks': 1 } });
-  scene.cluster.produce('orders', [{ value: 'connected', partition: 1 }]);
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, 'zookeeper', {
+    properties: { 'queued.max.message.chunks': 1 },
+  });
+  cluster.produce('orders', [{ value: 'connected', partition: 1 }]);
   await scene.member.untilReceived(1);
   scene.member.stream().pause();
-  await scene.cluster.stopBroker(2);
+  await cluster.stopBroker(2);
   await waitFor(() => scene.member.eventsOf('fetch:failed').length > 0, { description: 'the failure' });
-  scene.cluster.produce('orders', [{ value: 'fills the queue', partition: 0 }]);
+  cluster.produce('orders', [{ value: 'fills the queue', partition: 0 }]);
   expect(await reported(scene, 'NO_LEADER')).toMatchObject({ partitions: [SECOND] });
-  await scene.cluster.startBroker(2);
+  await cluster.startBroker(2);
   await recovered(scene);
 });
 
 it.concurrent.each(KINDS)('reports a topic that does not exist in a %s group', async (kind) => {
-  await using scene = await monitoredMember(kind, {
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, kind, {
     consume: false,
     properties: { 'metadata.max.age.ms': 500 },
   });
-  scene.cluster.deleteTopic('orders');
+  cluster.deleteTopic('orders');
   expect(await reported(scene, 'NO_TOPIC')).toMatchObject({ message: containing('"orders"') });
-  scene.cluster.createTopic('orders');
+  cluster.createTopic('orders');
   await recovered(scene);
 });
 

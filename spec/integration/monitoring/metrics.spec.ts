@@ -5,8 +5,8 @@ import { Registry, type OpenMetricsContentType } from 'prom-client';
 
 import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
 import { registerMetrics, ZookeeperConsumerConnector, type KafkaStream } from '../../../lib';
-import { EmbeddedCluster } from '../../../lib/testing';
-import { monitoredMember } from '../../support/members/MonitoredMember';
+import { startCluster } from '../../support/cluster/startCluster';
+import { monitoredMember, SPLIT_ORDERS } from '../../support/members/MonitoredMember';
 import { waitFor } from '../../support/waitFor';
 
 const read = (file: string): string => readFileSync(path.join(__dirname, '../../..', file), 'utf8');
@@ -31,7 +31,7 @@ async function drain(loop: AsyncIterator<unknown>): Promise<void> {
 }
 
 it('the metrics count failures, but not the errors of work that a shutdown has cancelled', async () => {
-  await using cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });
+  await using cluster = await startCluster({ topics: { orders: 1 } });
   cluster.produce('orders', ['bad', 'slow']);
   const ending = new AbortController();
   const { signal } = ending;
@@ -59,11 +59,12 @@ it('the metrics count failures, but not the errors of work that a shutdown has c
 
 describe.each(['zookeeper', 'coordinator'] as const)('the metrics in a %s group', (kind) => {
   it.each(Object.entries(LOOPS))('count what %s reads and commits', async (_, loop) => {
-    await using scene = await monitoredMember(kind, {
+    await using cluster = await startCluster(SPLIT_ORDERS);
+    await using scene = await monitoredMember(cluster, kind, {
       consume: false,
       properties: { 'auto.commit.enable': false },
     });
-    const { cluster, member, connector } = scene;
+    const { member, connector } = scene;
     cluster.produce('orders', [...messages(30, 0), ...messages(70, 1)], { compression: 'gzip' });
     await waitFor(() => connector.metrics()['records-queued'] === 100, { description: 'the fetches' });
     expect(connector.metrics()).toMatchObject({
@@ -93,11 +94,12 @@ describe.each(['zookeeper', 'coordinator'] as const)('the metrics in a %s group'
   });
 
   it('have a lag that keeps growing while nothing is fetched', async () => {
-    await using scene = await monitoredMember(kind, {
+    await using cluster = await startCluster(SPLIT_ORDERS);
+    await using scene = await monitoredMember(cluster, kind, {
       consume: false,
       properties: { 'queued.max.message.chunks': 1 },
     });
-    const { cluster, connector } = scene;
+    const { connector } = scene;
     cluster.produce('orders', messages(5, 0));
     await waitFor(() => connector.metrics()['records-lag-max'] === 5, { description: 'a full queue' });
     cluster.produce('orders', messages(1000, 0));
@@ -107,18 +109,22 @@ describe.each(['zookeeper', 'coordinator'] as const)('the metrics in a %s group'
 });
 
 it('does not count a check that changes nothing as a rebalance', async () => {
-  await using scene = await monitoredMember('coordinator', { properties: { 'metadata.max.age.ms': 50 } });
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, 'coordinator', {
+    properties: { 'metadata.max.age.ms': 50 },
+  });
   await waitFor(() => scene.member.eventsOf('rebalance:finished').length > 2, { description: 'two checks' });
   expect(scene.connector.metrics()['rebalance-total']).toBe(1);
 });
 
 it('has a lag that keeps growing while fetches fail', async () => {
-  await using scene = await monitoredMember('zookeeper');
-  scene.cluster.failNextRequest({ api: 'Fetch', errorCode: 'KAFKA_STORAGE_ERROR', times: 10_000 });
+  await using cluster = await startCluster(SPLIT_ORDERS);
+  await using scene = await monitoredMember(cluster, 'zookeeper');
+  cluster.failNextRequest({ api: 'Fetch', errorCode: 'KAFKA_STORAGE_ERROR', times: 10_000 });
   await waitFor(() => new Set(scene.member.eventsOf('fetch:failed').map(({ broker }) => broker)).size === 2, {
     description: 'failures',
   });
-  scene.cluster.produce('orders', messages(50, 0));
+  cluster.produce('orders', messages(50, 0));
   await waitFor(() => scene.connector.metrics()['records-lag-max'] === 50, { description: 'the lag' });
   expect(scene.member.messages).toEqual([]);
 });
@@ -134,7 +140,8 @@ it('has a finite number for each metric before the start, and documents each', (
 describe('registerMetrics', () => {
   it('serves current figures of several connectors, until each is shut down', async () => {
     const registry = new Registry();
-    await using scene = await monitoredMember('zookeeper');
+    await using cluster = await startCluster(SPLIT_ORDERS);
+    await using scene = await monitoredMember(cluster, 'zookeeper');
     for (const connector of [scene.connector, scene.connector, idle('say "hi"')])
       registerMetrics(connector, registry);
     const consumed = async (): Promise<unknown> =>
@@ -142,7 +149,7 @@ describe('registerMetrics', () => {
     const own = `kafka_consumer_records_consumed_total{group="billing",consumer_id="${scene.connector.consumerId}"}`;
     const other = String.raw`kafka_consumer_records_consumed_total{group="say \"hi\"",consumer_id="say \"hi\"_a"} 0`;
     expect(await consumed()).toEqual([`${own} 0`, other]);
-    scene.cluster.produce('orders', messages(3, 0));
+    cluster.produce('orders', messages(3, 0));
     await scene.member.untilReceived(3);
     registry.resetMetrics();
     expect(await consumed()).toEqual([`${own} 3`, other]);
@@ -177,7 +184,7 @@ describe('registerMetrics', () => {
 });
 
 it('the Kubernetes example is ready while it can read, and stays alive in an outage', async () => {
-  await using cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });
+  await using cluster = await startCluster({ topics: { orders: 1 } });
   const example = new ExampleProcess('kubernetes.ts', [cluster.zookeeperConnect, 'billing', 'orders', '1'], {
     PORT: '0',
   });

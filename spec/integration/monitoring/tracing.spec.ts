@@ -13,7 +13,8 @@ import {
 import { traceConsumers } from '../../../examples/openTelemetry';
 import { ZookeeperConsumerConnector, type KafkaStream } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 
 const PRODUCERS = ['1', '2'].map((digit) => ({ traceId: digit.repeat(32), spanId: digit.repeat(16) }));
 
@@ -31,7 +32,7 @@ describe.each(['zookeeper', 'coordinator'] as const)(
       propagation.setGlobalPropagator(new W3CTraceContextPropagator());
       trace.setGlobalTracerProvider(provider);
       stopTracing = traceConsumers(contextManager);
-      cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });
+      cluster = await startCluster({ topics: { orders: 1 } });
       const traced = PRODUCERS.map(({ traceId, spanId }) => ({
         value: 'traced',
         headers: [{ key: 'traceparent', value: `00-${traceId}-${spanId}-01` }],

@@ -1,6 +1,8 @@
 import { ZookeeperConsumerConnector, type ConnectorConfig } from '../../../lib';
 import { GroupAdmin } from '../../../lib/admin';
 import { silentLogger } from '../../../lib/common/logger';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { keywords, withKeywords } from '../../support/keywords';
 import { waitFor } from '../../support/waitFor';
@@ -12,9 +14,12 @@ const IN_KAFKA = { 'offsets.storage': 'kafka', 'dual.commit.enabled': false } as
 
 /** A group whose only member at the coordinator has committed and left. */
 async function formerGroup(
-  ...[properties, options]: Parameters<typeof CommandedGroup.start>
+  cluster: EmbeddedCluster,
+  properties: Partial<ConnectorConfig> = {},
 ): Promise<CommandedGroup> {
-  const group = await CommandedGroup.start({ 'group.membership': 'coordinator', ...properties }, options);
+  const group = await CommandedGroup.on(cluster, {
+    properties: { 'group.membership': 'coordinator', ...properties },
+  });
   await group.leave(await group.joinAndCommit());
   return group;
 }
@@ -38,7 +43,8 @@ async function start(
 
 describe('a connector that stores offsets in Kafka without being a member there', () => {
   it.each([WITHOUT_GROUP, IN_KAFKA])('warns only if its id once had members: %j', async (settings) => {
-    await using group = await formerGroup();
+    await using cluster = await startCluster();
+    await using group = await formerGroup(cluster);
     await using fresh = await start(group, { ...settings, 'group.id': 'fresh' });
     await using former = await start(group, settings);
     await waitFor(() => former.warnings.length > 0, { description: 'the warning' });
@@ -47,7 +53,8 @@ describe('a connector that stores offsets in Kafka without being a member there'
   });
 
   it('runs without a warning if it may not describe the group', async () => {
-    await using group = await formerGroup();
+    await using cluster = await startCluster();
+    await using group = await formerGroup(cluster);
     group.cluster.failNextRequest({ api: 'DescribeGroups', errorCode: 'GROUP_AUTHORIZATION_FAILED' });
     await using one = await start(group, WITHOUT_GROUP);
     await waitFor(() => one.notes.some((text) => text.includes('whether Kafka will delete')), {
@@ -61,7 +68,8 @@ describe('reset-offsets and import-offsets', () => {
   const RESET = 'reset-offsets -t t --to-earliest --execute';
 
   it('warn that the retention counts from when the last member left, until the group is deleted', async () => {
-    await using group = await formerGroup();
+    await using cluster = await startCluster();
+    await using group = await formerGroup(cluster);
     const warning = keywords(`${EXPIRY} … since its last member left`);
     expect((await group.run(RESET)).stderr).toMatch(warning);
     const warn = jest.fn();
@@ -83,7 +91,8 @@ describe('reset-offsets and import-offsets', () => {
   ] as const)(
     'do not warn %s, where each commit starts the retention again',
     async (_, properties, options) => {
-      await using group = await formerGroup(properties, options);
+      await using cluster = await startCluster(options);
+      await using group = await formerGroup(cluster, properties);
       const { code, stderr } = await group.run(RESET);
       expect(code).toBe(0);
       expect(stderr).not.toContain(EXPIRY);
@@ -97,7 +106,8 @@ it.each([
 ] as const)(
   'migrate status warns of the expiry only if the former members were classic ones: %j',
   async ({ protocol, warns }) => {
-    await using group = await CommandedGroup.start({}, { kafka: '4' });
+    await using cluster = await startCluster({ kafka: '4' });
+    await using group = await CommandedGroup.on(cluster);
     // Without nodes in ZooKeeper, it would count as a coordinator group.
     await group.leave(await group.join());
     const properties = { 'group.membership': 'coordinator', 'group.protocol': protocol } as const;

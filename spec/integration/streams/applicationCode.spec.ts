@@ -3,7 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { decoders, type ConnectorConfig, type ConsumerRebalanceListener } from '../../../lib';
 
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { TestGroup, type JoinOptions } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { range } from '../../support/members/readOn';
@@ -21,7 +22,7 @@ class Scene implements AsyncDisposable {
   }
 
   static async of(membership: 'zookeeper' | 'coordinator'): Promise<Scene> {
-    const cluster = await EmbeddedCluster.start();
+    const cluster = await startCluster();
     const properties = { 'rebalance.drain.timeout.ms': 50, 'metadata.max.age.ms': 1000 };
     const group = await TestGroup.on(cluster, { membership, topics: { t: 1 }, properties });
     cluster.produce('t', range(0, 100).map(String));

@@ -1,6 +1,7 @@
 import { Writable } from 'node:stream';
 
 import type { KafkaStream } from '../../../lib';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { LocalMember } from '../../support/members/LocalMember';
@@ -8,7 +9,7 @@ import type { MemberFilter } from '../../support/members/subscription';
 import { storedOffset } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
-import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers } from '../support/originalSetUp';
+import { LIMIT_MS, PROPERTIES, sendMessages, TWO_BROKERS } from '../support/originalSetUp';
 
 const NO_TIMER = { ...PROPERTIES, 'auto.commit.interval.ms': 600_000 };
 
@@ -19,7 +20,7 @@ let zookeeper: ZookeeperAdmin;
 let groups = 0;
 
 beforeAll(async () => {
-  cluster = await startTwoBrokers();
+  cluster = await startCluster({ on: 'both', ...TWO_BROKERS });
   producer = new Producer({ brokers: cluster.brokers });
   zookeeper = await cluster.zookeeper();
 });

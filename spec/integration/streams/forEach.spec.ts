@@ -7,7 +7,8 @@ import {
   type Message,
 } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { range } from '../../support/members/readOn';
 import { randomOf } from '../../support/randomOf';
 import { waitFor } from '../../support/waitFor';
@@ -26,7 +27,7 @@ const connectors: ZookeeperConsumerConnector[] = [];
 const forever = (): Promise<void> => new Promise(() => undefined);
 
 beforeEach(async () => {
-  cluster = await EmbeddedCluster.start({
+  cluster = await startCluster({
     kafka: '3.9',
     topics: { orders: 2 },
   });

@@ -1,7 +1,8 @@
 // What people write who come from kafkajs or kcat.
 import { ZookeeperConsumerConnector, type KafkaStream } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 
 const AT = { topic: 'orders', partition: 0 };
 
@@ -23,7 +24,7 @@ describe('a habit from another client', () => {
     );
 
   beforeAll(async () => {
-    cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });
+    cluster = await startCluster({ topics: { orders: 1 } });
     connector = newConnector();
     stream = (await connector.createMessageStreams({ orders: 1 })).get('orders')?.[0] as KafkaStream;
   });

@@ -1,6 +1,8 @@
-import { embeddedGroup, tappedGroup } from '../../support/group/embeddedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { GROUP_G } from '../../support/group/embeddedGroup';
 import { ownedBy } from '../../support/group/Member';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import { TestGroup } from '../../support/group/TestGroup';
 import { asText, ownersOf, roundRobinOf } from '../../support/ownership';
 
 const ALL = { whitelist: '.*' };
@@ -12,8 +14,9 @@ describe('a filter', () => {
   ])(
     "follows the broker's mark of internal topics (exclude.internal.topics=%s)",
     async (isExcluding, owned) => {
-      await using group = await tappedGroup({ kafka: '3.9', topics: { t: 1, marked: 1 } });
-      group.tap.rewrite('Metadata', (response) => ({
+      await using cluster = await startCluster({ kafka: '3.9', taps: true });
+      await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1, marked: 1 } });
+      cluster.taps.of(1).rewrite('Metadata', (response) => ({
         ...response,
         topics: response.topics.map((topic) => ({ ...topic, isInternal: topic.name === 'marked' })),
       }));
@@ -27,7 +30,13 @@ describe('a filter', () => {
     'in a ZooKeeper group claims the internal topics that older members assign, but does not read them',
     async () => {
       const topics = { t: 3, u: 3, __share_group_state: 3, __transaction_state: 1 };
-      await using group = await embeddedGroup({ kafka: '3.9', membership: 'zookeeper', topics });
+      await using cluster = await startCluster({ kafka: '3.9' });
+      await using group = await TestGroup.on(cluster, {
+        ...GROUP_G,
+        membership: 'zookeeper',
+        topics,
+        properties: { ...GROUP_G.properties, 'bootstrap.servers': cluster.bootstrapServers },
+      });
       const properties = {
         'partition.assignment.strategy': 'roundrobin',
         'rebalance.backoff.ms': 50,
@@ -53,7 +62,13 @@ describe('a filter', () => {
 
   it.concurrent('in a ZooKeeper group causes no further rebalances over them', async () => {
     const topics = { t: 1, __share_group_state: 1 };
-    await using group = await embeddedGroup({ kafka: '3.9', membership: 'zookeeper', topics });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, {
+      ...GROUP_G,
+      membership: 'zookeeper',
+      topics,
+      properties: { ...GROUP_G.properties, 'bootstrap.servers': cluster.bootstrapServers },
+    });
     const member = await group.join({ filter: { blacklist: 'other' } });
     await group.createTopics({ other: 1 });
     await group.until('a second look', () => member.eventsOf('rebalance:finished').length > 1);

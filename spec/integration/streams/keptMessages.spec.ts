@@ -12,7 +12,8 @@ import {
   type Message,
 } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { waitFor } from '../../support/waitFor';
 import { POOL_BYTES } from '../../support/poolBytes';
 
@@ -53,7 +54,7 @@ describe.each([
   let groups = 0;
 
   beforeAll(async () => {
-    cluster = await EmbeddedCluster.start({ kafka, topics: { orders: { partitions: PARTITIONS } } });
+    cluster = await startCluster({ kafka, topics: { orders: { partitions: PARTITIONS } } });
     for (let first = 0, set = 0; first < VALUES.length; first += PER_SET * PARTITIONS, set++) {
       const messages = VALUES.slice(first, first + PER_SET * PARTITIONS).map((value, index) => ({
         key: `key ${first + index}`,
@@ -155,7 +156,7 @@ describe('in every kind of loop', () => {
   let cluster: EmbeddedCluster;
 
   beforeAll(async () => {
-    cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+    cluster = await startCluster({ topics: { t: 1 } });
     const message = { key: 'k', value: 'x'.repeat(1000), headers: [{ key: 'trace', value: 'abc' }] };
     for (const compression of ['gzip', 'none'] as const)
       cluster.produce(

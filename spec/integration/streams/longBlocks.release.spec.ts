@@ -1,5 +1,7 @@
 import type { ConnectorConfig } from '../../../lib';
-import { committedOf, embeddedGroup, numbered } from '../../support/group/embeddedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { committedOf, GROUP_G, numbered } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 import { waitFor } from '../../support/waitFor';
 
 const script = require.resolve('../../support/members/blockingProcess');
@@ -42,9 +44,10 @@ describe('a member whose messages block the event loop, one after the other,', (
   it.concurrent.each(KINDS)(
     'keeps its session and commits with blocks of 5.5 s ($name)',
     async ({ kafka, properties, brokerProperties = {} }) => {
-      await using group = await embeddedGroup({ kafka, brokerProperties, topics: { t: 1 } });
+      await using cluster = await startCluster({ kafka, brokerProperties });
+      await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
       // More than are waited for, so that no commit comes after the last block.
-      group.cluster.produce('t', numbered(1_000));
+      cluster.produce('t', numbered(1_000));
       const member = await group.joinProcess({
         script,
         workMs: 5_500,

@@ -1,12 +1,12 @@
 import type { BatchOptions } from '../../../lib';
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { joinAs } from '../../support/group/everyKind';
 import { TestGroup } from '../../support/group/TestGroup';
 import { range } from '../../support/members/readOn';
 
 describe('max.poll.records', () => {
   it('is the size of batches, unless the loop has a maxMessages or a larger minMessages', async () => {
-    await using cluster = await EmbeddedCluster.start({ kafka: '3.9' });
+    await using cluster = await startCluster({ kafka: '3.9' });
     await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
     const properties = { 'max.poll.records': 5 };
     const member = await joinAs(group, 'coordinator', 'g', { consume: false, properties });

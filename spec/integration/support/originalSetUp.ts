@@ -1,6 +1,5 @@
 import type { ConnectorConfig } from '../../../lib';
-import { startCluster } from '../../support/cluster/startCluster';
-import type { BrokerProperties, TestCluster } from '../../support/cluster/TestCluster';
+import type { TestCluster } from '../../support/cluster/TestCluster';
 import { ownersOf } from '../../support/ownership';
 import type { Producer } from '../../support/produce/Producer';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
@@ -21,9 +20,7 @@ export const PROPERTIES = {
 } as const satisfies Partial<ConnectorConfig>;
 
 /** The cluster of the Scala tests: two brokers. */
-export function startTwoBrokers(brokerProperties: BrokerProperties = {}): Promise<TestCluster> {
-  return startCluster({ on: 'both', kafka: '0.8.2.2', brokers: 2, brokerProperties });
-}
+export const TWO_BROKERS = { kafka: '0.8.2.2', brokers: 2 };
 
 /** Sends `count` messages to each partition, in one set per partition. */
 export async function sendMessages(

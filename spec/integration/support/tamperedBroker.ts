@@ -4,7 +4,6 @@ import { changed } from '../../support/corruption/corruption';
 import { attributesAt, entriesIn, fixChecksums } from '../../support/corruption/responses/entries';
 import { offsetsIn, range, type ReadOn } from '../../support/members/readOn';
 import type { ProducedMessage } from '../../support/produce/Producer';
-import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import type { KafkaTap } from '../../support/proxy/KafkaTap';
 import { waitFor } from '../../support/waitFor';
 
@@ -13,19 +12,15 @@ let topics = 0;
 
 /** A broker whose responses to fetches a test can change with `tap.tamper`. */
 export function useTamperedBroker(kafka: string): void {
-  const taps = new BrokerTaps(kafka);
-
-  useCluster({ kafka, brokerProperties: taps.advertise });
+  useCluster({ kafka, taps: { clients: 'member' } });
 
   beforeAll(() => {
-    tap = taps.of(1);
+    tap = cluster.taps.of(1);
   });
 
   afterEach(() => {
     tap.tamper = (response) => response;
   });
-
-  afterAll(() => taps[Symbol.asyncDispose]());
 }
 
 export const LIMIT_MS = 90_000;

@@ -1,4 +1,5 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { waitFor } from '../../support/waitFor';
 import { containing, startZkconsumer, zkconsumer, zkconsumerWith } from '../../support/zkconsumer';
 
@@ -23,7 +24,7 @@ describe.each(['-b', '--zookeeper'])('zkconsumer consume %s without --group', (o
   let consume: string;
 
   beforeEach(async () => {
-    cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { orders: 3 } });
+    cluster = await startCluster({ kafka: '3.9', topics: { orders: 3 } });
     consume = `consume ${option} ${option === '-b' ? cluster.bootstrapServers : cluster.zookeeperConnect} -t orders`;
     fill(cluster, 0, 'abcd');
     fill(cluster, 1, 'xy');
@@ -75,7 +76,7 @@ describe.each(['-b', '--zookeeper'])('zkconsumer consume %s without --group', (o
 
 describe('zkconsumer consume without --group', () => {
   it('fails for a time if the brokers have no timestamps', async () => {
-    await using cluster = await EmbeddedCluster.start({ kafka: '0.8', topics: { orders: 1 } });
+    await using cluster = await startCluster({ kafka: '0.8', topics: { orders: 1 } });
     cluster.produce('orders', ['a']);
     expect(
       await zkconsumer(`consume --zookeeper ${cluster.zookeeperConnect} -t orders -o s@0`),
@@ -98,7 +99,7 @@ describe('zkconsumer consume without --group', () => {
     ['-o 0 -G g', '--offset does not work with --group'],
     ['-o 0 --from-beginning', 'Give either --offset or --from-beginning'],
   ])('refuses %s', async (options, text) => {
-    await using cluster = await EmbeddedCluster.start({ kafka: '3.9' });
+    await using cluster = await startCluster({ kafka: '3.9' });
     const printed = await zkconsumer(`consume -b ${cluster.bootstrapServers} -t orders ${options}`);
     expect(printed).toMatchObject({ code: 2, stderr: containing(text) });
   });

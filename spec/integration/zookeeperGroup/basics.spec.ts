@@ -1,12 +1,13 @@
 import { decoders, type KafkaStream, type Message, type PartitionOwner } from '../../../lib';
 import { compareDeliveries, type DeliveryReport, type Receiver } from '../../support/checker/deliveries';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
 import { LocalMember, type LocalMemberOptions } from '../../support/members/LocalMember';
 import { offsetsIn, range } from '../../support/members/readOn';
 import { Producer } from '../../support/produce/Producer';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
-import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers, untilOwners } from '../support/originalSetUp';
+import { LIMIT_MS, PROPERTIES, sendMessages, TWO_BROKERS, untilOwners } from '../support/originalSetUp';
 
 const GROUP = 'group1';
 
@@ -14,7 +15,7 @@ let cluster: TestCluster;
 let producer: Producer;
 
 beforeAll(async () => {
-  cluster = await startTwoBrokers();
+  cluster = await startCluster({ on: 'both', ...TWO_BROKERS });
   producer = new Producer({ brokers: cluster.brokers });
 });
 

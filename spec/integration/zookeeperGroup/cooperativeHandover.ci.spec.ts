@@ -6,7 +6,6 @@ import type { LocalMember } from '../../support/members/LocalMember';
 import { offsetsIn, range } from '../../support/members/readOn';
 import { nextInOrder } from '../../support/order';
 import { namesInOrder, PartitionTrace } from '../../support/orderOfRebalance';
-import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import {
   Barrier,
   cooperativeGroup,
@@ -19,10 +18,8 @@ import {
 import { changes, produce, untilRebalanced } from '../support/rebalances';
 
 const KAFKA = '1.1.1';
-const taps = new BrokerTaps(KAFKA);
 
-useCluster({ kafka: KAFKA, brokerProperties: taps.advertise });
-afterAll(() => taps[Symbol.asyncDispose]());
+useCluster({ kafka: KAFKA, taps: { clients: 'member' } });
 
 /** What each rebalance that changed something has reported. */
 function movesOf(member: LocalMember): Record<'added' | 'removed' | 'kept', number[]>[] {
@@ -43,7 +40,7 @@ describe('a partition that stays with a cooperative member', () => {
     await produce(group, 20);
     const a = await group.join({ name: 'a', consume: false, properties: { 'client.id': 'member-a' } });
     const fetchedFrom = (partition: number): number[] =>
-      taps
+      cluster.taps
         .of(1)
         .requests('Fetch', 'member-a')
         .flatMap(({ topics }) => topics.flatMap(({ partitions }) => partitions))
@@ -67,7 +64,7 @@ describe('a partition that stays with a cooperative member', () => {
     expect(received(group, a)).toEqual([range(5, 21), range(0, 21), range(0, 21), range(0, 21)]);
     const firstFetches = group.partitions.map((n) => fetchedFrom(n).filter((offset) => offset < 20));
     expect(firstFetches).toEqual([[0], [0], [0, 0], [0, 0]]);
-    expect(taps.of(1).fetchersOf('member-a', 'all')).toHaveLength(1);
+    expect(cluster.taps.of(1).fetchersOf('member-a', 'all')).toHaveLength(1);
   });
 
   it('causes no writes, while one that moves is drained, committed, released, claimed and read in this order', async () => {

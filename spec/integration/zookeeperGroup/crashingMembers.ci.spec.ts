@@ -1,4 +1,4 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { LocalMember, sessionOf } from '../../support/members/LocalMember';
 import { rangeOf } from '../../support/ownership';
 import { randomOf } from '../../support/randomOf';
@@ -8,7 +8,7 @@ const PARTITIONS = 40;
 const LIMIT_MS = 90_000;
 
 it('each partition has one owner and one reader after 10 of 30 members were replaced again and again', async () => {
-  await using cluster = await EmbeddedCluster.start({ topics: { t: PARTITIONS } });
+  await using cluster = await startCluster({ topics: { t: PARTITIONS } });
   const random = randomOf(19);
   const live: LocalMember[] = [];
   const startsAndStops: Promise<unknown>[] = [];

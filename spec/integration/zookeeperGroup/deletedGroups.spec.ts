@@ -1,10 +1,11 @@
+import { startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { LocalMember } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
 import { deleteGroup, deleteGroupTopic, deleteTopicOfAllGroups } from '../support/deleteGroups';
-import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers, untilOwners } from '../support/originalSetUp';
+import { LIMIT_MS, PROPERTIES, sendMessages, TWO_BROKERS, untilOwners } from '../support/originalSetUp';
 
 /** The nodes of a topic with two partitions after a member has read both up to offset 3 and shut down. */
 const LEFT = {
@@ -25,7 +26,11 @@ let tests = 0;
 
 beforeAll(async () => {
   // Brokers before 1.0 delete no topic by default.
-  cluster = await startTwoBrokers({ 'delete.topic.enable': 'true' });
+  cluster = await startCluster({
+    on: 'both',
+    ...TWO_BROKERS,
+    brokerProperties: { 'delete.topic.enable': 'true' },
+  });
   producer = new Producer({ brokers: cluster.brokers });
   zookeeper = await cluster.zookeeper();
 });

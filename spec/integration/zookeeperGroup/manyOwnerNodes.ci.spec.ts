@@ -1,6 +1,6 @@
 import { ZookeeperConsumerConnector } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 
 /** With it, each path takes a little more than 10,000 bytes. */
 const GROUP = 'g'.repeat(10_000);
@@ -11,7 +11,7 @@ it.each([
 ])(
   'a member warns once if the paths of its owner nodes exceed 1 MiB: %d partitions',
   async (count, expected) => {
-    await using cluster = await EmbeddedCluster.start({ topics: { t: count, u: 1 } });
+    await using cluster = await startCluster({ topics: { t: count, u: 1 } });
     const warnings: string[] = [];
     const connector = new ZookeeperConsumerConnector(
       { 'zookeeper.connect': cluster.zookeeperConnect, 'group.id': GROUP, 'auto.offset.reset': 'smallest' },

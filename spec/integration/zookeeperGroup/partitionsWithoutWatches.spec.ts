@@ -1,9 +1,9 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
 it('a ZooKeeper group on brokers without ZooKeeper looks for new partitions every metadata.max.age.ms', async () => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '4', topics: { t: 1 } });
+  await using cluster = await startCluster({ kafka: '4', topics: { t: 1 } });
   await using member = await LocalMember.start({
     zookeeperConnect: cluster.zookeeperConnect,
     group: 'g',

@@ -6,7 +6,6 @@ import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/
 import { dataWatchesOf, MORE_WORDS } from '../../support/fourLetterWord';
 import { LocalMember } from '../../support/members/LocalMember';
 import { asText, ownersOf } from '../../support/ownership';
-import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -95,22 +94,19 @@ describe.each([
   { kafka: '0.8.2.2', ...ALL },
   { kafka: '3.9.1', ...MAIN },
 ])('twelve partitions on three brokers of Kafka $kafka', ({ kafka, alone, together }) => {
-  const taps = new BrokerTaps(kafka);
   let groups = 0;
 
   useCluster({
     kafka,
     brokers: 3,
     chroot: CHROOT,
-    brokerProperties: taps.advertise,
+    taps: { clients: 'member' },
     zookeeperProperties: MORE_WORDS,
   });
 
   beforeAll(async () => {
     await cluster.createTopic(TOPIC, { partitions: 12 });
   });
-
-  afterAll(() => taps[Symbol.asyncDispose]());
 
   const newGroup = (): string => `seed-${(groups += 1)}`;
 
@@ -184,7 +180,7 @@ describe.each([
     const count = (): number => connectors.reduce((sum, { messages }) => sum + messages.length, 0);
     const clientIds = connectors.map(({ consumerId }) => `member-${consumerId.replace('_', '-')}`);
     const earlier = new Map(
-      taps.all.map((tap) => [tap, clientIds.map((id) => tap.requests('Fetch', id).length)]),
+      cluster.taps.all.map((tap) => [tap, clientIds.map((id) => tap.requests('Fetch', id).length)]),
     );
     await produce(TOPIC, group);
     await waitFor(() => count() >= 36, { timeoutMs: LIMIT_MS, description: '36 messages' });
@@ -195,7 +191,7 @@ describe.each([
       for (const [broker, led] of FETCHED) {
         const texts = led.filter((partition) => own.includes(partition)).map((p) => `${TOPIC}/${p}`);
         const clientId = clientIds[n] ?? '';
-        const tap = taps.of(broker);
+        const tap = cluster.taps.of(broker);
         // A connection outlasts rebalances, so only its latest fetches count.
         const fetched = (): Set<string> => {
           const latest = tap.requests('Fetch', clientId).slice(earlier.get(tap)?.[n]);
@@ -323,7 +319,7 @@ describe.each([
           }
           const wanted = served.filter((own) => own.length > 0).map((own) => own.join(' '));
           const clientId = `member-${group}-f`;
-          const tap = taps.of(broker);
+          const tap = cluster.taps.of(broker);
           expect(tap.fetchersOf(clientId)).toEqual(wanted.sort());
           // No fetcher was ever replaced.
           expect(tap.fetchersOf(clientId, 'all')).toEqual(wanted);
@@ -333,7 +329,7 @@ describe.each([
         expect(member.messages).toHaveLength(72);
         expect(member.eventsOf('fetch:failed')).toEqual([]);
         // Every fetcher of every broker was used, so the result does not match by chance.
-        const all = taps.all.flatMap((tap) => tap.fetchersOf(`member-${group}-f`, 'all'));
+        const all = cluster.taps.all.flatMap((tap) => tap.fetchersOf(`member-${group}-f`, 'all'));
         expect(all).toHaveLength(3 * fetchers);
       },
     );

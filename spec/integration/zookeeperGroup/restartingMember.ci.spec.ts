@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { LocalMember } from '../../support/members/LocalMember';
 import type { MemberSubscription } from '../../support/members/subscription';
 import { roundRobinOf } from '../../support/ownership';
@@ -18,7 +19,7 @@ let ending: AbortController;
 let restarts = Promise.resolve();
 
 beforeEach(async () => {
-  cluster = await EmbeddedCluster.start({ topics: TOPICS });
+  cluster = await startCluster({ topics: TOPICS });
   ending = new AbortController();
 });
 

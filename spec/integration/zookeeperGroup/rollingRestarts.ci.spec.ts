@@ -7,7 +7,7 @@ import { LocalMember } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
 import { SteadyLoad, type ProducedAt } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
-import { LIMIT_MS, PROPERTIES, sendMessages, startTwoBrokers } from '../support/originalSetUp';
+import { LIMIT_MS, PROPERTIES, sendMessages, TWO_BROKERS } from '../support/originalSetUp';
 
 /** How long a mirror works after copying each message, so that a stop nearly always happens during this work. */
 const WORK_MS = 3;
@@ -15,7 +15,7 @@ const WORK_MS = 3;
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  cluster = await startTwoBrokers();
+  cluster = await startCluster({ on: 'both', ...TWO_BROKERS });
 });
 
 afterAll(async () => {

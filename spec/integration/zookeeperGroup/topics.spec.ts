@@ -6,7 +6,6 @@ import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/
 import { LocalMember } from '../../support/members/LocalMember';
 import { asText, ownersOf, rangeOf } from '../../support/ownership';
 import { SteadyLoad, type ProducedAt } from '../../support/produce/SteadyLoad';
-import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
@@ -15,20 +14,16 @@ const NOTICE_MS = 2000;
 const BROKERS = 2;
 
 describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
-  const taps = new BrokerTaps(kafka);
-
   // auto.create.topics.enable is true on these brokers: a metadata request for a topic creates it.
   useCluster({
     kafka,
     brokers: BROKERS,
     // Brokers before 1.0 delete no topic by default.
-    brokerProperties: async (broker) => ({
-      ...(await taps.advertise(broker)),
+    taps: { clients: 'member' },
+    brokerProperties: {
       'delete.topic.enable': 'true',
-    }),
+    },
   });
-
-  afterAll(() => taps[Symbol.asyncDispose]());
 
   function start(
     group: string,
@@ -165,9 +160,9 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
       description: 'both members to run',
     });
     // Members that wait for a topic send no metadata request for it, which would create it.
-    expect(taps.metadataRequests.filter(({ clientId }) => clientId.startsWith(`member-${group}`))).toEqual(
-      [],
-    );
+    expect(
+      cluster.taps.metadataRequests.filter(({ clientId }) => clientId.startsWith(`member-${group}`)),
+    ).toEqual([]);
     await expect(zookeeper.exists(`/brokers/topics/${topic}`)).resolves.toBe(false);
 
     const runs = [a, b].map((member) => member.eventsOf('rebalance:started').length);
@@ -195,7 +190,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
   describe('that are deleted while they are read', () => {
     /** The topics of each metadata request since `sinceMs`. */
     const requestsOf = (group: string, sinceMs = 0): string[][] =>
-      taps.metadataRequests
+      cluster.taps.metadataRequests
         .filter(({ clientId, atMs }) => clientId.startsWith(`member-${group}`) && atMs >= sinceMs)
         .map(({ topics }) => [...topics]);
 
@@ -229,7 +224,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
       );
       const names = ['a', 'b'];
       const isFetching = (name: string): boolean =>
-        taps.all.some((tap) => tap.fetchersOf(`member-${group}-${name}`).length > 0);
+        cluster.taps.all.some((tap) => tap.fetchersOf(`member-${group}-${name}`).length > 0);
       /**
        * Makes both leader finders look for the partitions of the other topic, and resolves when they have sent
        * requests.
@@ -240,7 +235,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
           description: `fetchers before round ${round}`,
         });
         const rounds = names.map((name) => requestsOf(`${group}-${name}`).length);
-        for (const tap of taps.all) tap.proxy.cut();
+        for (const tap of cluster.taps.all) tap.proxy.cut();
         await waitFor(
           () => names.every((name, n) => requestsOf(`${group}-${name}`).length > (rounds[n] ?? 0)),
           { timeoutMs: LIMIT_MS, description: `round ${round} of both leader finders` },

@@ -1,27 +1,26 @@
 import { silentLogger } from '../../../lib/common/logger';
-import { startCluster } from '../../support/cluster/startCluster';
+import { startCluster, type Started, type TapOptions } from '../../support/cluster/startCluster';
 import type { TestCluster, TestClusterOptions } from '../../support/cluster/TestCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { LocalMember, type LocalMemberOptions } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
-import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
 
 /** A cluster with a ZooKeeper client and a producer. */
 class Scene implements AsyncDisposable {
-  readonly cluster: TestCluster;
+  readonly cluster: Started<TestCluster>;
   readonly zookeeper: ZookeeperAdmin;
   readonly producer: Producer;
 
-  private constructor(cluster: TestCluster, zookeeper: ZookeeperAdmin) {
+  private constructor(cluster: Started<TestCluster>, zookeeper: ZookeeperAdmin) {
     this.cluster = cluster;
     this.zookeeper = zookeeper;
     this.producer = new Producer({ brokers: cluster.brokers });
   }
 
-  static async start(options: TestClusterOptions): Promise<Scene> {
+  static async start(options: TestClusterOptions & TapOptions): Promise<Scene> {
     const cluster = await startCluster({ on: 'both', ...options });
     return new Scene(cluster, await cluster.zookeeper());
   }
@@ -67,14 +66,13 @@ describe('a topic marked for deletion', () => {
   });
 
   it('is not created again by a member that looks for its leaders during the deletion', async () => {
-    await using taps = new BrokerTaps('0.8.2.2');
     await using scene = await Scene.start({
       kafka: '0.8.2.2',
       brokers: 2,
-      brokerProperties: async (broker) => ({
+      taps: { clients: 'member' },
+      brokerProperties: {
         'delete.topic.enable': 'true',
-        ...(await taps.advertise(broker)),
-      }),
+      },
     });
     await scene.cluster.createTopic('going', { partitions: 2 });
     await scene.producer.send('going', 0, [{ value: 'old' }]);
@@ -84,7 +82,7 @@ describe('a topic marked for deletion', () => {
     // One of its partitions is on a stopped broker, so the deletion starts but cannot finish.
     await scene.cluster.stopBroker(2);
     await scene.zookeeper.create('/admin/delete_topics/going');
-    const tap = taps.of(1);
+    const tap = scene.cluster.taps.of(1);
     const isAboutAll = ({ topics }: { readonly topics: readonly string[] }): boolean => topics.length === 0;
     const lookUps = async (count: number): Promise<void> => {
       const before = tap.metadataRequests.filter(isAboutAll).length;

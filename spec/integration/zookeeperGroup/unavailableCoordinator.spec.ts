@@ -1,13 +1,13 @@
 import type { ConnectorConfig } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { withKeywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
 it('if the group coordinator rejects the commit of a rebalance, the partitions still move to the next owner', async () => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { t: 2 } });
+  await using cluster = await startCluster({ kafka: '1.1', topics: { t: 2 } });
   const { zookeeperConnect } = cluster;
   const properties: Partial<ConnectorConfig> = {
     'offsets.storage': 'kafka',
@@ -49,7 +49,7 @@ it('if the group coordinator rejects the commit of a rebalance, the partitions s
 });
 
 it('a shutdown waits for a silent coordinator only once, however many commits are waiting', async () => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { t: 1 } });
+  await using cluster = await startCluster({ kafka: '1.1', topics: { t: 1 } });
   const { zookeeperConnect } = cluster;
   const error = jest.fn();
   await using member = await LocalMember.start({
@@ -85,7 +85,7 @@ it('a shutdown waits for a silent coordinator only once, however many commits ar
 });
 
 it('a deleted topic does not delay a rebalance, although its offsets can no longer be stored', async () => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { stays: 1, goes: 1 } });
+  await using cluster = await startCluster({ kafka: '3.9', topics: { stays: 1, goes: 1 } });
   const { zookeeperConnect } = cluster;
   await using member = await LocalMember.start({
     zookeeperConnect,
@@ -107,7 +107,7 @@ it('a deleted topic does not delay a rebalance, although its offsets can no long
 });
 
 it('a commit that is repeated leaves out a partition whose owner node was lost meanwhile', async () => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { t: 2 } });
+  await using cluster = await startCluster({ kafka: '1.1', topics: { t: 2 } });
   const { zookeeperConnect } = cluster;
   cluster.produce('t', ['0', '1', '2', '3']);
   const properties: Partial<ConnectorConfig> = {

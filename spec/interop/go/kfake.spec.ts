@@ -1,10 +1,10 @@
 // Our members on kfake, a server that shares no code with Kafka or with the embedded cluster.
-import type { Brokers } from '../../support/cluster/startRealBrokers';
+import type { BasicCluster } from '../../support/cluster/TestCluster';
 import { startKfake } from '../../support/go/goPrograms';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { listing } from '../support/stickyClients';
 
-let cluster: Brokers;
+let cluster: BasicCluster;
 
 beforeAll(async () => {
   cluster = await startKfake();

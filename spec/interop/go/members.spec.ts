@@ -1,8 +1,8 @@
 // Groups of our members with Sarama and with franz-go, on real brokers.
 import { cluster, LATEST, tap, useTappedBroker } from '../../real/support/coordinators';
 import { joinGo } from '../../support/go/goPrograms';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { Generations } from '../support/Generations';
 import { ours } from '../support/stickyClients';
 
@@ -12,7 +12,7 @@ useTappedBroker('4.4.0');
 
 describe.each(['sarama', 'franz-go'] as const)('a group with %s', (client) => {
   it.each(STRATEGIES)('loses and repeats nothing with %s, whichever client leads', async (assignor) => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     using generations = new Generations(tap, group.name);
     const expectLeader = async (leader: string): Promise<void> => {
       await group.settle();

@@ -1,8 +1,8 @@
 // With `sticky`, members of e167d07f have their reports in another place, and Sarama passes on none.
 import { cluster, LATEST, tap, useTappedBroker } from '../../real/support/coordinators';
 import { joinGo } from '../../support/go/goPrograms';
-import { coordinatorGroup, type LoadedGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS, NO_AUTO_COMMIT } from '../../support/group/TestGroup';
+import { LOADED, type LoadedGroup } from '../../support/group/loadedGroup';
+import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../../support/group/TestGroup';
 import { memberScriptOf } from '../../support/members/memberScriptOf';
 import { Generations } from '../support/Generations';
 import { listing, ours } from '../support/stickyClients';
@@ -27,7 +27,7 @@ it.each([
 ] as const)(
   'partitions that are added beside %j are read from their start by a new member: %s',
   async (old, added) => {
-    await using group = await coordinatorGroup(cluster, 2);
+    await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 2 });
     using generations = new Generations(tap, group.name);
     for (const name of old) {
       await JOIN[name](group, name);

@@ -2,7 +2,8 @@
 import { appendFileSync } from 'node:fs';
 
 import { joinJava } from '../../support/clients/joinJava';
-import { KraftCluster } from '../../support/cluster/KraftCluster';
+import type { KraftCluster } from '../../support/cluster/KraftCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { containing } from '../../support/zkconsumer';
 import { allow, setGroupConfig, WITH_ACLS } from '../support/adminRequests';
@@ -16,7 +17,7 @@ describe.each(CONSUMER_RELEASES)('with ACLs on Kafka %s, a member with group.pro
 
   beforeAll(async () => {
     const brokerProperties = { ...WITH_ACLS, 'group.consumer.session.timeout.ms': String(SESSION_MS) };
-    cluster = await KraftCluster.start({ kafka, brokerProperties });
+    cluster = await startCluster({ on: 'real', kraft: true, kafka, brokerProperties });
   });
 
   afterAll(() => cluster.stop());
@@ -83,7 +84,7 @@ describe.each(CONSUMER_RELEASES)('with ACLs on Kafka %s, a member with group.pro
 });
 
 it("a member counts on the brokers' maximum for sessions, if that was lowered below the value of its group", async () => {
-  await using cluster = await KraftCluster.start({ kafka: '4.4.0' });
+  await using cluster = await startCluster({ on: 'real', kraft: true, kafka: '4.4.0' });
   await using group = await TestGroup.on(cluster, { membership: 'coordinator', properties: CONSUMER });
   await setGroupConfig(cluster, group.name, 'consumer.session.timeout.ms', String(SESSION_MS));
   await cluster.stopBroker(1);

@@ -1,8 +1,8 @@
 // A Java consumer with group.protocol=consumer makes the broker take over the assignment of a sticky group.
 import { cluster, LATEST, useBrokers } from '../../real/support/coordinators';
 import { joinJava } from '../../support/clients/joinJava';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { CONSUMER, CONSUMER_RELEASES } from '../support/consumerProtocol';
 import { MoveWatch } from '../support/MoveWatch';
 import { listing } from '../support/stickyClients';
@@ -14,7 +14,7 @@ describe.each(CONSUMER_RELEASES)('a group on Kafka %s', (kafka) => {
     { assignor: 'cooperative-sticky', protocol: { interrupted: [] } },
     { assignor: 'sticky', protocol: {} },
   ])('with $assignor is converted to the new protocol and back', async ({ assignor, protocol }) => {
-    await using group = await coordinatorGroup(cluster, 12);
+    await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 12 });
     // The broker refuses to convert a group if an assignment has user data, which this setting may add.
     const properties = { ...listing(assignor), ...LATEST };
     const members = [await group.join({ properties }), await group.join({ properties })];

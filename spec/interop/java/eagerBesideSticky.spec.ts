@@ -1,7 +1,7 @@
 // Sticky assignors in groups with Java consumers that give up all partitions in each rebalance, on real brokers.
 import { cluster, LATEST, tap, useTappedBroker } from '../../real/support/coordinators';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { comeAndGo } from '../support/comeAndGo';
 import { Generations } from '../support/Generations';
 import { MoveWatch, NO_MOVES } from '../support/MoveWatch';
@@ -24,7 +24,7 @@ describe.each(['3.9.1', '4.4.0'])('on Kafka %s', (kafka) => {
     const assignor = 'cooperative-sticky';
 
     it.each(['java', 'ours'])('reads on what it keeps, with the leader %s', async (leader) => {
-      await using group = await coordinatorGroup(cluster, 12);
+      await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 12 });
       using generations = new Generations(tap, group.name);
       const early = leader === 'ours' ? await ours(assignor)(group, 'ours') : null;
       await java(kafka)(group, 'java');

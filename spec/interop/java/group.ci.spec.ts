@@ -1,8 +1,9 @@
 import { LATEST } from '../../real/support/coordinators';
 import { joinJava } from '../../support/clients/joinJava';
-import { onEmbeddedBrokers, onRealBrokers } from '../../support/group/loadedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { LOADED } from '../../support/group/loadedGroup';
 import { leadInTurn } from '../../support/group/scenarios';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { CONSUMER, CONSUMER_RELEASES, protocolOf } from '../support/consumerProtocol';
 import { isFull } from '../../support/isFull';
 
@@ -25,7 +26,8 @@ describe('a group of our members and Java consumers', () => {
   it.each(CELLS.filter(({ consumer }) => isFull() || ALWAYS.includes(consumer)))(
     'shares the partitions with Java $consumer on embedded brokers of $kafka, whichever client leads, and loses and repeats nothing',
     async ({ consumer, kafka }) => {
-      await using group = await onEmbeddedBrokers(kafka);
+      await using cluster = await startCluster({ on: 'embedded', kafka, brokers: 2 });
+      await using group = await TestGroup.on(cluster, LOADED);
       await leadInTurn(group, () => joinJava(group, consumer));
       expect(await group.flaws()).toEqual(FLAWLESS);
     },
@@ -34,7 +36,8 @@ describe('a group of our members and Java consumers', () => {
   it.each(isFull() ? CONSUMER_RELEASES : ['4.4.0'])(
     'shares the partitions on Kafka %s while consumers with group.protocol=consumer come and go',
     async (kafka) => {
-      await using group = await onRealBrokers(kafka);
+      await using cluster = await startCluster({ on: 'real', kraft: true, kafka, brokers: 2 });
+      await using group = await TestGroup.on(cluster, LOADED);
       // The broker has to take over a group that our member leads, which it refuses if an assignment has user data.
       let ours = await group.join({ properties: LATEST });
       await group.settle(ours);

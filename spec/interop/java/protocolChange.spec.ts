@@ -1,8 +1,8 @@
 // From group.protocol=classic to consumer and back, one member at a time and under load, on real brokers.
 import { cluster, LATEST, useBrokers } from '../../real/support/coordinators';
 import { joinJava } from '../../support/clients/joinJava';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { CONSUMER, CONSUMER_RELEASES, fallbacksIn, protocolOf } from '../support/consumerProtocol';
 import { java, ours, type Join, type StickyAssignor } from '../support/stickyClients';
 
@@ -36,7 +36,7 @@ describe.each(CONSUMER_RELEASES)('a rolling change of the group protocol on Kafk
       ],
     },
   ])('loses and repeats nothing in $kind, also on the way back', async ({ instances }) => {
-    await using group = await coordinatorGroup(cluster, 12);
+    await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 12 });
     const running = await Promise.all(
       instances.map(async (instance, n) => {
         const name = `instance${n}`;

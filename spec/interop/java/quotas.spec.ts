@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { joinJava } from '../../support/clients/joinJava';
-import { KraftCluster } from '../../support/cluster/KraftCluster';
+import type { KraftCluster } from '../../support/cluster/KraftCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { TestGroup } from '../../support/group/TestGroup';
 import { produceValues } from '../../support/produceValues';
 import { waitFor } from '../../support/waitFor';
@@ -21,7 +22,7 @@ jest.setTimeout(400_000);
 let cluster: KraftCluster;
 
 beforeAll(async () => {
-  cluster = await KraftCluster.start({ kafka: KAFKA });
+  cluster = await startCluster({ on: 'real', kraft: true, kafka: KAFKA });
 });
 
 afterAll(() => cluster.stop());

@@ -1,7 +1,9 @@
 import { Readable } from 'node:stream';
 
 import { runJavaMain } from '../../support/clients/javaMain';
-import { startRealBrokers, type Brokers } from '../../support/cluster/startRealBrokers';
+import { usesZookeeper } from '../../support/cluster/kafkaJars';
+import { startCluster } from '../../support/cluster/startCluster';
+import type { BasicCluster } from '../../support/cluster/TestCluster';
 import { joinStatic } from '../../support/members/joinStatic';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
@@ -18,11 +20,17 @@ describe.each([
   ['3.9.1', ['classic']],
   ['4.4.0', ['classic', 'consumer']],
 ] as const)('on Kafka %s', (kafka, protocols) => {
-  let cluster: Brokers;
+  let cluster: BasicCluster;
   let servers: string;
 
   beforeAll(async () => {
-    cluster = await startRealBrokers({ kafka, brokers: 1, brokerProperties: LONG_SESSIONS });
+    cluster = await startCluster({
+      on: 'real',
+      kraft: !usesZookeeper(kafka),
+      kafka,
+      brokers: 1,
+      brokerProperties: LONG_SESSIONS,
+    });
     servers = cluster.brokers.map(({ host, port }) => `${host}:${port}`).join();
     for (const topic of ['orders', 'old']) await cluster.createTopic(topic, { partitions: 2 });
     const producer = new Producer({ brokers: cluster.brokers, magic: 2 });

@@ -1,7 +1,9 @@
 import type { Verification } from '../../../lib/admin';
 import { runJavaMain } from '../../support/clients/javaMain';
+import { usesZookeeper } from '../../support/cluster/kafkaJars';
 import { RealCluster } from '../../support/cluster/RealCluster';
-import { startRealBrokers, type Brokers } from '../../support/cluster/startRealBrokers';
+import { startCluster } from '../../support/cluster/startCluster';
+import type { BasicCluster } from '../../support/cluster/TestCluster';
 import { JavaConsumer } from '../../support/jvm/JavaConsumer';
 import { LocalMember } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
@@ -11,14 +13,14 @@ import { checkOffsets, describeWithJvm } from '../support/jvmTools';
 
 const FIGURES = ['TOPIC', 'PARTITION', 'CURRENT-OFFSET', 'LOG-END-OFFSET', 'LAG'];
 
-let cluster: Brokers;
+let cluster: BasicCluster;
 let bootstrapServers: string;
 let zookeeperConnect: string;
 
 /** The three partitions of `orders` have 10, 20 and 30 messages. */
 function useRelease(kafka: string): void {
   beforeAll(async () => {
-    cluster = await startRealBrokers({ kafka, brokers: 1 });
+    cluster = await startCluster({ on: 'real', kraft: !usesZookeeper(kafka), kafka, brokers: 1 });
     bootstrapServers = cluster.brokers.map(({ host, port }) => `${host}:${port}`).join();
     zookeeperConnect = cluster instanceof RealCluster ? cluster.zookeeperConnect : '127.0.0.1:1';
     await cluster.createTopic('orders', { partitions: 3 });

@@ -1,8 +1,9 @@
 // Moving a coordinator group from kafka-node's ConsumerGroup to our members, on real brokers.
 import { joinConsumerGroup } from '../../support/clients/joinKafkaNode';
-import { RealCluster } from '../../support/cluster/RealCluster';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { firstOffsets, replaceAndRollBack, stopAtEnd } from '../support/replacement';
 
 describe.each([
@@ -12,12 +13,12 @@ describe.each([
   const properties = { 'partition.assignment.strategy': protocol };
   let cluster: RealCluster;
   beforeAll(async () => {
-    cluster = await RealCluster.start({ kafka, brokers: 1 });
+    cluster = await startCluster({ on: 'real', kafka, brokers: 1 });
   });
   afterAll(() => cluster.stop());
 
   it('is replaced one member at a time under load, and back, without a loss', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     await replaceAndRollBack(group, {
       joinOld: () => joinConsumerGroup(group, protocol),
       joinOurs: () => group.join({ properties }),
@@ -27,7 +28,7 @@ describe.each([
   });
 
   it('continues exactly where our member stopped, and our member where it stopped', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const old = joinConsumerGroup(group, protocol);
     await group.settle();
     const afterOld = await stopAtEnd(group, old);

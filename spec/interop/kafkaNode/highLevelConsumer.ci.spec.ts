@@ -1,6 +1,7 @@
 // Moving a ZooKeeper group from kafka-node's HighLevelConsumer to our members, on real servers.
 import { joinHighLevelConsumer } from '../../support/clients/joinKafkaNode';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { ownedBy, type Member } from '../../support/group/Member';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { rangeOf } from '../../support/ownership';
@@ -28,7 +29,7 @@ async function settle(group: TestGroup, ...members: Member[]): Promise<void> {
 describe("kafka-node's HighLevelConsumer on Kafka 0.8.2.2", () => {
   let cluster: RealCluster;
   beforeAll(async () => {
-    cluster = await RealCluster.start({ kafka: '0.8.2.2', brokers: 1 });
+    cluster = await startCluster({ on: 'real', kafka: '0.8.2.2', brokers: 1 });
   });
   afterAll(() => cluster.stop());
 

@@ -2,8 +2,8 @@
 import { Kafka, logLevel } from 'kafkajs';
 
 import { cluster, useBrokers } from '../../real/support/coordinators';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { MoveWatch, NO_MOVES } from '../support/MoveWatch';
 import { ours } from '../support/stickyClients';
 
@@ -11,7 +11,7 @@ describe.each(['3.9.1', '4.4.0'])('a cooperative group on Kafka %s', (kafka) => 
   useBrokers(kafka);
 
   it('refuses a kafkajs consumer, and reads on', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const members = await Promise.all(['one', 'two'].map((name) => ours('cooperative-sticky')(group, name)));
     await group.settle();
     const moves = new MoveWatch(group, members);

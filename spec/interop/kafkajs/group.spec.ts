@@ -1,8 +1,9 @@
 // Groups of our members and kafkajs consumers.
 import { joinKafkajs } from '../../support/clients/joinKafkajs';
-import { onEmbeddedBrokers } from '../../support/group/loadedGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { LOADED } from '../../support/group/loadedGroup';
 import { leadInTurn } from '../../support/group/scenarios';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { replaceAndRollBack } from '../support/replacement';
 
 describe('a group of our members and kafkajs consumers', () => {
@@ -12,14 +13,16 @@ describe('a group of our members and kafkajs consumers', () => {
   ] as const)(
     'shares the partitions on embedded brokers of $kafka with $strategy, whichever client leads, and loses nothing',
     async ({ kafka, strategy }) => {
-      await using group = await onEmbeddedBrokers(kafka);
+      await using cluster = await startCluster({ on: 'embedded', kafka, brokers: 2 });
+      await using group = await TestGroup.on(cluster, LOADED);
       await leadInTurn(group, () => joinKafkajs(group, { strategy }));
       expect(await group.flaws()).toEqual(FLAWLESS);
     },
   );
 
   it('replaces live kafkajs members one at a time with the default strategies, and back, without a loss', async () => {
-    await using group = await onEmbeddedBrokers('3.9.1');
+    await using cluster = await startCluster({ on: 'embedded', kafka: '3.9.1', brokers: 2 });
+    await using group = await TestGroup.on(cluster, LOADED);
     await replaceAndRollBack(group, {
       joinOld: () => joinKafkajs(group, { strategy: 'RoundRobinAssigner' }),
       joinOurs: () => group.join({ properties: { 'isolation.level': 'read_committed' } }),

@@ -7,7 +7,8 @@ import { Kafka, logLevel } from 'kafkajs';
 import * as library from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
 import { resolveConfig } from '../../../lib/config/resolveConfig';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { blocksOf, run } from '../../support/pageCode';
 import { waitFor } from '../../support/waitFor';
 
@@ -31,7 +32,7 @@ function saverOf(failsOnce: boolean): { saved: string[]; save: (value: unknown) 
 let cluster: EmbeddedCluster;
 
 beforeAll(async () => {
-  cluster = await EmbeddedCluster.start({ topics: { orders: 1, 'orders-eu': 1 } });
+  cluster = await startCluster({ topics: { orders: 1, 'orders-eu': 1 } });
   for (const topic of ['orders', 'orders-eu']) {
     const messages = VALUES.map((value) => ({ value, headers: [{ key: 'correlation-id', value }] }));
     cluster.produce(topic, messages);

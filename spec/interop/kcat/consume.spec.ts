@@ -1,12 +1,13 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
 import { runCommand } from '../../support/clients/runCommand';
+import { startCluster } from '../../support/cluster/startCluster';
 import { zkconsumer } from '../../support/zkconsumer';
 
 let cluster: EmbeddedCluster;
 let groups = 0;
 
 beforeAll(async () => {
-  cluster = await EmbeddedCluster.start({ kafka: '3.9', topics: { orders: 1 } });
+  cluster = await startCluster({ kafka: '3.9', topics: { orders: 1 } });
   const headers = [
     { key: 'trace', value: 'abc' },
     { key: 'trace', value: null },

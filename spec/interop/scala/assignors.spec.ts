@@ -9,7 +9,8 @@ import {
   type RoundRobinTextOrder,
 } from '../../../lib/group/zookeeper/assignors';
 import { GroupPaths } from '../../../lib/zookeeper/paths';
-import { EmbeddedTestCluster } from '../../support/cluster/EmbeddedTestCluster';
+import { startCluster } from '../../support/cluster/startCluster';
+import type { TestCluster } from '../../support/cluster/TestCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { Draw } from '../../support/Draw';
 import { AssignorOracle, type JvmAssignment } from '../../support/jvm/AssignorOracle';
@@ -142,10 +143,10 @@ function shown(assignment: JvmAssignment): unknown {
 describe('generated groups', () => {
   const draw = new Draw(SEED);
   const groups = Array.from({ length: GROUPS }, (_, index) => drawGroup(draw, `g${index}`));
-  let cluster: EmbeddedTestCluster;
+  let cluster: TestCluster;
 
   beforeAll(async () => {
-    cluster = await EmbeddedTestCluster.start({ kafka: '0.8.2.2', brokers: 0 });
+    cluster = await startCluster({ on: 'embedded', kafka: '0.8.2.2', brokers: 0 });
     await using zookeeper = await cluster.zookeeper();
     await writeTopics(zookeeper);
     await Promise.all(groups.map((group) => writeGroup(zookeeper, group)));

@@ -1,5 +1,6 @@
 import { freePorts } from '../../support/cluster/freePorts';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { JvmMember } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
@@ -22,7 +23,11 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
 
     beforeAll(async () => {
       // Topic deletion is off by default before 1.0.
-      cluster = await RealCluster.start({ kafka, brokerProperties: { 'delete.topic.enable': 'true' } });
+      cluster = await startCluster({
+        on: 'real',
+        kafka,
+        brokerProperties: { 'delete.topic.enable': 'true' },
+      });
       zookeeper = await cluster.zookeeper();
       producer = new Producer({ brokers: cluster.brokers });
     });
@@ -169,7 +174,7 @@ describe('an unusable ZooKeeper', () => {
   ] as const)(
     'is an error for $release and for us if the chroot is missing, and neither creates the chroot',
     async ({ release, says }) => {
-      await using cluster = await RealCluster.start({ kafka: '0.8.2.2', brokers: 0, chroot: '' });
+      await using cluster = await startCluster({ on: 'real', kafka: '0.8.2.2', brokers: 0, chroot: '' });
       const zookeeperConnect = `${cluster.zookeeperConnect}/absent/below`;
       const options = { zookeeperConnect, group: 'g', topics: { t: 1 } };
       await expect(JvmMember.start({ ...options, release })).rejects.toThrow(says);

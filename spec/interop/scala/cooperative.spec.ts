@@ -1,12 +1,13 @@
 import { joinScala } from '../../support/clients/joinScala';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { Member } from '../../support/group/Member';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.start({ kafka: '0.8.2.2' });
+  cluster = await startCluster({ on: 'real', kafka: '0.8.2.2' });
 });
 
 afterAll(() => cluster.stop());

@@ -1,7 +1,8 @@
 import { compareDeliveries, messageOf, partitionOf } from '../../support/checker/deliveries';
 import { lostSessions } from '../../support/checker/excuses';
 import { joinScala } from '../../support/clients/joinScala';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../../support/group/TestGroup';
 import { sessionOf } from '../../support/members/LocalMember';
 
@@ -12,7 +13,7 @@ describe.each([
   let cluster: RealCluster;
 
   beforeAll(async () => {
-    cluster = await RealCluster.start({ kafka, brokers });
+    cluster = await startCluster({ on: 'real', kafka, brokers });
   });
 
   afterAll(() => cluster.stop());

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { runJavaMain } from '../../support/clients/javaMain';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { JvmMember } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
@@ -22,10 +23,10 @@ interface Scene {
 }
 
 /** Starts a cluster for the specs of the surrounding describe. */
-function useCluster(options: { readonly kafka: string; readonly brokers: number }): () => Scene {
+function useRealCluster(options: { readonly kafka: string; readonly brokers: number }): () => Scene {
   let scene: Scene | undefined;
   beforeAll(async () => {
-    const cluster = await RealCluster.start(options);
+    const cluster = await startCluster({ on: 'real', ...options });
     const producer = new Producer({ brokers: cluster.brokers });
     scene = { cluster, zookeeper: await cluster.zookeeper(), producer };
   });
@@ -42,7 +43,7 @@ function useCluster(options: { readonly kafka: string; readonly brokers: number 
 
 describe('the console consumer of Kafka 0.8.2.2 and our member', () => {
   const PARTITIONS = 12;
-  const scene = useCluster({ kafka: '0.8.2.2', brokers: 3 });
+  const scene = useRealCluster({ kafka: '0.8.2.2', brokers: 3 });
 
   it('create the same nodes and offsets for 1000 messages in 12 partitions', async () => {
     const { cluster, zookeeper, producer } = scene();
@@ -126,7 +127,7 @@ describe('the console consumer of Kafka 0.8.2.2 and our member', () => {
 });
 
 describe('our member and JVM members of three releases on Kafka 3.9.1', () => {
-  const scene = useCluster({ kafka: '3.9.1', brokers: 1 });
+  const scene = useRealCluster({ kafka: '3.9.1', brokers: 1 });
 
   /**
    * Sends thirty more messages, and resolves when every message sent so far has arrived once and the ends of the logs

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { dataWatchesOf, MORE_WORDS } from '../../support/fourLetterWord';
 import { JvmMember } from '../../support/jvm/JvmMember';
@@ -78,7 +79,7 @@ describe.each(['0.8.2.2', '0.10.2.2', '1.1.1'] as const)(
     }
 
     beforeAll(async () => {
-      cluster = await RealCluster.start({ kafka: '1.1.1', zookeeperProperties: MORE_WORDS });
+      cluster = await startCluster({ on: 'real', kafka: '1.1.1', zookeeperProperties: MORE_WORDS });
       zookeeper = await cluster.zookeeper();
       producer = new Producer({ brokers: cluster.brokers });
       await Promise.all(NAMES.map((topic) => cluster.createTopic(topic, { partitions: TOPICS[topic] })));

@@ -1,4 +1,4 @@
-import { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { JvmMember } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
 import { ownersOf } from '../../support/ownership';
@@ -8,7 +8,7 @@ const LIMIT_MS = 90_000;
 
 it('a filter that only Java can evaluate makes our member release its partitions, so that the JVM member gets its share; ours returns when the JVM member leaves', async () => {
   const [group, topic] = ['refused', 'letters'];
-  await using cluster = await RealCluster.start({ kafka: '0.8.2.2', brokers: 1 });
+  await using cluster = await startCluster({ on: 'real', kafka: '0.8.2.2', brokers: 1 });
   await using zookeeper = await cluster.zookeeper();
   await cluster.createTopic(topic, { partitions: 6 });
   const place = { zookeeperConnect: cluster.zookeeperConnect, group };

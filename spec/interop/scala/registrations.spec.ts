@@ -1,4 +1,5 @@
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { JvmMember } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
@@ -89,7 +90,7 @@ describe('another member’s registration', () => {
   const pathOf = (reader: Reader): string => `/consumers/${groupOf(reader)}/ids/${groupOf(reader)}_zz`;
 
   beforeAll(async () => {
-    cluster = await RealCluster.start({ kafka: '1.1.1' });
+    cluster = await startCluster({ on: 'real', kafka: '1.1.1' });
     zookeeper = await cluster.zookeeper();
     await cluster.createTopic(TOPIC, { partitions: 4 });
     const optionsOf = (reader: Reader) => ({

@@ -1,4 +1,5 @@
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { Member } from '../../support/group/Member';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { JvmMember } from '../../support/jvm/JvmMember';
@@ -8,7 +9,12 @@ describe.each(cellsByKafka())('groups of JVM and Node members on Kafka %s', (kaf
   let cluster: RealCluster;
 
   beforeAll(async () => {
-    cluster = await RealCluster.start({ kafka, brokers: 2, brokerProperties: brokerPropertiesOf(kafka) });
+    cluster = await startCluster({
+      on: 'real',
+      kafka,
+      brokers: 2,
+      brokerProperties: brokerPropertiesOf(kafka),
+    });
   });
 
   afterAll(() => cluster.stop());

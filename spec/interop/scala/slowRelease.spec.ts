@@ -1,4 +1,5 @@
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { JvmMember } from '../../support/jvm/JvmMember';
 import { JvmProducer } from '../../support/jvm/JvmProducer';
@@ -18,7 +19,7 @@ describe('a Node member with a slow application', () => {
   let zookeeper: ZookeeperAdmin;
 
   beforeAll(async () => {
-    cluster = await RealCluster.start({ kafka: '0.8.2.2', brokers: 1 });
+    cluster = await startCluster({ on: 'real', kafka: '0.8.2.2', brokers: 1 });
     zookeeper = await cluster.zookeeper();
   });
 

@@ -1,4 +1,5 @@
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { JvmMember, type JvmRelease } from '../../support/jvm/JvmMember';
 import { NodeMember } from '../../support/members/NodeMember';
@@ -30,7 +31,7 @@ describe.each(PLACES)('offsets in a group of JVM and Node members on Kafka %s', 
   let zookeeper: ZookeeperAdmin;
 
   beforeAll(async () => {
-    cluster = await RealCluster.start({ kafka });
+    cluster = await startCluster({ on: 'real', kafka });
     producer = new Producer({ brokers: cluster.brokers });
     zookeeper = await cluster.zookeeper();
   });

@@ -2,7 +2,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { JvmMember, type JvmRelease } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
@@ -30,7 +31,7 @@ describe.each<{ kafka: string; connectors: readonly JvmRelease[] }>([
   let directory: string;
 
   beforeAll(async () => {
-    cluster = await RealCluster.start({ kafka });
+    cluster = await startCluster({ on: 'real', kafka });
     producer = new Producer({ brokers: cluster.brokers });
     zookeeper = await cluster.zookeeper();
     directory = await mkdtemp(path.join(tmpdir(), 'jvm-tools-'));

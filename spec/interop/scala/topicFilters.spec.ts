@@ -1,4 +1,5 @@
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { JvmMember } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
@@ -13,7 +14,7 @@ let cluster: RealCluster;
 let zookeeper: ZookeeperAdmin;
 let producer: Producer;
 beforeAll(async () => {
-  cluster = await RealCluster.start({ kafka: '1.1.1' });
+  cluster = await startCluster({ on: 'real', kafka: '1.1.1' });
   zookeeper = await cluster.zookeeper();
   producer = new Producer({ brokers: cluster.brokers });
   await Promise.all(['b.x', 'bxx'].map((topic) => cluster.createTopic(topic, { partitions: 2 })));

@@ -4,7 +4,8 @@ import zookeeperClient, { type ACL, type Client, type Exception, type Stat } fro
 
 import type { Receiver } from '../../support/checker/deliveries';
 import { joinScala } from '../../support/clients/joinScala';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { ZookeeperAdmin, ZookeeperNodeState } from '../../support/cluster/ZookeeperAdmin';
 import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../../support/group/TestGroup';
 import { JvmMember, type JvmMemberOptions } from '../../support/jvm/JvmMember';
@@ -63,7 +64,7 @@ describe.each([{ kafka: '0.8.2.2', brokers: 3 }, ...(isFull() ? [{ kafka: '3.9.1
     let zookeeper: ZookeeperAdmin;
 
     beforeAll(async () => {
-      cluster = await RealCluster.start({ kafka, brokers });
+      cluster = await startCluster({ on: 'real', kafka, brokers });
       producer = new Producer({ brokers: cluster.brokers });
       zookeeper = await cluster.zookeeper();
     });

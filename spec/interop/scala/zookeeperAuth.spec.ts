@@ -1,5 +1,6 @@
 import { joinScala } from '../../support/clients/joinScala';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAcls } from '../../support/cluster/ZookeeperAcls';
 import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
@@ -14,7 +15,7 @@ describe.each(['0.8.2.2', '3.9.1'])('digest credentials with the ZooKeeper of Ka
   let acls: ZookeeperAcls;
 
   beforeAll(async () => {
-    cluster = await RealCluster.start({ kafka });
+    cluster = await startCluster({ on: 'real', kafka });
     zookeeper = await cluster.zookeeper();
     acls = await ZookeeperAcls.connect(cluster.zookeeperConnect, CREDENTIALS);
   });

@@ -1,4 +1,4 @@
-import type { Brokers } from '../../support/cluster/startRealBrokers';
+import type { BasicCluster } from '../../support/cluster/TestCluster';
 import { BrokerConnection } from '../../support/produce/BrokerConnection';
 import { ByteWriter } from '../../support/produce/bytes';
 
@@ -18,7 +18,7 @@ const [GROUP_CONFIG, SET] = [32, 0];
 
 /** Adds an ACL. Clients without a login are the user ANONYMOUS. */
 export function allow(
-  cluster: Brokers,
+  cluster: BasicCluster,
   user: string,
   operation: keyof typeof OPERATIONS,
   resource: { readonly topic: string } | { readonly group: string },
@@ -30,13 +30,23 @@ export function allow(
   return change(cluster, CREATE_ACLS, body);
 }
 
-export function setGroupConfig(cluster: Brokers, group: string, name: string, value: string): Promise<void> {
+export function setGroupConfig(
+  cluster: BasicCluster,
+  group: string,
+  name: string,
+  value: string,
+): Promise<void> {
   const body = new ByteWriter().int32(1).int8(GROUP_CONFIG).string(group);
   body.int32(1).string(name).int8(SET).string(value).int8(0); // not only to validate
   return change(cluster, INCREMENTAL_ALTER_CONFIGS, body);
 }
 
-export function setQuota(cluster: Brokers, clientId: string, name: string, value: number): Promise<void> {
+export function setQuota(
+  cluster: BasicCluster,
+  clientId: string,
+  name: string,
+  value: number,
+): Promise<void> {
   const double = Buffer.alloc(8);
   double.writeDoubleBE(value);
   const body = new ByteWriter().int32(1).int32(1).string('client-id').string(clientId);
@@ -45,7 +55,7 @@ export function setQuota(cluster: Brokers, clientId: string, name: string, value
 }
 
 async function change(
-  { brokers: [broker] }: Brokers,
+  { brokers: [broker] }: BasicCluster,
   api: typeof CREATE_ACLS,
   body: ByteWriter,
 ): Promise<void> {

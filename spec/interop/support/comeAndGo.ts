@@ -1,6 +1,6 @@
 import { cluster, tap } from '../../real/support/coordinators';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import type { Flaws } from '../../support/group/TestGroup';
+import { LOADED } from '../../support/group/loadedGroup';
+import { TestGroup, type Flaws } from '../../support/group/TestGroup';
 import { Generations } from './Generations';
 import { MoveWatch, type Revoking } from './MoveWatch';
 import type { Join, StickyAssignor } from './stickyClients';
@@ -11,7 +11,7 @@ import type { Join, StickyAssignor } from './stickyClients';
  * Resolves with the flaws of the deliveries.
  */
 export async function comeAndGo(assignor: StickyAssignor, joinFirst: Join, joinSecond: Join): Promise<Flaws> {
-  await using group = await coordinatorGroup(cluster, 10);
+  await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 10 });
   using generations = new Generations(tap, group.name);
   const members = new Map<string, Revoking>();
 

@@ -1,6 +1,7 @@
 // Elections that go wrong, on real brokers. Broker 1 is the controller and the coordinator; 2 and 3 have the topics.
 import { HOST } from '../../support/cluster/clusterFiles';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
@@ -34,7 +35,7 @@ let cluster: RealCluster;
 let toZookeeper: FaultProxy;
 
 beforeAll(async () => {
-  cluster = await RealCluster.start({ kafka: '3.9.1', brokers: 3, brokerProperties: BROKER });
+  cluster = await startCluster({ on: 'real', kafka: '3.9.1', brokers: 3, brokerProperties: BROKER });
   toZookeeper = await FaultProxy.to(cluster.zookeeperServers[0] ?? NOWHERE);
   await cluster.stopBroker(2);
   await cluster.stopBroker(3);

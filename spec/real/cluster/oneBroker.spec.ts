@@ -1,7 +1,8 @@
 // Open transactions and deleted topics on a real broker.
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
@@ -23,7 +24,7 @@ let cluster: RealCluster;
 
 beforeAll(async () => {
   const brokerProperties = { 'group.initial.rebalance.delay.ms': '0' };
-  cluster = await RealCluster.start({ kafka: '3.9.1', brokerProperties });
+  cluster = await startCluster({ on: 'real', kafka: '3.9.1', brokerProperties });
   await cluster.createTopic('__consumer_offsets', { partitions: 3 });
 });
 

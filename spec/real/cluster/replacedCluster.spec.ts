@@ -1,5 +1,6 @@
 import { HOST } from '../../support/cluster/clusterFiles';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
@@ -18,7 +19,8 @@ const NOWHERE = { host: HOST, port: 0 };
 
 /** A cluster whose broker advertises the address of the proxy, which leads there from now on. */
 function startBehind(front: FaultProxy): Promise<RealCluster> {
-  return RealCluster.start({
+  return startCluster({
+    on: 'real',
     kafka: '3.9.1',
     brokerProperties: (broker) => {
       front.target = broker;

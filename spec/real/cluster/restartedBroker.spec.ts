@@ -1,4 +1,4 @@
-import { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import {
   alike,
   BOTH_MEMBERSHIPS,
@@ -18,7 +18,7 @@ const OUTAGE_MS = 12_000;
 describe('a restart of the only broker on Kafka 2.8.2', () => {
   it('ends no loop, and repeats no message', async () => {
     const brokerProperties = { 'group.initial.rebalance.delay.ms': '0' };
-    await using cluster = await RealCluster.start({ kafka: '2.8.2', brokerProperties });
+    await using cluster = await startCluster({ on: 'real', kafka: '2.8.2', brokerProperties });
     const properties = { 'zookeeper.session.timeout.ms': 30_000, 'session.timeout.ms': 45_000 };
     await using group = await TestGroup.on(cluster, { topics: { t: 1 }, properties });
     await produceValues(cluster, 't', ['before']);

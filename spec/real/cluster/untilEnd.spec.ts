@@ -4,7 +4,8 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { compileJava, kafkaJars } from '../../support/cluster/kafkaJars';
-import { KraftCluster } from '../../support/cluster/KraftCluster';
+import type { KraftCluster } from '../../support/cluster/KraftCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { TestGroup } from '../../support/group/TestGroup';
 import { range } from '../../support/members/readOn';
 import { Producer } from '../../support/produce/Producer';
@@ -18,7 +19,9 @@ let producer: Producer;
 
 beforeAll(async () => {
   const source = path.join(__dirname, '../support/SlowStore.java');
-  cluster = await KraftCluster.start({
+  cluster = await startCluster({
+    on: 'real',
+    kraft: true,
     kafka: KAFKA,
     brokerProperties: {
       'group.initial.rebalance.delay.ms': '0',

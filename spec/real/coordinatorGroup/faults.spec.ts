@@ -10,11 +10,11 @@ import {
 } from '../../../lib/kafka/protocol/errorCodes';
 import { usesZookeeper } from '../../support/cluster/kafkaJars';
 import { KraftCluster } from '../../support/cluster/KraftCluster';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { GroupOffsets } from '../../support/GroupOffsets';
 import { waitFor } from '../../support/waitFor';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { cluster, COORDINATORS, LATEST, LONG_SESSION, tap, useTappedBroker } from '../support/coordinators';
 
 const TEMPORARY = [COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR];
@@ -25,7 +25,7 @@ describe.each(COORDINATORS)('a member on Kafka %s', (kafka) => {
   useTappedBroker(kafka);
 
   it('goes on at the committed offsets after temporary errors of each request', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const first = await group.join({ name: 'refused', properties: LONG_SESSION });
     await group.settle(first);
     const apis = ['Heartbeat', 'OffsetCommit', 'JoinGroup', 'SyncGroup', 'OffsetFetch'] as const;
@@ -43,7 +43,7 @@ describe.each(COORDINATORS)('a member on Kafka %s', (kafka) => {
   });
 
   it('reports a commit that is refused for good, and joins again', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const member = await group.join({ name: 'removed', properties: LONG_SESSION });
     await group.settle(member);
     for (const code of [ILLEGAL_GENERATION, UNKNOWN_MEMBER_ID]) {
@@ -56,7 +56,7 @@ describe.each(COORDINATORS)('a member on Kafka %s', (kafka) => {
   });
 
   it('with auto.offset.reset=latest skips nothing in a restart, or in added partitions', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const properties = { ...LONG_SESSION, ...LATEST, 'metadata.max.age.ms': 1_000 };
     await group.countFromNow(async () => {
       await (await group.join({ properties })).stop();
@@ -70,7 +70,7 @@ describe.each(COORDINATORS)('a member on Kafka %s', (kafka) => {
   });
 
   it('keeps its place during a slow message, for which a new member waits', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     let work: Promise<void> | undefined;
     const slow = await group.join({ handle: () => (work ??= delay(BEYOND_SESSION_MS)) });
     await group.until('the first message', () => work !== undefined);
@@ -85,7 +85,7 @@ describe.each(COORDINATORS)('a member on Kafka %s', (kafka) => {
   });
 
   it('gives up its partitions while a message hangs, and does not commit old offsets afterwards', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     let isStuck = true;
     const hung = await group.join({
       properties: { ...LONG_SESSION, 'max.poll.interval.ms': 5_000, 'rebalance.drain.timeout.ms': 500 },
@@ -100,7 +100,7 @@ describe.each(COORDINATORS)('a member on Kafka %s', (kafka) => {
   });
 
   it('can be shut down at any moment of its start', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const stays = await group.join({ properties: { ...LONG_SESSION, 'heartbeat.interval.ms': 100 } });
     for (const api of ['JoinGroup', 'SyncGroup', 'OffsetFetch', 'Fetch'] as const) {
       const held = tap.hold(api, `brief-${api}`);
@@ -121,7 +121,7 @@ describe('a join that Kafka 0.9.0.1 has lost', () => {
   useTappedBroker('0.9.0.1');
 
   it('is repeated long before max.poll.interval.ms is over', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     tap.delay('JoinGroup', 'lost');
     const member = group.prepare({ name: 'lost', properties: { 'max.poll.interval.ms': 3_600_000 } });
     await Promise.all([member.start(), group.settle(member)]);
@@ -133,8 +133,8 @@ describe('a group whose coordinator stops', () => {
   it.each(COORDINATORS)('commits and rebalances with the next one on Kafka %s', async (kafka) => {
     const brokerProperties = { 'offsets.topic.replication.factor': '2' };
     const options = { kafka, brokers: 2, brokerProperties };
-    await using brokers = await (usesZookeeper(kafka) ? RealCluster : KraftCluster).start(options);
-    await using group = await coordinatorGroup(brokers);
+    await using brokers = await startCluster({ on: 'real', kraft: !usesZookeeper(kafka), ...options });
+    await using group = await TestGroup.on(brokers, LOADED);
     const name = brokers instanceof KraftCluster ? await groupAwayFromController(brokers) : group.name;
     const properties = { ...LONG_SESSION, 'group.id': name };
     const first = await group.join({ properties });

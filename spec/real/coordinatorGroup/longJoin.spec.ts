@@ -1,8 +1,8 @@
 // Cooperative members whose join waits for a slow member, on brokers that are older than cooperative rebalancing.
 import { MoveWatch } from '../../interop/support/MoveWatch';
 import { listing } from '../../interop/support/stickyClients';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { cluster, tap, useTappedBroker } from '../support/coordinators';
 
 const SESSION_MS = 6_000;
@@ -11,7 +11,7 @@ describe.each(['0.10.2.2', '1.1.1'])('two cooperative members on Kafka %s', (kaf
   useTappedBroker(kafka);
 
   it('read on through a join that takes longer than their session', async () => {
-    await using group = await coordinatorGroup(cluster, 12);
+    await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 12 });
     const properties = { ...listing('cooperative-sticky'), 'session.timeout.ms': SESSION_MS };
     const names = ['one', 'two'];
     const members = await Promise.all(names.map((name) => group.join({ name, properties })));

@@ -1,7 +1,7 @@
 // Brokers before Kafka 2.1 delete an offset some time after its last commit, even while its group is running.
-import { RealCluster } from '../../support/cluster/RealCluster';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { startCluster } from '../../support/cluster/startCluster';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { GroupOffsets } from '../../support/GroupOffsets';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
@@ -14,9 +14,9 @@ describe('partitions without new messages', () => {
   it.concurrent.each(['0.9.0.1', '0.10.2.2', '1.1.1'])(
     'keep their offsets beyond the retention on Kafka %s',
     async (kafka) => {
-      await using cluster = await RealCluster.start({ kafka, brokerProperties });
+      await using cluster = await startCluster({ on: 'real', kafka, brokerProperties });
       await using producer = new Producer({ brokers: cluster.brokers });
-      await using group = await coordinatorGroup(cluster, 2);
+      await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 2 });
       const { name, topic } = group;
       const member = await group.join({ properties: { ...LONG_SESSION, 'auto.commit.interval.ms': 5_000 } });
       await group.settle(member);

@@ -8,8 +8,8 @@ import {
 } from '../../../lib/kafka/protocol/errorCodes';
 import { visitGroup } from '../../interop/support/visitGroup';
 import { disorderOf } from '../../support/checker/deliveries';
-import { coordinatorGroup, type LoadedGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { LOADED, type LoadedGroup } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { GroupOffsets } from '../../support/GroupOffsets';
 import { ByteWriter } from '../../support/produce/bytes';
 import { cluster, COORDINATORS, LONG_SESSION, tap, useTappedBroker } from '../support/coordinators';
@@ -33,7 +33,7 @@ describe.each(COORDINATORS)('a rebalance on Kafka %s', (kafka) => {
   const requiresMemberId = !/^[01]\./.test(kafka);
 
   it('goes on when an open commit is refused, and does not repeat it', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const first = await group.join({ name: 'open', properties: LONG_COMMIT_TIMEOUT });
     await group.settle(first);
     const before = tap.requests('OffsetCommit', 'open').length;
@@ -60,8 +60,8 @@ describe.each(COORDINATORS)('a rebalance on Kafka %s', (kafka) => {
   });
 
   it('follows when a topic grows that the leader does not read', async () => {
-    await using group = await coordinatorGroup(cluster);
-    await using growing = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
+    await using growing = await TestGroup.on(cluster, LOADED);
     const leader = await group.join({ properties: WATCHFUL });
     const follower = await growing.join({
       name: 'follower',
@@ -76,7 +76,7 @@ describe.each(COORDINATORS)('a rebalance on Kafka %s', (kafka) => {
   });
 
   it('drops buffered messages and open fetches, also of partitions that come straight back', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const before = tap.requests('Produce').length;
     await group.until('a backlog', () => tap.requests('Produce').length > before + BACKLOG_SENDS);
     let isSlow = true;
@@ -102,7 +102,7 @@ describe.each(COORDINATORS)('a rebalance on Kafka %s', (kafka) => {
 
   if (hasRebalanceTimeout) {
     it('keeps a member whose listener takes longer than the session timeout', async () => {
-      await using group = await coordinatorGroup(cluster);
+      await using group = await TestGroup.on(cluster, LOADED);
       const slow = group.prepare({ name: 'listening' });
       let work: Promise<void> | undefined;
       slow.connector.setConsumerRebalanceListener({
@@ -125,7 +125,7 @@ describe.each(COORDINATORS)('a rebalance on Kafka %s', (kafka) => {
 
   if (requiresMemberId) {
     it('uses the member id of a late response, although the topics of the filter have changed', async () => {
-      await using group = await coordinatorGroup(cluster);
+      await using group = await TestGroup.on(cluster, LOADED);
       const held = tap.hold('JoinGroup', 'new');
       const filter = { whitelist: `${group.topic},late` };
       const member = group.prepare({ name: 'new', filter, properties: WATCHFUL });
@@ -150,7 +150,7 @@ describe.each(COORDINATORS)('a rebalance on Kafka %s', (kafka) => {
     ['OffsetCommit', 'Heartbeat', 'has removed this member'],
     ['Heartbeat', 'OffsetCommit', 'has rebalanced without this member'],
   ] as const)('does not follow when %s of the previous generation is refused', async (api, other, text) => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const client = `late-${api}`;
     const member = await group.join({ name: client, properties: LONG_COMMIT_TIMEOUT });
     await group.settle(member);
@@ -175,7 +175,7 @@ describe.each(COORDINATORS)('a rebalance on Kafka %s', (kafka) => {
   });
 
   it('gives partitions to members whose subscriptions lack fields or have unknown ones', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const { name, topic } = group;
     const leader = await group.join({ properties: LONG_SESSION });
     const coordinator = await new GroupOffsets(cluster.brokers, name).coordinator();

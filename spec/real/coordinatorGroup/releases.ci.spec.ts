@@ -1,9 +1,9 @@
 // Members that come, go and fail, on real brokers.
 import { isFull } from '../../support/isFull';
 import { committedBy, uncommitted } from '../../support/checker/excuses';
-import { coordinatorGroup } from '../../support/group/loadedGroup';
+import { LOADED } from '../../support/group/loadedGroup';
 import { joinLeaveKill } from '../../support/group/scenarios';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { cluster, COORDINATORS, LONG_SESSION, tap, useTappedBroker } from '../support/coordinators';
 
 /** The oldest and the newest coordinator. The embedded cluster covers most of those between. */
@@ -13,13 +13,13 @@ describe.each(isFull() ? COORDINATORS : ALWAYS)('a group of our members on Kafka
   useTappedBroker(kafka);
 
   it('loses nothing, and repeats only what a killed member had not committed', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     await joinLeaveKill(group);
     expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('replaces a leader that is killed between its join and its sync', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const leader = await group.joinProcess({ name: 'killed' });
     await group.settle(leader);
     const sync = tap.delay('SyncGroup', 'killed');
@@ -33,7 +33,7 @@ describe.each(isFull() ? COORDINATORS : ALWAYS)('a group of our members on Kafka
   });
 
   it('settles if 20 members join at once', async () => {
-    await using group = await coordinatorGroup(cluster, 20);
+    await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 20 });
     await group.settle(
       ...(await Promise.all(Array.from({ length: 20 }, () => group.join({ properties: LONG_SESSION })))),
     );
@@ -41,7 +41,7 @@ describe.each(isFull() ? COORDINATORS : ALWAYS)('a group of our members on Kafka
   });
 
   it('does not rebalance if the response to a heartbeat is lost', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const member = await group.join({ name: 'waiting', properties: { 'session.timeout.ms': 15_000 } });
     const joins = tap.requests('JoinGroup', 'waiting').length;
     await tap.hold('Heartbeat', 'waiting').arrived;
@@ -52,7 +52,7 @@ describe.each(isFull() ? COORDINATORS : ALWAYS)('a group of our members on Kafka
   });
 
   it('gets no old message from a member that stood still for longer than its session', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const [other, still] = await Promise.all([group.join({ properties: LONG_SESSION }), group.joinProcess()]);
     await group.settle(other, still);
     await still.pauseAt('in the loop body');
@@ -65,7 +65,7 @@ describe.each(isFull() ? COORDINATORS : ALWAYS)('a group of our members on Kafka
   });
 
   it('repeats nothing if a rebalance begins during a commit', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const first = await group.join({ name: 'committing', properties: LONG_SESSION });
     await group.settle(first);
     const held = tap.hold('OffsetCommit', 'committing');

@@ -1,6 +1,6 @@
 // Members with a group.instance.id on real brokers.
-import { coordinatorGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { LOADED } from '../../support/group/loadedGroup';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { cluster, tap, useTappedBroker } from '../support/coordinators';
 
 const STATIC = { 'group.instance.id': 'one', 'session.timeout.ms': 120_000 };
@@ -14,7 +14,7 @@ describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s
   it.each(['before', 'after'])(
     'that leads and is killed assigns partitions that are added %s its restart',
     async (when) => {
-      await using group = await coordinatorGroup(cluster);
+      await using group = await TestGroup.on(cluster, LOADED);
       const properties = { ...STATIC, 'metadata.max.age.ms': 1_000, 'auto.offset.reset': 'largest' } as const;
       const killed = await group.joinProcess({ properties });
       await group.settle(killed);
@@ -30,7 +30,7 @@ describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s
   );
 
   it('restarts without a rebalance, also if it leads', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const leader = await group.join({ properties: STATIC });
     const other = await group.join({ name: 'undisturbed', properties: { 'session.timeout.ms': 30_000 } });
     await group.settle(leader, other);
@@ -46,14 +46,14 @@ describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s
   });
 
   it('gets its partitions if the response to its first join never comes', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     tap.hold('JoinGroup', 'waiting');
     await group.settle(await group.join({ name: 'waiting', properties: SHORT_JOIN_TIMEOUT }));
     expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('goes on if its first join arrives after the second one, and still yields to another process', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     const late = tap.delay('JoinGroup', 'overtaken');
     const member = await group.join({ name: 'overtaken', properties: SHORT_JOIN_TIMEOUT });
     await group.settle(member);
@@ -73,7 +73,7 @@ describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s
   });
 
   it('keeps its id if it subscribes again, and that join arrives after the next one', async () => {
-    await using group = await coordinatorGroup(cluster);
+    await using group = await TestGroup.on(cluster, LOADED);
     let isStuck = true;
     const handle = (): Promise<boolean> => group.until('the end of the pause', () => !isStuck);
     const member = await group.join({ name: 'returning', properties: SHORT_JOIN_TIMEOUT, handle });

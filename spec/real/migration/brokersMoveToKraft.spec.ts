@@ -1,5 +1,5 @@
 // Kafka's own migration (KIP-866), and the upgrade to Kafka 4 on the same data, under groups that keep reading.
-import { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { MigratingGroup } from '../../support/group/MigratingGroup';
 import { TestGroup, type TestGroupOptions } from '../../support/group/TestGroup';
 import { LocalMember } from '../../support/members/LocalMember';
@@ -47,7 +47,7 @@ async function whileSwitching(group: MigratingGroup, work: () => Promise<void>):
 }
 
 it('no group loses a message while the brokers move from ZooKeeper to KRaft, and on to Kafka 4', async () => {
-  await using zookeeper = await RealCluster.start({ kafka: '3.9.1', brokers: 0 });
+  await using zookeeper = await startCluster({ on: 'real', kafka: '3.9.1', brokers: 0 });
   await using cluster = await MovingCluster.on(zookeeper);
   await cluster.roll('zookeeper', 1, 2);
   await using unprepared = await TestGroup.on(cluster, named('unprepared'));

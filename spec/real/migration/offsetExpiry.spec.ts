@@ -1,5 +1,6 @@
 // Brokers delete the offsets of a group without members. Before Kafka 2.1, they delete any that is not committed again.
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { MigratingGroup, STORES } from '../../support/group/MigratingGroup';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
@@ -69,7 +70,7 @@ async function play(cluster: RealCluster, scene: Scene): Promise<void> {
 
 describe('migrating groups that are idle or down for longer than Kafka keeps offsets', () => {
   it.each(['1.1.1', '3.9.1'])('continue where they were on Kafka %s', async (kafka) => {
-    await using cluster = await RealCluster.start({ kafka, brokerProperties: SHORT_RETENTION });
+    await using cluster = await startCluster({ on: 'real', kafka, brokerProperties: SHORT_RETENTION });
     // At the same time, because they mostly wait.
     const results = await Promise.allSettled(SCENES.map((scene) => play(cluster, scene)));
     expect(results.filter(({ status }) => status === 'rejected')).toEqual([]);

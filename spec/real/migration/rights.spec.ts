@@ -1,5 +1,6 @@
 // A group in ZooKeeper needs no permission at the brokers, and a coordinator group does. Embedded brokers have no ACLs.
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { MigratingGroup, phasesOf, STORES } from '../../support/group/MigratingGroup';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { containing, zkconsumer } from '../../support/zkconsumer';
@@ -20,7 +21,7 @@ describe.each([
       'authorizer.class.name': authorizer,
       'allow.everyone.if.no.acl.found': 'true',
     };
-    cluster = await RealCluster.start({ kafka, brokerProperties });
+    cluster = await startCluster({ on: 'real', kafka, brokerProperties });
   });
 
   afterAll(() => cluster.stop());

@@ -4,8 +4,9 @@ import { inspect } from 'node:util';
 import type { ConnectorConfig } from '../../../lib';
 import { ALL_ACCESSES, clientCertificate, settingsFor } from '../../support/clientSecurity';
 import { certificates, STORE_PASSWORD } from '../../support/cluster/certificates';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
 import { securedBrokers, USER } from '../../support/cluster/securedBrokers';
+import { startCluster } from '../../support/cluster/startCluster';
 import { isFull } from '../../support/isFull';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
@@ -350,13 +351,14 @@ describe('with brokers of Kafka 0.9.0.1, which do not report their versions', ()
 
 describe('with brokers that have a single listener', () => {
   it('TLS fails with an error that names the listener if it is PLAINTEXT', async () => {
-    await using cluster = await RealCluster.start({ kafka: '0.8.2.2' });
+    await using cluster = await startCluster({ on: 'real', kafka: '0.8.2.2' });
     const settings = await settingsFor({ protocol: 'SSL' });
     expect(await refusalOf(cluster, settings)).toMatch(/no SSL listener.*security\.protocol.*PLAINTEXT/);
   });
 
   it('PLAINTEXT fails with an error that names the listener if it is SSL', async () => {
-    await using cluster = await RealCluster.start({
+    await using cluster = await startCluster({
+      on: 'real',
       kafka: '3.9.1',
       ...(await securedBrokers({ protocols: ['SSL'] })),
     });

@@ -5,7 +5,8 @@ import { resolveConfig } from '../../../lib/config/resolveConfig';
 import { openServerSocket } from '../../../lib/zookeeper/serverSocket';
 import { certificates, STORE_PASSWORD } from '../../support/cluster/certificates';
 import { freePorts } from '../../support/cluster/freePorts';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { TokenServer, tokenSettings } from '../../support/TokenServer';
 import { unsignedJwt } from '../../support/unsignedJwt';
@@ -37,7 +38,8 @@ beforeAll(async () => {
   ports = { tls, sasl };
   const { authority, server } = await certificates();
   trust = { 'security.protocol': 'SSL', 'ssl.truststore.location': authority };
-  cluster = await RealCluster.start({
+  cluster = await startCluster({
+    on: 'real',
     kafka: '3.9.1',
     brokers: 1,
     brokerProperties: ({ host, port }) =>

@@ -1,6 +1,6 @@
 import { settingsFor } from '../../support/clientSecurity';
-import { RealCluster } from '../../support/cluster/RealCluster';
 import { securedBrokers } from '../../support/cluster/securedBrokers';
+import { startCluster } from '../../support/cluster/startCluster';
 import { Kdc } from '../../support/kerberos/Kdc';
 import { kerberosBrokers } from '../support/saslBrokers';
 import {
@@ -32,7 +32,8 @@ it.each(['0.9.0.1', '0.11.0.3', '1.1.1', '2.8.2'])(
       'broker.conf',
       `KafkaServer { ${await kdc.loginModule('kafka/127.0.0.1')} };`,
     );
-    await using cluster = await RealCluster.start({
+    await using cluster = await startCluster({
+      on: 'real',
       kafka,
       ...(await securedBrokers({
         protocols: ['PLAINTEXT', 'SASL_SSL'],

@@ -3,8 +3,8 @@ import { GroupAdmin } from '../../../lib/admin';
 import { settingsFor } from '../../support/clientSecurity';
 import { certificates } from '../../support/cluster/certificates';
 import { freePorts } from '../../support/cluster/freePorts';
-import { RealCluster } from '../../support/cluster/RealCluster';
 import { securedBrokers } from '../../support/cluster/securedBrokers';
+import { startCluster } from '../../support/cluster/startCluster';
 import { Producer } from '../../support/produce/Producer';
 import { SocksProxy } from '../../support/proxy/SocksProxy';
 
@@ -18,7 +18,8 @@ it('a coordinator group reads with SASL_SSL from a broker whose name only a SOCK
   const { brokerProperties: secured, ...logins } = await securedBrokers({
     protocols: ['PLAINTEXT', 'SASL_SSL'],
   });
-  await using cluster = await RealCluster.start({
+  await using cluster = await startCluster({
+    on: 'real',
     kafka: '3.9.1',
     brokers: 1,
     ...logins,

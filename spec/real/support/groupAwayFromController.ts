@@ -1,9 +1,9 @@
-import type { Brokers } from '../../support/cluster/startRealBrokers';
+import type { BasicCluster } from '../../support/cluster/TestCluster';
 import { GroupOffsets } from '../../support/GroupOffsets';
 import { waitFor } from '../../support/waitFor';
 
 /** A group whose coordinator may stop: with KRaft, broker 1 is the only controller, and has to elect the next one. */
-export function groupAwayFromController({ brokers }: Pick<Brokers, 'brokers'>): Promise<string> {
+export function groupAwayFromController({ brokers }: Pick<BasicCluster, 'brokers'>): Promise<string> {
   let tried = 0;
   return waitFor(
     async () => {

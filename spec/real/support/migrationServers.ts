@@ -1,9 +1,6 @@
-import { EmbeddedTestCluster } from '../../support/cluster/EmbeddedTestCluster';
 import { usesZookeeper } from '../../support/cluster/kafkaJars';
-import { KraftCluster } from '../../support/cluster/KraftCluster';
-import { RealCluster } from '../../support/cluster/RealCluster';
-import type { Brokers } from '../../support/cluster/startRealBrokers';
-import { SHORT_SESSIONS, type TestCluster } from '../../support/cluster/TestCluster';
+import { startCluster } from '../../support/cluster/startCluster';
+import { SHORT_SESSIONS, type BasicCluster, type TestCluster } from '../../support/cluster/TestCluster';
 
 export interface Servers {
   readonly kind: 'embedded' | 'real';
@@ -21,18 +18,18 @@ export const SERVERS: readonly Servers[] = [
 export const KRAFT: Servers = { kind: 'real', kafka: '4.4.0' };
 
 /** The servers of the current tests. `useServers` sets them. */
-export let cluster: Omit<Brokers, 'stop'> & Pick<TestCluster, 'zookeeperConnect' | 'zookeeperServers'>;
+export let cluster: Omit<BasicCluster, 'stop'> & Pick<TestCluster, 'zookeeperConnect' | 'zookeeperServers'>;
 
 /** Starts ZooKeeper and a broker before all tests of the describe block, and stops them afterwards. */
 export function useServers({ kind, kafka }: Servers): void {
-  const started: Brokers[] = [];
+  const started: BasicCluster[] = [];
   beforeAll(async () => {
     const zookeeper = await (kind === 'embedded'
-      ? EmbeddedTestCluster.start({ kafka, zookeeperProperties: SHORT_SESSIONS })
-      : RealCluster.start(usesZookeeper(kafka) ? { kafka } : { kafka: '3.9.1', brokers: 0 }));
+      ? startCluster({ on: 'embedded', kafka, zookeeperProperties: SHORT_SESSIONS })
+      : startCluster({ on: 'real', ...(usesZookeeper(kafka) ? { kafka } : { kafka: '3.9.1', brokers: 0 }) }));
     started.push((cluster = zookeeper));
     if (usesZookeeper(kafka)) return;
-    const kraft = await KraftCluster.start({ kafka });
+    const kraft = await startCluster({ on: 'real', kraft: true, kafka });
     started.push(kraft);
     cluster = {
       kafka,

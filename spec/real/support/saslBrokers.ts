@@ -3,7 +3,8 @@ import type { BrokerConnection } from '../../../lib/kafka/connection/BrokerConne
 import { listOffsetsRequest } from '../../../lib/kafka/protocol/listOffsets';
 import { setUpClient } from '../../../lib/setUpClient';
 import { freePorts } from '../../support/cluster/freePorts';
-import { RealCluster, type RealClusterOptions } from '../../support/cluster/RealCluster';
+import type { RealClusterOptions, RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { BrokerProperties } from '../../support/cluster/TestCluster';
 import type { Kdc } from '../../support/kerberos/Kdc';
 import type { LocalMemberOptions } from '../../support/members/LocalMember';
@@ -105,7 +106,8 @@ export function ping(connection: BrokerConnection): Promise<readonly unknown[]> 
 
 async function saslBrokers(options: RealClusterOptions, properties: BrokerProperties): Promise<SaslBrokers> {
   let port = 0;
-  const cluster = await RealCluster.start({
+  const cluster = await startCluster({
+    on: 'real',
     ...options,
     brokerProperties: async (broker) => {
       const [free = 0] = await freePorts(1);

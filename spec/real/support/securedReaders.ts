@@ -5,9 +5,10 @@ import { ConnectorError, type ConnectorConfig, type Logger } from '../../../lib'
 import type { SecurityProtocol } from '../../../lib/security/connectionSecurity';
 import { compareDeliveries, disorderOf } from '../../support/checker/deliveries';
 import { ALL_ACCESSES, type Access } from '../../support/clientSecurity';
-import { RealCluster } from '../../support/cluster/RealCluster';
+import type { RealCluster } from '../../support/cluster/RealCluster';
 import { writeScramUser } from '../../support/cluster/scramUsers';
 import { securedBrokers, USER } from '../../support/cluster/securedBrokers';
+import { startCluster } from '../../support/cluster/startCluster';
 import type { BrokerProperties } from '../../support/cluster/TestCluster';
 import { LocalMember } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
@@ -39,7 +40,7 @@ export async function start(
   properties: BrokerProperties = {},
 ): Promise<RealCluster> {
   const listeners = await securedBrokers({ protocols, properties });
-  const cluster = await RealCluster.start({ kafka, brokers: 2, ...listeners });
+  const cluster = await startCluster({ on: 'real', kafka, brokers: 2, ...listeners });
   await cluster.createTopic(TOPIC, { partitions: PARTITIONS });
   return cluster;
 }

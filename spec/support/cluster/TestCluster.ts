@@ -55,6 +55,9 @@ export interface Brokers extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
+/** Enough for a group. Brokers of other makes, such as kfake, offer no more. */
+export type BasicCluster = Pick<Brokers, 'kafka' | 'brokers' | 'createTopic' | 'addPartitions' | 'stop'>;
+
 /** The operations that specs need, on real and embedded clusters with ZooKeeper. */
 export interface TestCluster extends AsyncDisposable {
   /** The release that the cluster was started with. */

@@ -18,12 +18,12 @@ export interface TapOptions {
 /** What `startCluster` returns. `taps` is empty unless the options ask for taps. */
 export type Started<C = EmbeddedCluster> = C & { readonly taps: BrokerTaps };
 
-export interface EmbeddedOptions extends EmbeddedClusterOptions {
+interface EmbeddedOptions extends EmbeddedClusterOptions {
   readonly on?: never;
 }
 
-interface BothOptions extends TestClusterOptions {
-  readonly on: 'both';
+interface CommonOptions extends TestClusterOptions {
+  readonly on: 'both' | 'embedded' | 'real';
   readonly kraft?: never;
 }
 
@@ -38,14 +38,16 @@ interface KraftOptions extends KraftClusterOptions {
   readonly kraft: boolean;
 }
 
-type Options = EmbeddedOptions | BothOptions | RealOptions | KraftOptions;
+type Options = EmbeddedOptions | CommonOptions | RealOptions | KraftOptions;
 
 /** An embedded cluster with all its controls, such as `produce` and `failNextRequest`. */
 export function startCluster(options?: EmbeddedOptions & TapOptions): Promise<Started>;
-/** An embedded cluster, or a real one when the runner repeats the spec. It has the controls that both kinds have. */
-export function startCluster(options: BothOptions & TapOptions): Promise<Started<TestCluster>>;
 /** Real brokers and ZooKeeper in a JVM. */
 export function startCluster(options: RealOptions & TapOptions): Promise<Started<RealCluster>>;
+/**
+ * A cluster with the controls that both kinds have. With 'both' it is embedded, and real when the runner repeats the spec.
+ */
+export function startCluster(options: CommonOptions & TapOptions): Promise<Started<TestCluster>>;
 /** Real brokers without ZooKeeper. */
 export function startCluster(
   options: KraftOptions & { readonly on: 'real'; readonly kraft: true } & TapOptions,
@@ -76,7 +78,7 @@ export async function startCluster({ taps: wanted, ...options }: Options & TapOp
 function startServers(options: Options): Promise<Brokers> {
   if (options.on === undefined) return EmbeddedCluster.start(options);
   const { on, kraft = false, ...others } = options;
-  if (on === 'real' || clusterKind() === 'real') {
+  if (on === 'real' || (on === 'both' && clusterKind() === 'real')) {
     return kraft ? KraftCluster.start(others) : RealCluster.start(others);
   }
   return kraft ? imitateKraft(others) : EmbeddedTestCluster.start(others);

@@ -6,7 +6,7 @@ import type { Delivered } from '../checker/deliveries';
 import { runCommand } from '../clients/runCommand';
 import { buildOnce } from '../cluster/buildOnce';
 import { CACHE, hashFiles } from '../cluster/kafkaJars';
-import type { Brokers } from '../cluster/startRealBrokers';
+import type { BasicCluster } from '../cluster/TestCluster';
 import type { Member } from '../group/Member';
 import type { TestGroup } from '../group/TestGroup';
 import { LineProcess } from '../LineProcess';
@@ -62,7 +62,7 @@ export async function joinGo(group: TestGroup, client: GoClient, strategy: strin
 }
 
 /** Two brokers. Partitions cannot be added. */
-export async function startKfake(): Promise<Brokers> {
+export async function startKfake(): Promise<BasicCluster> {
   const lines: string[] = [];
   const child = new LineProcess({
     command: await program(),

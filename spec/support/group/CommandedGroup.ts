@@ -1,19 +1,18 @@
 import type { MigrationStatus } from '../../../lib/admin';
-import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
 import { ZookeeperAdmin } from '../cluster/ZookeeperAdmin';
 import type { LocalMember } from '../members/LocalMember';
 import { startZkconsumer, zkconsumer, type RunningCommand } from '../zkconsumer';
 import { MigratingGroup, type MigratingGroupOptions } from './MigratingGroup';
-import type { JoinOptions } from './TestGroup';
+import type { Cluster, JoinOptions } from './TestGroup';
 
-/** A migrating group `g` without load, on its own embedded cluster, for specs of `zkconsumer`. It reads the topic `t`. */
-export class CommandedGroup extends MigratingGroup<EmbeddedCluster> {
+/** A migrating group `g` without load, on an embedded cluster, for specs of `zkconsumer`. It reads the topic `t`. */
+export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends MigratingGroup<C> {
   /** Both partitions have three messages. */
-  static async start(
-    properties: MigratingGroupOptions['properties'] = {},
-    options: EmbeddedClusterOptions = {},
-  ): Promise<CommandedGroup> {
-    const cluster = await EmbeddedCluster.start({ kafka: '3.9', ...options });
+  static override async on<C extends Cluster>(
+    cluster: C & EmbeddedCluster,
+    { properties }: Pick<MigratingGroupOptions, 'properties'> = {},
+  ): Promise<CommandedGroup<C & EmbeddedCluster>> {
     const group = await new CommandedGroup(cluster, {
       name: 'g',
       topics: { t: 2 },
@@ -24,7 +23,6 @@ export class CommandedGroup extends MigratingGroup<EmbeddedCluster> {
         ...properties,
       },
     }).setUp();
-    group.defer(() => cluster.stop());
     group.produce(3);
     return group;
   }

@@ -8,6 +8,13 @@ import { TestGroup, type Topics } from './TestGroup';
 
 export type EmbeddedGroup = TestGroup<EmbeddedCluster>;
 
+/** The options of a coordinator group `g` whose members quickly notice a rebalance. */
+export const GROUP_G = {
+  name: 'g',
+  membership: 'coordinator',
+  properties: { 'heartbeat.interval.ms': 100 },
+} as const;
+
 interface Options extends Omit<EmbeddedClusterOptions, 'topics' | 'brokerProperties'> {
   readonly topics: Topics;
   readonly brokerProperties?: Readonly<Record<string, string>>;

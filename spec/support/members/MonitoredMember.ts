@@ -1,23 +1,24 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
 import type { GroupKind } from '../group/Member';
 import { LocalMember, type LocalMemberOptions } from './LocalMember';
 
 export interface MonitoredMember extends AsyncDisposable {
-  readonly cluster: EmbeddedCluster;
   readonly member: LocalMember;
   readonly connector: LocalMember['connector'];
 }
 
-/**
- * A member of the group `billing` with a cluster of its own. Broker 1 coordinates the group, and partition n of `orders` is
- * only on broker n + 1.
- */
+/** The options of a cluster whose broker 1 coordinates all groups. Partition n of `orders` is only on broker n + 1. */
+export const SPLIT_ORDERS = {
+  brokers: 2,
+  topics: { orders: { assignment: [[1], [2]] }, __consumer_offsets: { assignment: [[1]] } },
+};
+
+/** A member of the group `billing`, which reads `orders`. Network faults are healed before it shuts down. */
 export async function monitoredMember(
+  cluster: EmbeddedCluster,
   kind: GroupKind,
   options: Pick<LocalMemberOptions, 'properties' | 'consume' | 'handle' | 'streams'> = {},
 ): Promise<MonitoredMember> {
-  const topics = { orders: { assignment: [[1], [2]] }, __consumer_offsets: { assignment: [[1]] } };
-  const cluster = await EmbeddedCluster.start({ kafka: '3.9', brokers: 2, topics });
   const member = await LocalMember.start({
     zookeeperConnect: cluster.zookeeperConnect,
     group: 'billing',
@@ -32,7 +33,6 @@ export async function monitoredMember(
   const stop = async (): Promise<void> => {
     cluster.network.heal();
     await member.connector.shutdown();
-    await cluster.stop();
   };
-  return { cluster, member, connector: member.connector, [Symbol.asyncDispose]: stop };
+  return { member, connector: member.connector, [Symbol.asyncDispose]: stop };
 }

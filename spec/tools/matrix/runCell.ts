@@ -1,4 +1,4 @@
-import { RealCluster } from '../../support/cluster/RealCluster';
+import { startCluster } from '../../support/cluster/startCluster';
 import { TestGroup } from '../../support/group/TestGroup';
 import { BrokerTaps } from '../../support/proxy/BrokerTaps';
 import { CodecLoad } from './CodecLoad';
@@ -44,7 +44,8 @@ export async function runCell(
       ...BROKER,
       ...(await taps.advertise(broker)),
     });
-    await using cluster = await RealCluster.start({
+    await using cluster = await startCluster({
+      on: 'real',
       kafka: release,
       brokers: BROKERS,
       chroot: CHROOT,

@@ -4,7 +4,8 @@ import { AutomaticCommits } from '../../../lib/consumption/AutomaticCommits';
 import { ClaimedPartitions } from '../../../lib/consumption/ClaimedPartitions';
 import { OffsetCommits } from '../../../lib/consumption/OffsetCommits';
 import { Streams } from '../../../lib/consumption/Streams';
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 import { contextOf } from '../fetch/support/parts';
@@ -27,7 +28,7 @@ function memberOf(
 it.each([true, false])(
   'no message is skipped that is produced after createMessageStreams has resolved, with auto.commit.enable=%s',
   async (isAutomatic) => {
-    await using cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { t: 3 } });
+    await using cluster = await startCluster({ kafka: '1.1', topics: { t: 3 } });
     cluster.produce('t', ['before', 'before', 'before']);
     await using member = await memberOf(cluster, { 'auto.commit.enable': isAutomatic });
     const stored = [0, 1, 2].map((p) => cluster.znodes(`/consumers/g/offsets/t/${p}`).size);
@@ -39,7 +40,7 @@ it.each([true, false])(
 );
 
 it('storing a first position is retried until it succeeds, so that a crash does not skip the next messages', async () => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '1.1', topics: { t: 1 } });
+  await using cluster = await startCluster({ kafka: '1.1', topics: { t: 1 } });
   const refusal = cluster.failNextRequest({
     api: 'OffsetCommit',
     errorCode: 'COORDINATOR_NOT_AVAILABLE',
@@ -52,7 +53,7 @@ it('storing a first position is retried until it succeeds, so that a crash does 
 });
 
 it('a partition without a leader delays the start by only a few seconds, is logged, and is read when it has one', async () => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '1.1', brokers: 2, topics: { t: 2 } });
+  await using cluster = await startCluster({ kafka: '1.1', brokers: 2, topics: { t: 2 } });
   const leaders = cluster.describeTopic('t').map(({ leader }) => leader);
   await cluster.stopBroker(leaders[1] ?? 0);
   const fromStart = memberOf(cluster, { 'group.id': 'other', 'auto.offset.reset': 'smallest' });

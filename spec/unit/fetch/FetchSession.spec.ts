@@ -3,7 +3,8 @@ import { BrokerLink } from '../../../lib/fetch/BrokerLink';
 import { FetcherPartitions } from '../../../lib/fetch/FetcherPartitions';
 import { FetchTiming } from '../../../lib/fetch/pacing';
 import type { FetchArguments } from '../../../lib/kafka/protocol/fetch';
-import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
+import type { EmbeddedClusterOptions, EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { infoOf, queueOf } from '../stream/support/parts';
 import { ManagerUnderTest } from './support/ManagerUnderTest';
 import { clusterOf, takeAll } from './support/parts';
@@ -23,7 +24,7 @@ class Sessions implements AsyncDisposable {
   }
 
   static async start(options: EmbeddedClusterOptions = {}): Promise<Sessions> {
-    return new Sessions(await EmbeddedCluster.start({ kafka: '3.9', ...options }));
+    return new Sessions(await startCluster({ kafka: '3.9', ...options }));
   }
 
   get fetches(): FetchArguments[] {

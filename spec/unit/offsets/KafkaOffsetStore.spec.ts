@@ -1,6 +1,7 @@
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
-import { EmbeddedCluster } from '../../../lib/testing/EmbeddedCluster';
+import type { EmbeddedCluster } from '../../../lib/testing/EmbeddedCluster';
 import { GENERATIONS, type Generation } from '../../../lib/testing/kafka/protocol/Generation';
+import { startCluster } from '../../support/cluster/startCluster';
 import { AGAIN, kafkaStoreOf, NO_END, ONCE, positions } from './support/kafkaStoreOf';
 import { withoutEpoch } from './support/MemoryOffsetStore';
 
@@ -13,7 +14,7 @@ describe.each(GENERATIONS)('offsets with the coordinator of Kafka %s', (kafka) =
   let cluster: EmbeddedCluster;
 
   beforeEach(async () => {
-    cluster = await EmbeddedCluster.start({ kafka, brokers: 3, topics: { t: 2, u: 2 } });
+    cluster = await startCluster({ kafka, brokers: 3, topics: { t: 2, u: 2 } });
   });
 
   afterEach(() => cluster.stop());
@@ -71,7 +72,7 @@ describe.each(GENERATIONS)('offsets with the coordinator of Kafka %s', (kafka) =
 });
 
 it('commits for a group with members that the brokers coordinate fail, and the error says what to do', async () => {
-  await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  await using cluster = await startCluster({ topics: { t: 1 } });
   using store = kafkaStoreOf(cluster.brokers);
   cluster.failNextRequest({ api: 'OffsetCommit', errorCode: 'UNKNOWN_MEMBER_ID' });
   const errors = await store.write(positions(['t/0', 5]), AGAIN);
@@ -85,7 +86,7 @@ it('commits for a group with members that the brokers coordinate fail, and the e
 });
 
 it('the leader epoch of a position is stored and read with it', async () => {
-  await using cluster = await EmbeddedCluster.start({ kafka: '4', topics: { t: 1 } });
+  await using cluster = await startCluster({ kafka: '4', topics: { t: 1 } });
   using store = kafkaStoreOf(cluster.brokers);
   const at = { topic: 't', partition: 0 };
   await store.write([{ ...at, nextOffset: 5, leaderEpoch: 3 }], AGAIN);

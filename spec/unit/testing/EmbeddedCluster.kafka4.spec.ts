@@ -1,13 +1,9 @@
 import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { writeTopic } from '../../support/cluster/topics';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
-import {
-  committedOf,
-  embeddedGroup,
-  numbered,
-  untilReceived,
-  valuesOf,
-} from '../../support/group/embeddedGroup';
+import { committedOf, GROUP_G, numbered, untilReceived, valuesOf } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 
 const HOUR_MS = 3_600_000;
 
@@ -15,13 +11,13 @@ describe('an embedded cluster of Kafka 4', () => {
   it.each(['zookeeper', 'coordinator'] as const)(
     'delivers each message once to a %s group whose members change',
     async (membership) => {
-      await using group = await embeddedGroup({
+      await using cluster = await startCluster({ kafka: '4', brokers: 2 });
+      await using group = await TestGroup.on(cluster, {
+        ...GROUP_G,
         membership,
-        kafka: '4',
-        brokers: 2,
         topics: { t: { partitions: 4, replicas: 2 } },
+        properties: { ...GROUP_G.properties, 'bootstrap.servers': cluster.bootstrapServers },
       });
-      const { cluster } = group;
       const values = numbered(24);
       cluster.produce('t', values.slice(0, 8));
       const a = await group.join({ name: 'a' });

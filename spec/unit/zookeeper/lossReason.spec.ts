@@ -1,13 +1,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { LocalMember } from '../../support/members/LocalMember';
 
 const TIMEOUT_MS = 3000;
 
 /** Silences the network, and works in turns of this length until the session is lost. Returns the reason. */
 async function reasonWith(membership: 'zookeeper' | 'coordinator', turnMs: number): Promise<string> {
-  await using cluster = await EmbeddedCluster.start({
+  await using cluster = await startCluster({
     kafka: '3.9',
     topics: { t: 1 },
     brokerProperties: { 'group.min.session.timeout.ms': String(TIMEOUT_MS) },

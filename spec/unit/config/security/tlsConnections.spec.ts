@@ -7,8 +7,9 @@ import { createServer, type TlsOptions } from 'node:tls';
 import { errorCode } from '../../../../lib/common/errorText';
 import { silentLogger } from '../../../../lib/common/logger';
 import { setUpClient } from '../../../../lib/setUpClient';
-import { EmbeddedCluster } from '../../../../lib/testing';
+import type { EmbeddedCluster } from '../../../../lib/testing';
 import { openServerSocket } from '../../../../lib/zookeeper/serverSocket';
+import { startCluster } from '../../../support/cluster/startCluster';
 import { CA, CLIENT_CA, SERVER } from '../../kafka/support/tlsFixtures';
 import { certificateBag, keyBag, pkcs12File } from '../support/pkcs12Files';
 import { resolveTls, type GivenSettings } from '../support/securitySettings';
@@ -26,7 +27,7 @@ type Peer = 'broker' | 'zookeeper';
 let cluster: EmbeddedCluster;
 
 beforeAll(async () => {
-  cluster = await EmbeddedCluster.start({ kafka: '1.1' });
+  cluster = await startCluster({ kafka: '1.1' });
 });
 
 afterAll(async () => {

@@ -5,7 +5,8 @@ import { MigrationNodes } from '../../../../lib/group/migration/MigrationNodes';
 import { OwnerLocks } from '../../../../lib/group/migration/OwnerLocks';
 import { encodeSubscription } from '../../../../lib/kafka/protocol/consumerProtocol';
 import { setUpClient } from '../../../../lib/setUpClient';
-import { EmbeddedCluster } from '../../../../lib/testing';
+import type { EmbeddedCluster } from '../../../../lib/testing';
+import { startCluster } from '../../../support/cluster/startCluster';
 import { SHORT_SESSIONS } from '../../../support/cluster/TestCluster';
 import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
 import { containing } from '../../../support/zkconsumer';
@@ -17,7 +18,7 @@ describe('the nodes', () => {
   let nodes: MigrationNodes;
 
   beforeEach(async () => {
-    cluster = await EmbeddedCluster.start({ brokers: 0, zookeeperProperties: SHORT_SESSIONS });
+    cluster = await startCluster({ brokers: 0, zookeeperProperties: SHORT_SESSIONS });
     zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
     const settings = { 'group.id': 'g', 'zookeeper.connect': cluster.zookeeperConnect };
     const { openSession, logger } = setUpClient(settings, { logger: null });

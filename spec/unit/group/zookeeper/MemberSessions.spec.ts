@@ -1,5 +1,6 @@
 import { silentLogger } from '../../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../../lib/testing';
+import type { EmbeddedCluster } from '../../../../lib/testing';
+import { startCluster } from '../../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
 import { LocalMember } from '../../../support/members/LocalMember';
 import { waitFor } from '../../../support/waitFor';
@@ -34,7 +35,7 @@ function standStill(ms: number): void {
 }
 
 it('a process that was stopped for longer than its session, without a network, joins again when the network is back', async () => {
-  await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  await using cluster = await startCluster({ topics: { t: 1 } });
   await using member = await memberOf(cluster);
   const session = sessionOf(cluster);
   // An attempt fails, so that the next one starts before the session's own timer has fired.
@@ -60,7 +61,7 @@ it('a process that was stopped for longer than its session, without a network, j
 it('a filter that selects no topic is logged with an explanation, until it selects one', async () => {
   const warnings: string[] = [];
   const logger = { ...silentLogger, warn: (text: string) => warnings.push(text) };
-  await using cluster = await EmbeddedCluster.start({ topics: { orders: 1 } });
+  await using cluster = await startCluster({ topics: { orders: 1 } });
   const { zookeeperConnect } = cluster;
   const options = { zookeeperConnect, group: 'g', filter: { whitelist: 'order*' }, logger };
   await using member = await LocalMember.start({
@@ -75,7 +76,7 @@ it('a filter that selects no topic is logged with an explanation, until it selec
 
 it('a member whose session was lost in an outage continues when ZooKeeper is available again, without waiting for the old session to expire', async () => {
   const sessionTimeoutMs = 5000;
-  await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  await using cluster = await startCluster({ topics: { t: 1 } });
   await using member = await memberOf(cluster, cluster.zookeeperConnect, sessionTimeoutMs);
   const old = sessionOf(cluster);
   await cluster.stopZookeeper();
@@ -92,7 +93,7 @@ it('a member whose session was lost in an outage continues when ZooKeeper is ava
 });
 
 it('events contain the id of their session, even while it waits for the node of the previous one to disappear', async () => {
-  await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  await using cluster = await startCluster({ topics: { t: 1 } });
   await using member = await memberOf(cluster);
   const old = sessionOf(cluster) ?? '';
   cluster.failNextOperation({
@@ -114,7 +115,7 @@ it('events contain the id of their session, even while it waits for the node of 
 });
 
 it('a chroot that is missing for a while, as after a restart without data, ends neither the member nor its loops', async () => {
-  await using cluster = await EmbeddedCluster.start({ brokers: 0 });
+  await using cluster = await startCluster({ brokers: 0 });
   await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
   await zookeeper.mkdirp('/kafka');
   await using member = await memberOf(cluster, `${cluster.zookeeperConnect}/kafka`);
@@ -131,7 +132,7 @@ it('a chroot that is missing for a while, as after a restart without data, ends 
 });
 
 it('a right that is revoked and granted again interrupts the member only in between', async () => {
-  await using cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  await using cluster = await startCluster({ topics: { t: 1 } });
   await using member = await memberOf(cluster);
   const refusal = cluster.failNextOperation({ path: '/brokers/topics/t', code: 'NO_AUTH', times: 1_000_000 });
   cluster.addPartitions('t', 2);
