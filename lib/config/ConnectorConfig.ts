@@ -836,23 +836,35 @@ export type ConnectorSettings = Omit<
     | readonly string[];
 } & (
     | {
+        /** See {@link ConnectorConfig}. */
         readonly 'group.membership'?: 'zookeeper';
+        /** See {@link ConnectorConfig}. */
         readonly 'group.id': string;
+        /** See {@link ConnectorConfig}. */
         readonly 'zookeeper.connect': string;
       }
     | {
+        /** See {@link ConnectorConfig}. */
         readonly 'group.membership': 'migrating';
+        /** See {@link ConnectorConfig}. */
         readonly 'group.id': string;
+        /** See {@link ConnectorConfig}. */
         readonly 'zookeeper.connect': string;
       }
     | {
+        /** See {@link ConnectorConfig}. */
         readonly 'group.membership': 'none';
+        /** See {@link ConnectorConfig}. */
         readonly 'group.id'?: string;
+        /** See {@link ConnectorConfig}. */
         readonly 'zookeeper.connect'?: string;
       }
     | {
+        /** See {@link ConnectorConfig}. */
         readonly 'group.membership': 'coordinator';
+        /** See {@link ConnectorConfig}. */
         readonly 'group.id': string;
+        /** See {@link ConnectorConfig}. */
         readonly 'zookeeper.connect'?: string;
       }
   );

@@ -13,6 +13,8 @@ const HEAD = `// Written by \`npm run docs\` from the settings in lib/config/set
 export interface ConnectorConfig {
 `;
 
+const SEE_CONFIG = '/** See {@link ConnectorConfig}. */';
+
 const SETTINGS = Object.entries<Setting>(CONFIG_TABLE);
 
 /** The text of lib/config/ConnectorConfig.ts, formatted as prettier does it. */
@@ -33,11 +35,12 @@ function connectorSettings(): string {
   const variant = (membership: string, mark: string, needed: readonly string[]): string =>
     [
       '    | {',
+      `        ${SEE_CONFIG}`,
       `        readonly 'group.membership'${mark}: '${membership}';`,
-      ...required.map(
-        ([name, setting]) =>
-          `        readonly '${name}'${needed.includes(name) ? '' : '?'}: ${typeText(setting)};`,
-      ),
+      ...required.flatMap(([name, setting]) => [
+        `        ${SEE_CONFIG}`,
+        `        readonly '${name}'${needed.includes(name) ? '' : '?'}: ${typeText(setting)};`,
+      ]),
       '      }',
     ].join('\n');
   // If no variant fits, TypeScript asks for the last. With `none`, every process would read everything.
@@ -69,7 +72,7 @@ function widerProperty(name: string, setting: Setting): string {
     text.split('\n').every((line) => line.length <= LINE_LENGTH),
   );
   const text = fitting ?? `${[start, ...types].join('\n    | ')};`;
-  return `  /** See {@link ConnectorConfig}. */\n${text}`;
+  return `  ${SEE_CONFIG}\n${text}`;
 }
 
 /** Types of values that only the constructor takes. */
