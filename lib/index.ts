@@ -1,3 +1,10 @@
+/**
+ * The consumer. Start with {@link ZookeeperConsumerConnector}, which joins a consumer group and creates a
+ * {@link KafkaStream} for each consumer thread.
+ *
+ * @packageDocumentation
+ */
+
 export { ZookeeperConsumerConnector } from './ZookeeperConsumerConnector';
 export type { ConnectorConfig, ConnectorSettings } from './config/ConnectorConfig';
 export { loadConsumerProperties } from './config/loadConsumerProperties';

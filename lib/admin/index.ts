@@ -1,3 +1,9 @@
+/**
+ * The administration of consumer groups. {@link GroupAdmin} offers the commands of `zkconsumer` to programs.
+ *
+ * @packageDocumentation
+ */
+
 export { GroupAdmin } from './GroupAdmin';
 export { formatOffsets, loadOffsets } from './offsetsFile';
 export type {

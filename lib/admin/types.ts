@@ -216,7 +216,17 @@ export interface Verification {
 
 /** The target of an offset reset. A date means the first message at or after that time. */
 export type ResetTarget =
-  'earliest' | 'latest' | Date | { readonly offset: number } | { readonly shiftBy: number };
+  | 'earliest'
+  | 'latest'
+  | Date
+  | {
+      /** The offset of the next message to read. */
+      readonly offset: number;
+    }
+  | {
+      /** The number of offsets to move forward from the committed offset. A negative number moves back. */
+      readonly shiftBy: number;
+    };
 
 /** Which offsets to reset, and to what. */
 export interface ResetOptions {

@@ -50,50 +50,89 @@ export interface MovedPartitions {
  */
 export interface ConnectorEvents {
   /**
-   * A session has been opened or has reconnected. `timeoutMs` is the granted session timeout. In a coordinator group,
-   * the `session:…` events refer to the group membership, and `sessionId` is the member id.
+   * A session has been opened or has reconnected. In a coordinator group, the `session:…` events refer to the group
+   * membership.
    */
-  'session:connected': { readonly sessionId: string; readonly timeoutMs: number };
+  'session:connected': {
+    /** The id of the ZooKeeper session, or the member id in a coordinator group. */
+    readonly sessionId: string;
+    /** The granted session timeout in milliseconds. */
+    readonly timeoutMs: number;
+  };
   /** ZooKeeper or the group coordinator does not respond. The session may still be alive. */
-  'session:suspended': { readonly sessionId: string };
-  /** The session has ended or may have expired. `error` gives the reason, if it is known. */
-  'session:lost': { readonly sessionId: string; readonly error: ConnectorError | null };
-  /** A rebalance attempt has started. `attempt` counts from 1, and `trigger` is the reason for the rebalance. */
-  'rebalance:started': { readonly attempt: number; readonly trigger: RebalanceTrigger };
-  /** A step of a rebalance has finished, after running for `durationMs`. */
-  'rebalance:step': { readonly step: RebalanceStep; readonly durationMs: number };
-  /**
-   * A rebalance has succeeded, and `owned` lists the member's partitions. `changed` is false if the rebalance found
-   * nothing to change.
-   */
-  'rebalance:finished': MovedPartitions & {
+  'session:suspended': {
+    /** The id of the ZooKeeper session, or the member id in a coordinator group. */
+    readonly sessionId: string;
+  };
+  /** The session has ended or may have expired. */
+  'session:lost': {
+    /** The id of the ZooKeeper session, or the member id in a coordinator group. */
+    readonly sessionId: string;
+    /** The reason for the loss, or null if the reason is unknown. */
+    readonly error: ConnectorError | null;
+  };
+  /** A rebalance attempt has started. */
+  'rebalance:started': {
+    /** The number of the attempt, counted from 1. */
+    readonly attempt: number;
+    /** The reason for the rebalance. */
     readonly trigger: RebalanceTrigger;
+  };
+  /** A step of a rebalance has finished. */
+  'rebalance:step': {
+    /** The step that has finished. */
+    readonly step: RebalanceStep;
+    /** How long the step took, in milliseconds. */
     readonly durationMs: number;
+  };
+  /** A rebalance has succeeded. */
+  'rebalance:finished': MovedPartitions & {
+    /** The reason for the rebalance. */
+    readonly trigger: RebalanceTrigger;
+    /** How long the rebalance took, in milliseconds. */
+    readonly durationMs: number;
+    /** The partitions that the member owns now. */
     readonly owned: readonly TopicPartition[];
+    /** False if the rebalance found nothing to change. */
     readonly changed: boolean;
   };
-  /** A rebalance attempt has failed. The next attempt starts within `retryInMs`. */
+  /** A rebalance attempt has failed. Another attempt follows. */
   'rebalance:failed': {
+    /** The number of the attempt, counted from 1. */
     readonly attempt: number;
+    /** The error that ended the attempt. */
     readonly error: ConnectorError;
+    /** The longest delay before the next attempt, in milliseconds. */
     readonly retryInMs: number;
   };
   /** The member has released these partitions in an orderly way, during a rebalance or a shutdown. */
-  'partitions:released': { readonly partitions: readonly TopicPartition[] };
+  'partitions:released': {
+    /** The partitions that were released. */
+    readonly partitions: readonly TopicPartition[];
+  };
   /**
    * The member has dropped these partitions without committing, for example because its session was lost or the topic
    * was recreated.
    */
-  'partitions:lost': { readonly partitions: readonly TopicPartition[] };
+  'partitions:lost': {
+    /** The partitions that were dropped. */
+    readonly partitions: readonly TopicPartition[];
+  };
   /** These offsets have been stored by an automatic or a manual commit. */
-  'offsets:committed': { readonly offsets: readonly NextOffset[] };
+  'offsets:committed': {
+    /** The stored offsets. Each is the offset of the next message to read. */
+    readonly offsets: readonly NextOffset[];
+  };
   /**
    * A position was set by `auto.offset.reset`, because no offset was stored or the stored offset is no longer in the
    * log.
    */
   'offset:reset': TopicPartition & {
+    /** The offset that was out of range, or null if no offset was stored. */
     readonly from: number | null;
+    /** The offset at which reading continues. */
     readonly to: number;
+    /** `none` if no offset was stored, or `out-of-range` if the offset is not in the log. */
     readonly why: 'none' | 'out-of-range';
   };
   /**
@@ -101,21 +140,37 @@ export interface ConnectorEvents {
    * read, from offset `to` up to offset `from`, no longer exist. Reading continues at `to`, where the old and the new
    * log diverge.
    */
-  'partition:truncated': TopicPartition & { readonly from: number; readonly to: number };
+  'partition:truncated': TopicPartition & {
+    /** The position before the truncation was detected. */
+    readonly from: number;
+    /** The offset at which reading continues. */
+    readonly to: number;
+  };
   /** The topic was deleted and created again. It is read from its first message, unless `auto.offset.reset` is `none`. */
-  'topic:recreated': { readonly topic: string };
+  'topic:recreated': {
+    /** The name of the topic. */
+    readonly topic: string;
+  };
   /**
-   * The configured addresses now lead to a different Kafka cluster. `from` and `to` are the cluster ids. The member
-   * discards its positions, and joins its group in the new cluster.
+   * The configured addresses now lead to a different Kafka cluster. The member discards its positions, and joins its
+   * group in the new cluster.
    */
-  'cluster:replaced': { readonly from: string; readonly to: string };
+  'cluster:replaced': {
+    /** The id of the previous cluster. */
+    readonly from: string;
+    /** The id of the new cluster. */
+    readonly to: string;
+  };
   /**
    * A fetch has failed, either completely or for some partitions. The leaders of the affected partitions are looked up
-   * again. `broker` is null if there was no broker to send the fetch to.
+   * again.
    */
   'fetch:failed': {
+    /** The broker that the fetch was sent to, or null if there was no broker to send it to. */
     readonly broker: string | null;
+    /** The reason for the failure. */
     readonly error: ConnectorError;
+    /** The delay before the next attempt, in milliseconds. */
     readonly retryInMs: number;
   };
   /**
@@ -125,18 +180,28 @@ export interface ConnectorEvents {
    * If the client is not authorized to read a topic, this event is emitted only once for the whole topic, and reading
    * resumes automatically when the permission is granted.
    */
-  'partition:failed': TopicPartition & { readonly error: ConnectorError };
+  'partition:failed': TopicPartition & {
+    /** The error that stopped the partition. */
+    readonly error: ConnectorError;
+  };
   /**
    * The member has learned the migration phase of its group, or that a migration step in either direction was
-   * cancelled. `calledOff` is the reason for the cancellation, or null. This event requires
-   * `group.membership=migrating`.
+   * cancelled. This event requires `group.membership=migrating`.
    */
-  'migration:changed': { readonly phase: MigrationPhase; readonly calledOff: string | null };
+  'migration:changed': {
+    /** The migration phase of the group. */
+    readonly phase: MigrationPhase;
+    /** The reason why a migration step was cancelled, or null if no step was cancelled. */
+    readonly calledOff: string | null;
+  };
   /**
-   * The connector has closed. `error` is null after `shutdown()`. The only error that closes a connector is that
-   * another process uses the same `group.instance.id`.
+   * The connector has closed. The only error that closes a connector is that another process uses the same
+   * `group.instance.id`.
    */
-  'connector:closed': { readonly error: ConnectorError | null };
+  'connector:closed': {
+    /** The error that closed the connector, or null after `shutdown()`. */
+    readonly error: ConnectorError | null;
+  };
 }
 
 /**

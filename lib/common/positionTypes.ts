@@ -24,4 +24,12 @@ export interface NextOffsetLike extends TopicPartition {
  * including partitions that are assigned later.
  */
 export type PauseTarget =
-  TopicPartition | { readonly topic: string; readonly partition?: never; readonly partitions?: never };
+  | TopicPartition
+  | {
+      /** The topic whose partitions are all paused or resumed. */
+      readonly topic: string;
+      /** Must be absent when the entry refers to a whole topic. */
+      readonly partition?: never;
+      /** Not allowed. To select several partitions, pass one entry for each partition. */
+      readonly partitions?: never;
+    };

@@ -50,7 +50,12 @@ export interface Message<K = Buffer, V = Buffer> extends TopicPartition {
   /** Who set the timestamp: the producer (`create`) or the broker (`append`). `null` in message format 0. */
   readonly timestampType: 'create' | 'append' | null;
   /** The record headers. The array is empty for message formats 0 and 1, which have no headers. */
-  readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[];
+  readonly headers: readonly {
+    /** The name of the header. */
+    readonly key: string;
+    /** The value of the header, or null if the producer sent a null value. */
+    readonly value: Buffer | null;
+  }[];
 }
 
 /** Consecutive messages of one partition. `nextOffset` is the offset after the last message. */

@@ -44,5 +44,7 @@ export const METRICS = {
 /**
  * The metrics of a connector. docs/reference/monitoring.md explains them, and says which ones the Java consumer also
  * has.
+ *
+ * @interface
  */
 export type ConnectorMetrics = { readonly [Name in keyof typeof METRICS]: number };

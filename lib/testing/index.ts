@@ -1,3 +1,9 @@
+/**
+ * Servers for tests. {@link EmbeddedCluster} runs ZooKeeper and Kafka brokers inside your process.
+ *
+ * @packageDocumentation
+ */
+
 export type { BrokerChanges, ClearMetadataOptions } from './clusterArguments';
 export type { EmbeddedPartition } from './ClusterTopics';
 export { EmbeddedCluster } from './EmbeddedCluster';

@@ -39,7 +39,14 @@ export interface CountedFault extends NetworkFault {
  * The delay of each request or response in milliseconds, either fixed or drawn at random from a range. The random
  * values are reproducible, because they depend only on the cluster's seed.
  */
-export type DelayRange = number | { readonly minMs: number; readonly maxMs: number };
+export type DelayRange =
+  | number
+  | {
+      /** The shortest delay in milliseconds. */
+      readonly minMs: number;
+      /** The longest delay in milliseconds. */
+      readonly maxMs: number;
+    };
 
 export type FaultRule =
   | { readonly kind: 'delay'; readonly direction: Direction; readonly minMs: number; readonly maxMs: number }

@@ -9,7 +9,11 @@ import type { MessageFormat } from './entryLayout';
 
 /** The compression codecs. A codec's index in this array is its id in the attributes of messages and batches. */
 export const CODEC_NAMES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
-/** The name of a compression codec: "none", "gzip", "snappy", "lz4" or "zstd". */
+/**
+ * The name of a compression codec: "none", "gzip", "snappy", "lz4" or "zstd".
+ *
+ * @useDeclaredType
+ */
 export type LogCodec = (typeof CODEC_NAMES)[number];
 
 export const NO_CODEC = 0;

@@ -2,7 +2,11 @@ import { ERROR_NAMES, UNKNOWN_SERVER_ERROR } from '../../../kafka/protocol/error
 
 export { UNKNOWN_SERVER_ERROR } from '../../../kafka/protocol/errorNames';
 
-/** Name of an error in Kafka's protocol guide. */
+/**
+ * Name of an error in Kafka's protocol guide.
+ *
+ * @useDeclaredType
+ */
 export type KafkaErrorName = (typeof ERROR_NAMES)[number] | 'UNKNOWN_SERVER_ERROR';
 
 export const NONE = 0;

@@ -25,7 +25,11 @@ export const ERROR_NUMBERS = {
   RECONFIG_DISABLED: -123,
 } as const;
 
-/** Name of a ZooKeeper error. */
+/**
+ * Name of a ZooKeeper error.
+ *
+ * @useDeclaredType
+ */
 export type ZookeeperCode = keyof typeof ERROR_NUMBERS;
 
 /** An error with which the embedded ZooKeeper rejects a request. */

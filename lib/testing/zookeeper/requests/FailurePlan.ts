@@ -28,7 +28,11 @@ const OPERATIONS = [
   'closeSession',
 ] as const;
 
-/** The name of a type of ZooKeeper request. */
+/**
+ * The name of a type of ZooKeeper request.
+ *
+ * @useDeclaredType
+ */
 export type OperationName = (typeof OPERATIONS)[number];
 
 /**
