@@ -1,0 +1,41 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+# A new push to a pull request cancels the run for the previous push.
+concurrency:
+  group: ${{ github.workflow }}-${{ github.head_ref || github.run_id }}
+  cancel-in-progress: true
+
+jobs:
+  ci:
+    # .ci/run installs a JDK, Maven and Chromium only as root, so the runner must provide them. This image has Maven
+    # and Chromium. (Ubuntu's own chromium package only installs a snap.)
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # Some specs run an earlier commit of this package beside the current code.
+          fetch-depth: 0
+      # No step uses a cache, because .ci/run works in a fresh clone with an empty home directory.
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - name: Check the required programs
+        run: |
+          javac -version
+          mvn --version
+          chromium --version
+      - run: .ci/run
