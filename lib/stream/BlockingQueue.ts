@@ -3,36 +3,36 @@ import type { MemoryBudget } from './memory/MemoryBudget';
 import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
 /**
- * How many fetched chunks a partition may hold if each partition has its own limit. Two allow the application to read
- * one chunk while the next is being fetched.
+ * How many chunks a partition may hold when the queue limits each partition separately. A chunk is the data that one
+ * fetch returned for one partition. With two, the application can read one while the next is being fetched.
  */
 const CHUNKS_PER_PARTITION = 2;
 /**
- * A partition that has received fewer chunks than the other partitions of its stream may catch up by at most this many
- * chunks.
+ * Limits how far a partition may catch up after it has been fetched less often than the other partitions of its stream.
+ * It gets at most this many extra chunks (fetch results).
  */
 const MAX_MISSED_CHUNKS = 4;
 /**
- * A stream with a full queue still fetches ahead if it will have read its queued data within `AHEAD_MS`, and if that
- * data is no larger than `MAX_AHEAD_BYTES`.
+ * A stream normally stops fetching while its queue is full. It keeps fetching if it is expected to read all queued data
+ * within `AHEAD_MS`, and that data is no larger than `MAX_AHEAD_BYTES`.
  */
 const AHEAD_MS = 50;
 const MAX_AHEAD_BYTES = 8 * 1024 * 1024;
 /**
- * The smallest chunk from which the reading speed of a stream is measured. Chunks are this large only when there is a
- * backlog, and smaller chunks give unreliable measurements.
+ * A stream's reading speed is measured only on chunks (fetch results) of at least this size. Smaller chunks give
+ * unreliable measurements. Chunks are this large only when there is a backlog.
  */
 const MIN_CHUNK_BYTES = 256 * 1024;
 
 export interface BlockingQueueSettings {
   /** How many fetched chunks may wait in the queue (the setting `queued.max.message.chunks`). */
   readonly maxChunks: number;
-  /** True if a stream that reads quickly may fetch ahead, and so exceed `maxChunks`. */
+  /** True if the stream may keep fetching although `maxChunks` is reached, provided that it reads quickly. */
   readonly readsAhead: boolean;
   readonly budget: MemoryBudget;
   /**
-   * Wakes the fetchers. `changed` is the partition whose state has changed; without it, the call means that the queue
-   * has free space. Like `wakeLoop`, this callback only schedules work, and does none synchronously.
+   * Wakes the fetchers. With an argument, the call means that the state of that partition has changed. Without one, it
+   * means that the queue has free space. This callback and `wakeLoop` only schedule work, and do none synchronously.
    */
   readonly wakeFetchers: (changed?: PartitionTopicInfo) => void;
   readonly wakeLoop: () => void;
@@ -43,13 +43,14 @@ interface Entry {
   chunks: number;
   isQueued: boolean;
   /**
-   * How many chunks the partition has received. The count is raised if necessary, so that it is never more than
-   * `MAX_MISSED_CHUNKS` below the highest count in the stream.
+   * How many chunks (fetch results) the partition has received. If the partition falls far behind the stream's other
+   * partitions, the count is raised to `MAX_MISSED_CHUNKS` below the highest count. That limits how much it may catch
+   * up.
    */
   received: number;
   /**
-   * True if the partition ran out of fetched chunks although the broker had more messages. Stays true until it has
-   * received as many chunks as every other partition of the stream.
+   * True if the application has read all fetched data of this partition although the broker has more messages. Stays
+   * true until the partition has received as many chunks (fetch results) as every other partition of the stream.
    */
   isStarved: boolean;
   /** The last time at which the partition received data while it was starved (see `isStarved`). */
@@ -57,18 +58,20 @@ interface Entry {
 }
 
 /**
- * The queue between the fetchers and one stream. The fetchers and the stream's loop wake each other only through it.
- * The fetched data is not stored here: each partition's reader holds its own chunks (a chunk is what one fetch returned
- * for one partition). The queue counts those chunks, and keeps the order in which the loop visits the partitions.
+ * The queue between the fetchers and one stream. The fetchers and the loop that reads the stream wake each other only
+ * through this queue.
+ *
+ * A chunk is what one fetch returned for one partition. The chunks themselves are stored in each partition's reader.
+ * The queue only counts them, and keeps the order in which the loop visits the partitions.
  *
  * A fetcher never blocks on the queue, because that would delay the other partitions of its broker. Instead it calls
  * {@link accepts} before it fetches. One fetch may return more chunks than there is space for, so the queue can exceed
  * its limit by one chunk per partition.
  *
- * Free space goes to the first fetcher that checks for it, so a fetcher that is in a long poll for another stream
- * always comes too late. To keep its partitions from starving, a partition that has received fewer chunks than the
- * others may be fetched even if the queue is full. If the stream fetches ahead, such a partition may have up to
- * `MAX_MISSED_CHUNKS` chunks waiting.
+ * Free space goes to the first fetcher that checks for it. A fetcher that is waiting in a long poll for another stream
+ * would always check too late, and its partitions would starve. So a partition that has received fewer chunks than the
+ * others may be fetched even if the queue is full. Such a partition may have one chunk waiting, or up to
+ * `MAX_MISSED_CHUNKS` if the stream reads fast enough to fetch ahead.
  */
 export class BlockingQueue {
   readonly budget: MemoryBudget;
@@ -80,8 +83,8 @@ export class BlockingQueue {
   #turns: PartitionTopicInfo[] = [];
   #current: PartitionTopicInfo | undefined;
   /**
-   * The number of waiting chunks. Chunks of paused partitions are not counted, because they may stay for a long time
-   * and must not block the other partitions.
+   * The number of chunks (fetch results) that wait to be read. Those of paused partitions are not counted, because they
+   * may stay for a long time and must not block the other partitions.
    */
   #chunks = 0;
   /** The highest number of chunks (fetch results) that any one partition of the stream has received. */
@@ -113,8 +116,9 @@ export class BlockingQueue {
   // --- called by the fetchers --------------------------------------------------------------------------------------
 
   /**
-   * True if the queue cannot be what holds up a fetch: it is empty, or each partition has its own limit. A partition
-   * without fetched data is then waiting only for the network.
+   * True if the shared limit of this queue is not delaying any fetch. That is the case if the queue is empty, or if
+   * each partition has its own limit instead. If a partition has no fetched data at such a time, the network is the
+   * bottleneck.
    */
   get isDry(): boolean {
     return this.#limitsEach || this.#chunks === 0;
@@ -122,16 +126,16 @@ export class BlockingQueue {
 
   /** Returns true if there is space for more data of this partition, so that it may be fetched. */
   accepts(partition: PartitionTopicInfo): boolean {
-    // The next message is not due yet (`notBefore`). That may last for months, and fetching more would only take memory
-    // from other partitions.
+    // Do not fetch while the option `notBefore` delays the partition's next message. The delay may last for months, and
+    // more fetched data would only take memory from other partitions.
     if (partition.reader.isDelayed) return false;
     if (partition.reader.waitingChunks > 0 && partition.isDeliveryPaused) return false;
     return this.#hasSpaceFor(partition);
   }
 
   /**
-   * Returns the milliseconds since a starved partition last received data. A partition is starved if it ran out of data
-   * because its fetches came too late. Returns Infinity if the partition is not starved.
+   * Returns the milliseconds since the partition last received data, or Infinity if it is not starved. A partition is
+   * starved if it has run out of fetched data although the broker has more messages.
    */
   sinceStarvedChunkMs(partition: PartitionTopicInfo): number {
     const entry = this.#entries.get(partition);
@@ -203,8 +207,9 @@ export class BlockingQueue {
   }
 
   /**
-   * Switches between one chunk limit for each partition (true) and one for the whole queue (false). A loop that reads
-   * several partitions concurrently uses separate limits, so that a slow partition does not block the others.
+   * Chooses whether the limit on fetched data applies to each partition separately (true) or to the whole queue
+   * (false). A loop that reads several partitions concurrently uses separate limits, so that a slow partition does not
+   * block the others.
    */
   limitEach(limitsEach: boolean): void {
     if (limitsEach === this.#limitsEach) return;
@@ -222,7 +227,10 @@ export class BlockingQueue {
     this.freed(partition);
   }
 
-  /** Called when the partition may hold less fetched data than before. Wakes the fetchers if there is space now. */
+  /**
+   * Called when some of the partition's fetched data may have been consumed or discarded. Wakes the fetchers if there
+   * is space now.
+   */
   freed(partition: PartitionTopicInfo): void {
     this.#recount(partition);
     if (this.#hasSpaceFor(partition)) this.#settings.wakeFetchers();
@@ -238,7 +246,8 @@ export class BlockingQueue {
     if (this.#chunks < this.#settings.maxChunks || this.#readAhead?.isDue === true) return true;
     const entry = this.#entries.get(partition);
     if (entry === undefined || entry.received === this.#mostReceived) return false;
-    // A fast stream reads several chunks during one long poll, so a single chunk would not last until the next fetch.
+    // This partition has been fetched less often than the others, so it may exceed the queue's limit. A fast stream is
+    // allowed several chunks (fetch results), because it would use up a single one long before the next fetch.
     return entry.chunks < (this.#readAhead?.isFast === true ? MAX_MISSED_CHUNKS : 1);
   }
 
@@ -269,7 +278,10 @@ class ReadAhead {
   isDue = false;
   /** True if the most recent measurement found that the stream reads fast enough to fetch ahead. */
   isFast = false;
-  /** The size of the fetched chunk that the stream is reading. `#openedMs` is the time at which it started on it. */
+  /**
+   * The size of the chunk (fetch result) that the stream is reading. `#openedMs` is the time at which the stream began
+   * to read that chunk.
+   */
   #readingBytes = 0;
   #openedMs: MonotonicMs = 0;
 

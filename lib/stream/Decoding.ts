@@ -44,8 +44,8 @@ export class Decoding<K, V> {
   async #run(decoder: MessageDecoder<K, V>, raws: readonly Message[]): Promise<void> {
     const messages: Message<K, V>[] = [];
     let failure: Decoded<K, V>['failure'] = null;
-    // Let the constructor return first. A decoder may call seek or shutdown, and the loop must already have this object
-    // then, in order to cancel it.
+    // Let the constructor return before any decoder runs. A decoder may call seek or shutdown, which makes the stream's
+    // loop cancel this decoding. The loop can do that only once it has a reference to this object.
     await Promise.resolve();
     for (const raw of raws) {
       if (this.#state.name !== 'running') return;

@@ -10,7 +10,10 @@ import type { NextOffset } from '../common/types';
 import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
-/** The interval at which to check whether a partition's log has become shorter than its end offset. */
+/**
+ * A loop with the `until` option stops at a fixed end offset. This is how often to check whether the log has shrunk
+ * below that offset, which the loop would then never reach.
+ */
 const REVIEW_MS = 1_000;
 const BACKOFF = { firstMs: 100, maxMs: 2_000 };
 /**
@@ -23,7 +26,7 @@ type Leaders = Pick<Cluster, 'lookUpOffsets'>;
 
 /**
  * Looks up and tracks the offsets at which a loop with the `until` option stops. A partition delivers nothing until its
- * end offset is known, so the loop never reads messages that it has produced itself.
+ * end offset is known. Messages that the application produces from inside the loop therefore lie beyond the end.
  */
 export class EndOffsets {
   readonly #settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel };
@@ -86,7 +89,10 @@ export class EndOffsets {
     for (const partition of this.#partitions) partition.setEnd(NO_END);
   }
 
-  /** Starts to look up the end offsets. `known` has those that need no look-up, by partition key. */
+  /**
+   * Starts to look up the end offsets of the partitions. `known` has the end offsets that are already known, by
+   * partition key.
+   */
   #start(known: ReadonlyMap<string, number>): void {
     const { signal } = (this.#lookUp = new AbortController());
     // Each request to a broker adds an abort listener. Many listeners are not a leak here.
@@ -117,8 +123,8 @@ export class EndOffsets {
     };
     const onError = (partition: PartitionTopicInfo, cause: unknown): void => {
       error = cause;
-      // The end offset is too large for a JavaScript number. Remove the limit, so that the loop receives the error with
-      // which the fetcher stops the partition.
+      // OFFSET_INVALID means that the end offset is too large for a JavaScript number. The fetcher stops such a
+      // partition with an error. Let the loop run without an end offset, so that it gets to that error and throws it.
       if (ConnectorError.is(cause) && cause.code === 'OFFSET_INVALID') onOffset(partition, NO_END);
     };
     for (let failures = 0; !signal.aborted;) {

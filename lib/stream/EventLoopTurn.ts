@@ -1,8 +1,9 @@
 /** How long streams may deliver messages before they must yield to the event loop. */
 const SLICE_MS = 3;
 /**
- * If delivery has blocked the event loop for this long, the streams yield for two iterations instead of one. One is not
- * always enough for timers to run: after an I/O callback, `setImmediate` callbacks run before any timer.
+ * If delivery has blocked the event loop for this long, the streams yield for two iterations of the event loop instead
+ * of one. A single iteration does not always let timers run, because after an I/O callback Node runs `setImmediate`
+ * callbacks before any timer.
  */
 const LONG_SLICE_MS = 20;
 
@@ -15,10 +16,10 @@ interface Waiter {
  * Makes the streams yield to the event loop regularly. A loop over messages that are already fetched would otherwise
  * never leave the microtask queue, and would starve pings, heartbeats and the application's own timers.
  *
- * All streams share one time slice per iteration of the event loop, and only one stream, the holder, delivers at a
- * time. Otherwise every stream would take a message before the processing of any had begun, and their processing times
- * would add up to one long block. Another stream becomes the holder when the microtask queue is empty, which means that
- * the holder's processing is waiting for something.
+ * All streams share one time slice per iteration of the event loop. Only one stream, called the holder, delivers at a
+ * time. Without that rule, all streams would take a message at once, and then process them back to back without
+ * yielding. Another stream becomes the holder when the microtask queue is empty, because the holder is then waiting for
+ * something.
  */
 export class EventLoopTurn {
   /** The instance that all connectors in the process use, because they share one event loop. */
@@ -32,8 +33,8 @@ export class EventLoopTurn {
   #holder: object | null = null;
   #heldSinceMs = 0;
   /**
-   * True if the delivering stream has just been resumed after waiting. It may then deliver once, even if the time slice
-   * is used up.
+   * True if the stream that is now delivering has just finished waiting for its permission to deliver. It may then
+   * deliver one message or batch even if the time slice is used up.
    */
   #isResumed = false;
   /** The streams that wait for permission to deliver, in the order in which they began to wait. */
@@ -64,8 +65,8 @@ export class EventLoopTurn {
   /** Calls `resume` when the stream may deliver. Streams that are already waiting come first. */
   wait(stream: object, resume: () => void): void {
     this.#waiting.push({ stream, resume });
-    // Schedule a callback even if one is already pending. A test's fake timers may have dropped the pending callback,
-    // and all later connectors would then hang.
+    // Schedule the `setImmediate` callback even if one seems to be pending. If a test's fake timers have dropped the
+    // pending callback, every connector in the process would otherwise hang from then on.
     this.#scheduleTurn();
   }
 
@@ -93,8 +94,9 @@ export class EventLoopTurn {
   }
 
   /**
-   * Called when the delivering stream has no more microtasks. If another stream is waiting, it takes over one tick
-   * later, because the consumer of `toReadable` receives its message only in that tick.
+   * Called when the stream that is delivering has no more microtasks to run. Lets the next waiting stream deliver, but
+   * only after one more `process.nextTick`. The delay is needed for `toReadable`, whose consumer receives its message
+   * only in that tick.
    */
   readonly #onHolderWaits = (): void => {
     if (this.#waiting.length > 0) afterMicrotasks(this.#passOn);

@@ -63,12 +63,12 @@ export interface LoopSource<K, V> {
   poll(): void;
   /**
    * Called when the application receives the messages up to, but not including, `nextOffset`. They count as in progress
-   * until the next call of `poll`.
+   * until the application requests the next message (see `poll`).
    */
   delivered(partition: PartitionTopicInfo, nextOffset: number): void;
   /**
-   * Called when the application has finished some processing. Lets a rebalance continue if it was waiting only for that
-   * processing.
+   * Called when the application has finished processing messages. If a rebalance is waiting for the application, this
+   * checks whether the rebalance can now continue.
    */
   checkDrain(): void;
 }
@@ -76,8 +76,8 @@ export interface LoopSource<K, V> {
 /** The base class of all loops over a stream. It decides when a loop may deliver, how it waits, and when it ends. */
 export abstract class Loop<K, V> {
   /**
-   * Measures how long each batch blocks the event loop. Null if the loop delivers single messages, or if there is no
-   * session that could expire.
+   * Measures how long each batch blocks the event loop, since a long block can make the group session expire. Null if
+   * the loop delivers single messages, or if the connector has no group session.
    */
   readonly batchTimer: BatchTimer | null;
   protected readonly source: LoopSource<K, V>;
@@ -87,7 +87,7 @@ export abstract class Loop<K, V> {
   protected readonly filler: BatchFiller | null;
   /** True if the loop has been woken since it last checked the queue for messages. */
   protected isWoken = true;
-  /** True while the loop has yielded, and waits for the event loop or for other streams before it delivers again. */
+  /** True while this loop is not allowed to deliver, because the event loop or other streams must run first. */
   protected waitsForTurn = false;
   /**
    * True if the loop has had to wait for messages since its last delivery. A newly arrived message can then be
@@ -100,13 +100,13 @@ export abstract class Loop<K, V> {
   readonly #until: LoopOptions['until'];
   readonly #minMessages: number;
   /**
-   * Caches `lease.isValid`, which uses the monotonic clock to check that the group session cannot have expired. The
-   * cache is cleared whenever the loop is woken or Date.now() has changed.
+   * True if the last check found that the group session cannot have expired. This caches `lease.isValid`, which reads
+   * the monotonic clock. The cache is cleared whenever the loop is woken or Date.now() has changed.
    */
   #wasValid = false;
   /**
-   * Resolves the promise that `sleep` has returned. The `Wakeup` class is not used here, because it would add and
-   * remove an abort listener for each message.
+   * Resolves the promise that `sleep` has returned, which wakes the loop. It is a plain callback, because the `Wakeup`
+   * helper would add and remove an abort listener for each message.
    */
   #resume: (() => void) | null = null;
   /** The timer for `consumer.timeout.ms`. It runs while the loop has nothing to deliver. */
@@ -138,8 +138,8 @@ export abstract class Loop<K, V> {
   abstract get oldestTasks(): TaskPlace[];
 
   /**
-   * Returns whether an asynchronous decoder or a `forEach` callback is running for the partition. Calls that began
-   * before a seek or a rebalance count, too.
+   * Returns whether an asynchronous decoder or a `forEach` callback is running for the partition. That includes calls
+   * that began before a seek or a rebalance and have not returned yet.
    */
   abstract activityOf(at: TopicPartition): Activity;
 
@@ -174,8 +174,8 @@ export abstract class Loop<K, V> {
   }
 
   /**
-   * Takes the next messages from the fetched chunk that the partition is reading. With `minMessages`, it collects them
-   * from several chunks. Returns undefined if there are no messages, or if the batch must wait for more.
+   * Takes the partition's next messages. They normally come from a single fetch result, but with `minMessages` they are
+   * collected from several. Returns undefined if there are no messages, or if the batch must wait for more.
    */
   take<K2, V2>(
     partition: PartitionTopicInfo,
@@ -189,7 +189,8 @@ export abstract class Loop<K, V> {
     const maxBytes = queue.budget.batchBytes / concurrency;
     const size = this.safeSize(partition, maxMessages);
     if (this.filler !== null) {
-      // An incomplete batch is delivered at once if an offset reset, an error or the loop's end offset follows it.
+      // Wait for more messages only if they can still join this batch. They cannot if an offset reset, an error or the
+      // end offset of the `until` option comes next.
       if (reader.fill(decoder, size, maxBytes) && this.filler.mustWait(partition)) return undefined;
       this.filler.forget(partition);
     }
@@ -197,8 +198,8 @@ export abstract class Loop<K, V> {
   }
 
   /**
-   * Calls `PartitionTopicInfo.catchUp`, which applies pending offset resets and throws pending errors. Reports such an
-   * error to the connector before rethrowing it.
+   * Applies the partition's queued offset resets, and throws its queued errors (see `PartitionTopicInfo.catchUp`). An
+   * error is reported to the connector before it is thrown.
    */
   catchUp(partition: PartitionTopicInfo): void {
     try {

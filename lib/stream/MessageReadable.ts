@@ -19,8 +19,8 @@ export class MessageReadable extends Readable {
     this.#hasRequested = true;
     this.#loop.next().then(
       ({ value, done }) => {
-        // destroy() also ends the loop. Do not push null in that case, or a pipeline would conclude that it has read
-        // all messages.
+        // Do not signal the end of the data (`push(null)`) if the loop has ended because of destroy(). A pipeline would
+        // wrongly conclude that it has read all messages.
         if (this.destroyed) return;
         this.#hasRequested = done === true;
         this.push(done === true ? null : value);
@@ -36,8 +36,9 @@ export class MessageReadable extends Readable {
   }
 
   /**
-   * Emits `readable` again if the listener has emptied the buffer without requesting another message. A listener may
-   * read only one message per call. Node would then never call it again, because this stream does not read ahead.
+   * Works around `readable` listeners that read only one message per event. Node would never call such a listener
+   * again, because this stream fills its buffer only on request. So if a listener has emptied the buffer without
+   * requesting another message, `readable` is emitted again.
    */
   override emit(event: string | symbol, ...args: unknown[]): boolean {
     const isHeard = super.emit(event, ...args);

@@ -146,8 +146,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
 
   async commitOffsets(...given: readonly unknown[]): Promise<void> {
     assertNoOffsets(given);
-    // Include the message that is being processed in the commit. A rebalance still waits until the application has
-    // finished that message.
+    // Mark the current message as processed, so that the commit includes it. This does not let a rebalance continue
+    // early: it waits until the application has really finished with the message.
     this.inProgress?.partition.reader.markProcessed();
     await this.settings.commit(this);
   }
@@ -274,8 +274,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   }
 
   /**
-   * Called when a rebalance has started partitions. The stream delivers their messages only while the lease is valid,
-   * that is, while the group session cannot have expired.
+   * Called when a rebalance has given partitions to this stream. `lease` tells for how long the group session is
+   * certain to be alive. The stream delivers messages only during that time.
    */
   start({
     lease,

@@ -25,9 +25,9 @@ function fill<K, V>(
 fill.prototype = Object.prototype;
 
 /**
- * A constructor that creates messages as plain objects. An object literal would be slower: if the first objects from a
- * literal survive a garbage collection, as the messages of a batch may, V8 allocates all later ones in the old
- * generation. That halves the throughput for the life of the process.
+ * A constructor that creates messages as plain objects. It is faster than an object literal. V8 watches whether the
+ * first objects from a literal survive a garbage collection, as the messages of a batch may. If they do, it allocates
+ * all later objects from that literal in the old generation, which halves the throughput for the life of the process.
  */
 export const PlainMessage = fill as unknown as new <K, V>(
   origin: Origin,

@@ -22,8 +22,8 @@ interface Awaited<K, V> {
 
 /**
  * The iterator behind one `for await` loop over messages or batches. It visits the partitions in rotation, and reads
- * one fetched chunk from each. It is not an async generator, because a generator costs several times as much per
- * message.
+ * the result of one fetch from each. It is written as a class, because an async generator costs several times as much
+ * per message.
  */
 export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   extends Loop<K, V>
@@ -32,8 +32,8 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   /** The maximum size of a batch. Null if the loop delivers single messages. */
   readonly #maxMessages: number | null;
   /**
-   * The state is `idle` after an error, and also before the first call of next(), so that an unused iterator does not
-   * block other loops.
+   * The state of the iterator. It is `idle` before the first call of next(), and again after an error. An idle iterator
+   * does not occupy the stream, so the application can start another loop.
    */
   #state: 'idle' | 'running' | 'waiting' | 'done' = 'idle';
   #awaited: Awaited<K, V> | null = null;
@@ -88,8 +88,8 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   }
 
   /**
-   * Wakes the loop. If it was aborted while waiting for a message, it ends synchronously, so that the application can
-   * start a new loop right after the abort.
+   * Wakes the loop. If the loop is waiting for a message and its signal has been aborted, it ends synchronously. The
+   * application can therefore start a new loop right after the abort.
    */
   override wake(): void {
     super.wake();
@@ -221,8 +221,8 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     this.#deliver(partition, jumps, nextOffset);
     if (this.#maxMessages === null) return last as Item;
     this.#timed = this.batchTimer?.start(partition, messages.length, startMs);
-    // With `minMessages`, a batch continues into the partition's next chunks, so the loop would never get to another
-    // partition. Switch after each batch instead.
+    // With `minMessages`, switch to the next partition after each batch. The loop normally switches when a partition's
+    // fetch result is used up. But these batches span several fetch results, so that moment might never come.
     if (this.filler !== null) {
       this.source.queue.lineUp(partition);
       this.#nextTurn();
@@ -246,8 +246,8 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   }
 
   /**
-   * Starts the asynchronous decoders on the next messages, or returns the decoded messages if they are ready. The
-   * caller has just checked that delivery is still allowed.
+   * Starts the asynchronous decoders on the partition's next messages, and returns undefined while they run. A later
+   * call returns the decoded messages. The caller must first check that messages may be delivered.
    */
   #takeAwaited(partition: PartitionTopicInfo): Message<K, V>[] | undefined {
     const { decoder, settings, wake } = this.source;

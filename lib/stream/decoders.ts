@@ -35,9 +35,9 @@ export const decoders: {
   /** Parses the bytes as JSON, and optionally validates the result. */
   readonly json: JsonDecoder;
   /**
-   * Wraps a decoder that needs its input bytes only until it returns, which saves copying them. The bytes are
-   * overwritten later, so no part of the result may be a view of them. The decoder must not modify the bytes or return
-   * a promise.
+   * Wraps a decoder to declare that it does not keep its input bytes after it returns. The client can then skip copying
+   * the bytes, and overwrites them later. So no part of the result may be a view of the input. The decoder must not
+   * modify the bytes or return a promise.
    */
   readonly borrowing: <T>(decode: Decoder<T>) => Decoder<T>;
   /**
@@ -131,8 +131,8 @@ function overlap(a: ArrayBufferView, b: ArrayBufferView): boolean {
 }
 
 /**
- * Returns true if the error shows a mistake in the decoder itself. Such an error is not passed to `onFailure`, because
- * it would occur for every valid message.
+ * Returns true if the error was caused by a mistake in the application's decoder, not by the message. Such an error is
+ * not passed to `onFailure`, which would otherwise receive every valid message as a failed one.
  */
 export function isWrongDecoder(error: unknown): boolean {
   return ConnectorError.is(error) && error.code === 'CONFIG_INVALID';
@@ -168,8 +168,8 @@ export function withPromiseGuards<K, V>(options: StreamOptions<K, V>, logger: Lo
 }
 
 /**
- * Returns true if the value is a promise, and then suppresses its rejection. The cheap checks come first, because this
- * runs for each message.
+ * Returns true if the value is a promise. In that case it also adds a handler, so that a rejection is not reported as
+ * unhandled. The cheap checks come first, because this runs for each message.
  */
 export function catchIfPromise(result: unknown): boolean {
   if (typeof result !== 'object' || result === null || !('then' in result) || !isPromise(result))
@@ -204,8 +204,8 @@ export class MessageDecoder<K, V> {
   readonly #key: Decoder<K> | undefined;
   readonly #value: Decoder<V> | undefined;
   /**
-   * True if the stream has a key or value decoder. The case without decoders has its own path, so that `read` and
-   * `decode` stay small enough for V8 to inline.
+   * True if the stream has a key or value decoder. `read` and `decode` test this flag and leave the decoding to other
+   * methods, so that they stay small enough for V8 to inline.
    */
   readonly #hasDecoders: boolean;
   readonly #borrowsKey: boolean;

@@ -92,8 +92,8 @@ export function assertStreamOptions(options: StreamOptions<unknown, unknown>): v
 }
 
 /**
- * Warns if a decoder option is present but undefined, which is what a misspelt name such as `decoders.string` gives. It
- * is not an error, because a program may also pass on an unset option deliberately.
+ * Warns if a decoder option is present but undefined. That is often a typo, such as `decoders.string` for
+ * `decoders.utf8`. It is only a warning, because a program may also pass undefined deliberately.
  */
 export function warnOfUndefinedDecoders(options: StreamOptions<unknown, unknown>, logger: Logger): void {
   for (const name of DECODER_OPTIONS) {
@@ -154,8 +154,9 @@ export function maxMessagesOf(
 }
 
 /**
- * Returns an error text if the value is neither an AbortSignal nor undefined, otherwise null. It looks for
- * `addEventListener` instead of using `instanceof`, because signals from another realm are valid, too.
+ * Returns an error text if the value is neither an AbortSignal nor undefined, otherwise null. It checks for an
+ * `addEventListener` method, because `instanceof` would reject a valid signal from another realm (such as a `vm`
+ * context).
  */
 export function signalProblem(signal: unknown): string | null {
   if (signal === undefined) return null;

@@ -7,8 +7,8 @@ const DEFAULT_MAX_WAIT_MS = 1000;
 
 interface Wait {
   /**
-   * The first message of the waiting batch. If the partition's buffer starts with a different message, the batch has
-   * been discarded.
+   * The first message of the batch that is waiting to reach `minMessages`. If the partition's next message is no longer
+   * this one, a seek or rebalance has discarded the batch.
    */
   readonly first: Message;
   endsMs: MonotonicMs;
@@ -73,8 +73,9 @@ export class BatchFiller {
   }
 
   /**
-   * Makes all waiting batches due at once, because they have used up their memory. If only the newest batch were
-   * delivered, the others would keep the memory, and all new batches would be tiny.
+   * Ends the wait of all incomplete batches, so that they are delivered now. Called when these batches together have
+   * reached their memory limit. Delivering only the newest batch would not help: the others would keep the memory, and
+   * all later batches would be tiny.
    */
   #endAllWaits(): void {
     for (const wait of this.#waits.values()) wait.endsMs = 0;

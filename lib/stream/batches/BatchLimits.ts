@@ -4,11 +4,14 @@ import type { TopicPartition } from '../../common/types';
 
 interface TopicLimits {
   /**
-   * The batch size limit for the topic's partitions. It was computed when a batch of the topic last blocked the event
-   * loop for too long.
+   * The maximum number of messages in a batch of this topic. It was set the last time that processing a batch of the
+   * topic blocked the event loop for too long.
    */
   readonly shrunk: number;
-  /** The limits of the partitions whose batches were allowed to grow beyond `shrunk` again, by partition number. */
+  /**
+   * Higher batch size limits for individual partitions, by partition number. A partition gets an entry, which overrides
+   * `shrunk`, when its batches are processed quickly again.
+   */
   readonly grown: Map<number, number>;
 }
 
@@ -16,8 +19,8 @@ interface TopicLimits {
  * Makes batches smaller if processing them blocks the event loop for so long that heartbeats are late. A connector has
  * one instance, so the limits survive the end of a loop or a session.
  *
- * A limit shrinks for the whole topic, so that not every partition has to cause a session timeout first. It grows for
- * each partition separately, so that a fast partition cannot raise the limit of a slow one.
+ * One slow batch lowers the limit for its whole topic. Otherwise each partition could cause a session timeout of its
+ * own. Limits are raised for each partition separately, so that a fast partition cannot raise the limit of a slow one.
  */
 export class BatchLimits {
   /**

@@ -5,8 +5,8 @@ import type { TopicPartition } from '../../common/types';
 import type { BatchLimits } from './BatchLimits';
 
 /**
- * How many samples the timer takes within `BatchLimits.dangerousMs`. A block that is shorter than the time between two
- * samples cannot be distinguished from work that is done in many small steps.
+ * How many times the timer checks for a blocked event loop within `BatchLimits.dangerousMs`, the length of a block that
+ * endangers the group session. Blocks that are shorter than the time between two checks cannot be detected reliably.
  */
 const SAMPLES_PER_LIMIT = 8;
 
@@ -46,9 +46,10 @@ export class BatchTimer {
   }
 
   /**
-   * Starts to measure a batch.
+   * Starts to measure for how long a batch blocks the event loop.
    *
-   * @param sinceMs - if the batch has already been decoded, the value of `now()` before the decoding
+   * @param sinceMs - when the measurement begins, as a value of `now()`. Pass an earlier time to include the decoding
+   *   of the batch.
    */
   start(at: TopicPartition, size: number, sinceMs = this.now()): TimedBatch {
     const batch = { at, size, sampledMs: sinceMs, longestMs: 0 };
@@ -73,8 +74,8 @@ export class BatchTimer {
   #sample(batch: TimedBatch): void {
     const nowMs = this.now();
     let blockedMs = nowMs - batch.sampledMs;
-    // Subtract idle time, which matters if the process was suspended while the batch was waiting. Do so only after a
-    // long interval, because reading the idle time is too slow for every batch.
+    // Subtract the time in which the event loop was idle, so that a suspended process does not look like a blocked one.
+    // Reading the idle time is too slow to do for every batch, so do it only if the interval was long.
     if (blockedMs > this.#intervalMs) blockedMs -= performance.eventLoopUtilization().idle - this.#idleMs;
     batch.longestMs = Math.max(batch.longestMs, blockedMs);
     batch.sampledMs = nowMs;

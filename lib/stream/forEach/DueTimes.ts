@@ -13,8 +13,9 @@ import type { PartitionReader } from '../partition/PartitionReader';
 const MAX_STEP_MS = 10_000;
 
 /**
- * A message that may not be delivered yet, with either the time at which it is due or the error that `notBefore` threw
- * for it. The record applies only while this is the partition's next message, so a seek or a rebalance makes it stale.
+ * A message that the option `notBefore` is holding back. The record has either the time at which the message is due, or
+ * the error that the `notBefore` callback threw for it. It applies only while the message is the next one of its
+ * partition, so a seek or a rebalance makes it stale.
  */
 type Refused =
   | { readonly message: Message; readonly dueMs: number }
@@ -50,8 +51,8 @@ export class DueTimes {
   };
 
   /**
-   * Returns true if the reader's next message has already been checked and cannot be delivered yet. If it has a due
-   * time, this also sets the alarm that wakes the loop.
+   * Returns true if an earlier call of `notBefore` is still holding back the partition's next message. If that message
+   * has a due time, this also sets the timer that wakes the loop at that time.
    */
   holdsBack(reader: PartitionReader): boolean {
     const next = this.#nextIn(reader);

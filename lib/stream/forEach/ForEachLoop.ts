@@ -19,7 +19,8 @@ import type { WorkFailures } from './WorkFailures';
 const MAX_RUN_CALLS = 64;
 
 /**
- * The state of the loop. It only moves down this list.
+ * The state of the loop. It can change only to a state further down this list. A task is the processing of one message
+ * or batch.
  *
  * - `running`: the loop starts tasks.
  * - `failing`: a task has failed. The loop starts only tasks for earlier messages, and ends when no task is running.
@@ -174,8 +175,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   override isWorkingOn(which: Selection): boolean {
     if (this.isWoken) return true;
-    // Also count a task that must still run before its partition is released, but has not started yet. It may be
-    // waiting for a free slot, for the event loop, or for an interrupted call that has the same message key.
+    // Besides running tasks, count a task that has not started although later tasks of its partition have. It must run
+    // before the partition is released. It may be waiting for the `concurrency` limit, for the event loop, or for an
+    // interrupted callback that has the same message key.
     const mayStart = this.waitsForTurn || this.#freeCount <= 0;
     return this.#select(which).some(
       ({ running, hasOvertaken }) =>
@@ -217,21 +219,23 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   /**
-   * The fast path after a task has succeeded: returns the partition's next task, to be run at once in its place.
-   * Returns undefined if the loop must make the decision, because something has changed or other partitions should be
-   * served first.
+   * Called after a task has succeeded. Returns the partition's next task, which the caller runs at once. This is a
+   * shortcut that avoids the scheduling in `run`. Returns undefined if that scheduling is needed, because something has
+   * changed or other partitions should be served first.
    */
   continueAfter(task: Task, work: PartitionWork): Task | undefined {
     if (this.#state !== 'running' || this.isWoken || !work.mayContinueAfter(task) || !this.mayDeliver())
       return undefined;
     const { startedMs, callNumber } = task;
-    // With `order: 'key'`, always assume that others are waiting, because the unread messages may have other keys.
+    // Check whether other work is waiting to run. With `order: 'key'`, always assume so, because the partition's unread
+    // messages may have other keys.
     const othersWait = this.#ready.length > 0 || this.#plan.order === 'key';
     if (othersWait && (callNumber >= MAX_RUN_CALLS || startedMs !== this.checkedMs)) return undefined;
     const makesRoom = this.#plan.order === 'key' && work.isFull;
     const next = work.continueAfter(task);
     if (next === undefined) return undefined;
-    // Let the loop start tasks for other keys now. They must not wait for the next task of this key, which may be slow.
+    // The partition had reached its read-ahead limit, and the finished task may have made room. Wake the loop now to
+    // start messages with other keys. They must not wait for the next task of this key, which may be slow.
     if (makesRoom) {
       this.#enqueue(work);
       if (this.#freeCount > 0) this.resume();
@@ -326,8 +330,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   /**
-   * Records a failure. The loop rejects with the first failure, unless an earlier message of the same partition also
-   * fails. Retries continue only for such earlier messages.
+   * Records a failure. The loop rejects with the first failure that occurs. If a message with a lower offset in the
+   * same partition fails afterwards, its failure replaces the recorded one. Only those earlier messages may still be
+   * retried; all other retries are cancelled.
    */
   #fail(failure: Failure): void {
     if (this.#state === 'running') this.#state = 'failing';
@@ -344,7 +349,8 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     if (this.#state !== 'running') return true;
     if (this.isStarting) return false;
     if (this.source.ends.areReached()) return true;
-    // Do not time out while a call from an earlier loop is running, because messages may be waiting for that call.
+    // Do not apply `consumer.timeout.ms` while any callback is running, even one from an earlier loop. Messages may
+    // have arrived, and only be waiting for that callback to return.
     if (this.#runningCount === 0 && this.source.interrupted.count === 0)
       this.checkTimeout(() => this.#select(ALL).some((one) => one.hasWaitingMessages));
     return false;

@@ -4,9 +4,9 @@ import type { PartitionWork } from './PartitionWork';
 import { oldestTasksOf, type TaskPlace } from './SlowTasks';
 
 /**
- * Tracks callback calls that are still running although the loop that started them has ended. A loop does not wait for
- * calls whose partition was given up. Until they return, such calls still count towards the `order` and `concurrency`
- * of the stream's later loops.
+ * Tracks calls of a `forEach` callback that are still running although their loop has ended. This happens because a
+ * loop does not wait for a call whose partition has been given up. Until such a call returns, the stream's later loops
+ * count it when they enforce the options `order` and `concurrency`.
  */
 export class InterruptedWork {
   /** The number of calls from earlier loops that are still running. */

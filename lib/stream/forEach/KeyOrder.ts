@@ -15,8 +15,9 @@ export class KeyOrder {
   readonly #ready: Task[] = [];
   #waitingBytes = 0;
   /**
-   * The index of the oldest task that has had to wait for its key since the last call of `unpin`. `#passedBytes` is the
-   * size of the later tasks that did not have to wait.
+   * A task that waits for its message key keeps its whole fetch response in memory, until `unpin` copies its messages.
+   * This is the index of the oldest waiting task that has not been copied, or Infinity. `#passedBytes` is the size of
+   * the later tasks that did not have to wait; when it gets large, `unpin` is called.
    */
   #pinningIndex = Infinity;
   #passedBytes = 0;
@@ -45,7 +46,7 @@ export class KeyOrder {
 
   /**
    * Replaces the Buffers of waiting messages with copies, because a view into a fetch response keeps the whole response
-   * in memory. This is done only from time to time, since most messages do not wait that long.
+   * in memory. This is done only from time to time, since most messages wait too briefly to be worth copying.
    */
   unpin(): void {
     if (this.#pinningIndex === Infinity) return;

@@ -30,12 +30,12 @@ export interface WorkSource {
 }
 
 /**
- * Manages the `forEach` tasks of one partition. It decides which task may start next, and how far the partition's
- * position may advance.
+ * Manages the `forEach` tasks of one partition. A task is the processing of one message or batch. This class decides
+ * which task may start next, and how far the partition's position may advance.
  *
- * The position is always the offset of the oldest unfinished task, so no commit can skip that task. Calls that are
- * still running after a seek or an interruption no longer advance the position, but later messages still wait for them
- * as the option `order` requires.
+ * The position is always the offset of the oldest unfinished task, so no commit can skip that task. A callback may
+ * still be running after a seek or an interruption. Its result no longer advances the position, but later messages wait
+ * for it if the option `order` requires that.
  */
 export class PartitionWork {
   /** True if this partition is in the loop's list of partitions that may have a task to start. */
@@ -52,8 +52,8 @@ export class PartitionWork {
   /** The partition. A rebalance may replace this object with a new one while interrupted calls are still running. */
   #partition: PartitionTopicInfo;
   /**
-   * The value of `reader.jumps` when the current tasks were created. If it has changed since, a seek or an offset reset
-   * has made the tasks stale.
+   * How often the partition's position had been set (`reader.jumps`) when the current tasks were created. If that
+   * counter has changed since, a seek or an offset reset has made the tasks stale.
    */
   #jumps: number;
   /** The offset after the last message that was put into a task. Null if no task has been created yet. */
@@ -64,8 +64,8 @@ export class PartitionWork {
   /** The tasks that are running, in no particular order. */
   readonly #running: Task[] = [];
   /**
-   * Tasks whose messages, or some of them, were not passed to the callback and wait to be started again. That happens,
-   * for example, if a batch has a message that cannot be decoded.
+   * Tasks that must be started again, because some or all of their messages were not passed to the callback. For
+   * example, a batch is cut short before a message that cannot be decoded, and the rest waits here.
    */
   readonly #split: Task[] = [];
   readonly #unmarked: UnmarkedBatches;
@@ -100,8 +100,8 @@ export class PartitionWork {
   }
 
   /**
-   * True if no more messages may be read for now, because `maxAhead` or the limit for messages that wait for their key
-   * has been reached.
+   * True if no more messages of this partition may be read for now. Either the option `maxAhead` has been reached, or
+   * too many bytes are waiting for earlier messages with the same key.
    */
   get isFull(): boolean {
     const ahead = this.#oldest === null ? 0 : this.#nextIndex - this.#oldest.index - this.#running.length;
@@ -114,8 +114,8 @@ export class PartitionWork {
   }
 
   /**
-   * True if the partition has messages that will be delivered after a delay: because of `notBefore`, or because the
-   * callback has left them unmarked.
+   * True if the partition has messages that will be delivered after a delay. Either the option `notBefore` holds them
+   * back, or the callback has returned without marking them as processed, so that they are delivered again.
    */
   get hasWaitingMessages(): boolean {
     const { isDeliveryPaused, reader } = this.#partition;
@@ -133,8 +133,9 @@ export class PartitionWork {
   }
 
   /**
-   * Waiting tasks with an index below this value must still run when the partition stops. Later tasks have overtaken
-   * them, and finishing them advances the position.
+   * When the partition is being stopped, only waiting tasks with an index below this value are still run. These are the
+   * tasks that come before one that has already started, so finishing them lets more offsets be committed. Tasks after
+   * a failed or interrupted task are excluded, because the position cannot pass that task.
    */
   get #overtakenBelow(): number {
     return Math.min(this.#startedIndex, this.#unfinishedIndex);
@@ -150,16 +151,18 @@ export class PartitionWork {
   }
 
   /**
-   * Returns true if the callback may still be called for a task that has been started. Once the partition is stopping,
-   * that is true only for a task that later tasks have overtaken.
+   * Returns true if a task that has been started may still call the application's callback. A stale task may not. While
+   * the partition is being stopped, a task may do so only if a later task has already started, and no earlier one has
+   * failed or been interrupted.
    */
   wants({ isVoid, index }: Task): boolean {
     return !isVoid && (this.#isOpen || index < this.#overtakenBelow);
   }
 
   /**
-   * Records that the callback receives a batch that ends before `nextOffset`. With `autoMark`, this is used to warn if
-   * the application commits an offset inside the batch, since the whole batch may count as processed anyway.
+   * Records that the callback is receiving a batch that ends before `nextOffset`. With `autoMark`, the whole batch
+   * counts as processed when the callback returns, even if the application has committed only a part of it. The record
+   * is used to warn about that mistake.
    */
   handOver(nextOffset: number): void {
     if (this.#schedule.autoMark) this.#partition.reader.markWorkEnd(nextOffset);
@@ -174,16 +177,16 @@ export class PartitionWork {
   /**
    * Picks the next task that may start, and records it as running. Returns undefined if there is none.
    *
-   * @param isFailing - true if the loop has failed. It still finishes the messages before the failed message, so that
-   *   the next loop can start at that message.
+   * @param isFailing - true if a task has failed and the loop is ending. Only messages before the failed one are then
+   *   started, so that the application's next loop can begin at the failed message.
    * @throws ConnectorError if the partition cannot be read. Also rethrows an error from `notBefore`.
    */
   startNext(isFailing: boolean): Task | undefined {
     this.followSeek();
     if (this.#partition.isPaused || (isFailing && this.#unfinishedIndex === Infinity)) return undefined;
     if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
-    // While the partition is stopping, start only tasks that later tasks have overtaken. If these were left unfinished,
-    // the next owner would repeat the later, finished messages.
+    // While the partition is stopping, start a task only if a later task has already started. Leaving such a task out
+    // would keep the later messages from being committed, and the next owner would process them again.
     const isOpen = this.#isOpen && !isFailing;
     if (isOpen && this.#partition.isHeld) return undefined;
     const below = isOpen ? Infinity : this.#overtakenBelow;
@@ -201,8 +204,8 @@ export class PartitionWork {
   }
 
   /**
-   * Returns true if the given task is all that the next task of the partition, or of the same message key, is waiting
-   * for.
+   * Returns true if another task may start directly after the given one, because it waits for nothing else. That is the
+   * next task of the partition or, with `order: 'key'`, the next task with the same message key.
    */
   mayContinueAfter(task: Task): boolean {
     if (task.isVoid || this.#partition.isHeld || this.#partition.reader.jumps !== this.#jumps) return false;
@@ -301,8 +304,8 @@ export class PartitionWork {
   }
 
   /**
-   * Ends the retries of the running tasks, and aborts their `draining` signals. Also cancels the decoding of tasks that
-   * will no longer be passed to the callback.
+   * Tells the running tasks to finish soon: cancels their retries, and aborts the `draining` signals that their
+   * callbacks see. If `isWanted` returns false for a task, its asynchronous decoding is cancelled as well.
    */
   #drain(isWanted: (task: Task) => boolean): void {
     this.endRetries();
@@ -312,7 +315,10 @@ export class PartitionWork {
     }
   }
 
-  /** Returns the next task. Messages that the callback has left unmarked come before new messages. */
+  /**
+   * Returns the next task. If the callback has returned without marking a batch as processed, that batch is delivered
+   * again before new messages.
+   */
   #next(): Task | undefined {
     if (this.#unmarked.isEmpty) return this.#read();
     const task = this.#unmarked.take();
@@ -322,14 +328,15 @@ export class PartitionWork {
   }
 
   /**
-   * Appends newly available messages to a batch that is delivered again, as far as the batch limits allow. The callback
-   * may have left the batch unmarked because it needs the following messages, too.
+   * Appends new messages to a batch that is about to be delivered again, as far as the batch limits allow. The callback
+   * has returned without marking this batch as processed, perhaps because it needs the following messages to process
+   * it.
    */
   #extend(task: Task): void {
     const { reader, queue, isDeliveryPaused } = this.#partition;
     const { maxMessages } = this.#schedule;
-    // If the callback has marked nothing, ignore the reduced batch size that protects the event loop. The callback may
-    // need more messages than that, and would never make progress without them.
+    // `safeSize` shrinks batches that block the event loop for too long. Ignore it if the last call of the callback
+    // marked no message as processed. The callback may need a larger batch, and would never make progress without one.
     const size =
       task.callsWithoutMark > 0 ? maxMessages : this.#source.loop.safeSize(this.#partition, maxMessages);
     const count = size - task.messages.length;
@@ -374,8 +381,8 @@ export class PartitionWork {
       if (this.#newest === null) this.#oldest = task;
       else this.#newest.next = task;
       this.#newest = task;
-      // Advance the position to this task. An earlier loop may already have processed the preceding messages out of
-      // order.
+      // If this is the oldest unfinished task, move the position up to it. There may be a gap before it, because an
+      // earlier loop may have processed the messages in between out of order.
       if (task === this.#oldest) partition.reader.markProcessed(task.offset);
       if (this.#keys === null || this.#keys.acquire(task)) return task;
     }
@@ -386,7 +393,8 @@ export class PartitionWork {
     while (this.#oldest?.state === 'done') {
       const done: Task = this.#oldest;
       this.#oldest = done.next;
-      // Unlink the task. A spare context may still refer to it, and must not keep all later tasks in memory.
+      // Unlink the finished task. A context object that is kept for reuse may still refer to it, and would otherwise
+      // keep all later tasks in memory through this link.
       done.next = null;
     }
     if (this.#oldest === null) this.#newest = null;

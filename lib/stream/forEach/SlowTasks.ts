@@ -6,8 +6,8 @@ import type { Task } from './Task';
 
 export const SLOW_CHECK_MS = 250;
 /**
- * A slow task is logged after this time if it has made its partition reach `maxAhead`. Any other slow task is logged
- * after `WARN_AFTER_MS`.
+ * A warning about a slow task is logged after this time if the task is blocking its partition, because the later
+ * messages have reached the `maxAhead` limit. For any other task, the warning comes after `WARN_AFTER_MS`.
  */
 const FULL_THRESHOLD_MS = 1_000;
 const WARN_AFTER_MS = 10_000;
@@ -59,7 +59,7 @@ export class SlowTasks {
     seen.ms += SLOW_CHECK_MS;
     seen.hasFailed = task.lastError !== undefined;
     const thresholdMs = Math.max(work.isFull ? FULL_THRESHOLD_MS : WARN_AFTER_MS, 2 * this.#usualMs);
-    // A slow decoder has its own warning, in `Decoding`.
+    // Do not warn while the task is in an asynchronous decoder, because `Decoding` logs its own warning for that.
     if (task.decoding !== null) return;
     if (seen.isLogged || seen.ms < Math.min(thresholdMs, MAX_THRESHOLD_MS)) return;
     seen.isLogged = true;
@@ -87,8 +87,9 @@ export function placeOf({ topic, partition, offset }: TaskPlace): TaskPlace {
 }
 
 /**
- * Returns the offset that holds up each partition: that of its oldest running task, or that of a batch that the
- * callback keeps returning from without marking any message.
+ * Returns, for each partition, the offset that keeps its position from advancing. This is normally the offset of its
+ * oldest running task. But if the callback keeps returning without marking any message of the oldest batch as
+ * processed, it is the offset of that batch.
  */
 export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = false): TaskPlace[] {
   return partitions.flatMap((work) => {

@@ -45,7 +45,10 @@ export class Task {
    * messages must be marked explicitly, even with `autoMark`.
    */
   needsMarks = false;
-  /** How many times in a row the callback has returned without marking any message, although it had to. */
+  /**
+   * How many times in a row the callback has returned without marking any message as processed. Such calls are counted
+   * only if explicit marking is required (`autoMark: false`, or `needsMarks`).
+   */
   callsWithoutMark = 0;
   /** The sequence number of the task within its partition. */
   index: number;
@@ -56,8 +59,8 @@ export class Task {
   /** The position of this task in its partition's array of running tasks. */
   slot = 0;
   /**
-   * The value of Date.now() when the current series of consecutive calls for this partition began. `callNumber` is the
-   * number of this task within that series.
+   * The loop may run several tasks of one partition back to back before it serves other partitions. This is the value
+   * of Date.now() when that series began. `callNumber` is the number of this task within the series.
    */
   startedMs = 0;
   callNumber = 1;

@@ -4,8 +4,8 @@ import type { Alarm } from '../Alarm';
 import { RETRY_BACKOFF, type Task } from './Task';
 
 /**
- * A warning is logged when the callback has returned this many times in a row without marking a message, and again
- * whenever that count has doubled.
+ * A warning is logged when a `forEachBatch` callback has returned this many times in a row without marking any message
+ * as processed. It is logged again whenever that count has doubled.
  */
 const WARN_AFTER_CALLS = 4;
 
@@ -39,7 +39,10 @@ export class UnmarkedBatches {
     this.#dueMs.set(task, calls === 0 ? 0 : performance.now() + backoff(calls - 1, RETRY_BACKOFF));
   }
 
-  /** Removes and returns the oldest task whose backoff has ended. Sets the alarm for tasks that must still wait. */
+  /**
+   * Removes and returns the oldest task whose backoff has ended. For tasks that must wait longer, it sets the timer
+   * that wakes the loop.
+   */
   take(): Task | undefined {
     const nowMs = performance.now();
     let oldest: Task | undefined;

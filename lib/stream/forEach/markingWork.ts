@@ -44,8 +44,8 @@ export function markingWork<K, V>(
 }
 
 /**
- * The context object for one call of a `forEachBatch` callback. Its signals are own properties, so that `{ ...context
- * }` copies them. It is a class, because an object literal with getters would be much slower.
+ * The context object for one call of a `forEachBatch` callback. Its abort signals are own properties, so that
+ * `{ ...context }` copies them. It is a class, because an object literal with getters would be much slower.
  */
 class CallContext implements BatchContext, AttemptContext {
   static readonly #SIGNAL: PropertyDescriptor = {

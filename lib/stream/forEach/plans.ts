@@ -33,7 +33,7 @@ export interface Schedule {
 
 /** The part of a `forEach` loop that its tasks use. */
 export interface TaskOwner {
-  /** True if the lease is valid, which means that this member's group session cannot have expired. */
+  /** True while this member's group session is certain not to have expired. */
   readonly isValid: boolean;
   readonly logger: Logger;
   readonly failures: WorkFailures;
@@ -46,13 +46,13 @@ export interface TaskOwner {
    */
   waitForTurn(): Promise<void> | undefined;
   /**
-   * Records that the application has made progress, as if it had requested a message. Called for each failed attempt
-   * and each `markProcessed`, because both show that the application is not stuck.
+   * Records that the application is not stuck, just as a request for the next message does. Called for each failed
+   * attempt and each call of `markProcessed`.
    */
   countAsPoll(): void;
   /**
-   * Called when a task has succeeded. Returns the next task to run in its place. If it returns undefined, the caller
-   * must call `taskEnded`.
+   * Called when a task has succeeded. Returns the partition's next task, which the caller runs at once. If it returns
+   * undefined, the caller must call `taskEnded`.
    */
   continueAfter(task: Task, work: PartitionWork): Task | undefined;
   taskEnded(task: Task, work: PartitionWork, outcome: Outcome): void;

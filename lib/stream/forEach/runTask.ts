@@ -12,7 +12,8 @@ import type { TaskPlace } from './SlowTasks';
 import { RETRY_BACKOFF, TaskContext, type Outcome, type Task } from './Task';
 
 /**
- * How often a task checks whether the lease is valid again, which means that the group session is known to be alive.
+ * A task must not call the application while the group session may have expired. This is how often such a waiting task
+ * checks whether the session is known to be alive again.
  */
 const LEASE_CHECK_MS = 100;
 
@@ -47,8 +48,9 @@ export async function runTask<Item, Raw>(
           if (item !== undefined && !(await untilValid(task, owner))) break;
         }
         if (decodeAwaited !== null || retries > 0) {
-          // Yield to the event loop if necessary, because several tasks may resume at once. There must be no await
-          // between the last check and the callback, or their processing times would add up to one long block.
+          // Several tasks may resume at the same moment, so yield to the event loop if it has been blocked for too
+          // long. Do not add an await between this check and the callback. All those tasks would then pass the check
+          // first, and run their callbacks back to back without yielding.
           for (let turn = owner.waitForTurn(); turn !== undefined; turn = owner.waitForTurn()) await turn;
           if ((decodeAwaited !== null && item === undefined) || !mayCall(task, work, owner, retries > 0)) {
             outcome = 'split';
@@ -82,7 +84,8 @@ export async function runTask<Item, Raw>(
         if (item !== undefined && task.markedCount > 0) {
           size -= task.dropMarked();
           item = plan.restOf(item, task.offset);
-          // The callback has made progress, so this is the first failure of a different message.
+          // Restart the count of retries. The callback has got further than before, so this error concerns a new
+          // message.
           retries = 0;
         }
         if (plan.failsFirstOnly) size = 1;
@@ -95,7 +98,8 @@ export async function runTask<Item, Raw>(
           if (onFailure === undefined && plan.retries === 0) throw error;
           warnOfLateError(task, work, owner);
         } else {
-          // Retry, or else pass the messages to `onFailure`. Without an item the decoder has failed, which is not retried.
+          // Retry, or else pass the messages to `onFailure`. If `item` is undefined, the error came from a decoder, and
+          // such errors are not retried.
           const attempt = ++retries;
           const delayMs = item === undefined ? null : delayAfter(attempt, error, plan);
           if (delayMs !== null) {
@@ -183,8 +187,8 @@ function warnOfLateError({ offset, lastError }: Task, { partition }: PartitionWo
 }
 
 /**
- * Waits until the lease is valid, that is, until the group session is known to be alive. Every call of the
- * application's callbacks requires that. Resolves with false if the task must not be attempted again.
+ * Waits until the group session is known to be alive, because the application's callbacks may be called only then.
+ * Resolves with false if the task has become stale or its retries have been cancelled.
  */
 async function untilValid(task: Task, owner: TaskOwner): Promise<boolean> {
   while (!owner.isValid) if (!(await task.waitForRetry(LEASE_CHECK_MS))) return false;

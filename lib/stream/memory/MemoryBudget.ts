@@ -18,14 +18,16 @@ const BATCHES = 1 / 8;
 const POOL = 1 - FETCHED - BATCHES;
 
 /**
- * The largest fraction of `queued.max.bytes` that fetches may borrow from the common pool. Most of the pool must remain
- * for decompressed record batches.
+ * A fetch that needs more than its partitions' own shares of the memory may borrow from a common pool. All fetches
+ * together may borrow at most this fraction of `queued.max.bytes`, because most of the pool must remain for
+ * decompressed record batches.
  */
 const LOANS = 1 / 4;
 /** The largest fraction of `queued.max.bytes` that reusable response buffers may take from the common pool. */
 const BUFFERS = 1 / 4;
 /**
- * A decompressed record batch gets only a part of the free memory, so that there is room for this many record batches.
+ * The free memory is divided so that this many decompressed record batches fit into it. One batch may use only its
+ * part.
  */
 const EXPECTED_SETS = 8;
 /** A `queued.max.bytes` below this value causes a warning, because the user probably meant MiB. */
@@ -85,9 +87,10 @@ export class MemoryBudget {
   }
 
   /**
-   * Returns an additional limit for what this fetcher's next fetch may borrow from the common pool. While other
-   * fetchers have a backlog, the limit is half of what is available. Otherwise a fetcher that had borrowed everything
-   * would always be the first to borrow it again.
+   * Returns how much this fetcher's next fetch may borrow from the common memory pool, so that fetchers share the pool
+   * fairly. If other fetchers have a backlog, it gets half of what is available. If none has, the result is Infinity,
+   * and only `loanBytes` limits it. Without this rule, a fetcher that had borrowed everything would always be the first
+   * to borrow it again.
    */
   loanBytesFor(fetcher: object): number {
     const others = this.#borrowers.size - Number(this.#borrowers.has(fetcher));

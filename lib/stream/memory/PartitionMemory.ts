@@ -52,10 +52,10 @@ export class PartitionMemory {
 
   /**
    * Returns how much the next fetch may request for the partition. Returns null if some of its fetched data must be
-   * read first; a partition without fetched data is always allowed to fetch.
+   * read first. A partition without fetched data is always allowed to fetch.
    *
-   * @param isBehind - true if the broker has more messages. Only then may the fetch borrow memory, which would
-   *   otherwise lie unused during a long poll.
+   * @param isBehind - true if the broker has more messages. Only then may the fetch borrow memory beyond the
+   *   partition's own share. A fetch that is just waiting for new messages would tie up that memory without using it.
    */
   allowFetch(
     { sizeBytes: wantedBytes, neededBytes }: Pick<FetchCursor, 'sizeBytes' | 'neededBytes'>,

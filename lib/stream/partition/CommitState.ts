@@ -16,12 +16,15 @@ export class CommitState {
   #isMissing = false;
   #failure: unknown = null;
   #isManual = false;
-  /** The offset to which a seek or reset has moved the position, until a commit covers it. Otherwise null. */
+  /**
+   * The target offset of the last seek or offset reset. Reset to null once this offset or a higher one has been
+   * committed, or a commit with retries has been requested for it.
+   */
   #jumpOffset: number | null = null;
   /**
-   * The range of already delivered offsets that the log lost when it was last truncated, or when its topic was
-   * recreated. Other messages may have these offsets now. `isStored` is true if the committed offset lies in the lost
-   * part.
+   * Offsets that were delivered to the application, but that the log has since lost through truncation or the
+   * recreation of its topic. Other messages may have these offsets now. `isStored` is true if the committed offset
+   * points into the lost part of the log.
    */
   #truncation: { readonly from: number; readonly to: number; isStored: boolean } | null = null;
 
@@ -40,8 +43,8 @@ export class CommitState {
   }
 
   /**
-   * Offsets up to this one need no commit. Null after a seek or reset, because the next commit may then be lower than
-   * the last.
+   * The threshold for commits: only a higher offset needs to be committed. It is normally the last committed offset. It
+   * is null after a seek or offset reset, because the next commit may then be lower than the last.
    */
   get committedOffset(): number | null {
     return this.#committedOffset;
@@ -58,9 +61,10 @@ export class CommitState {
   }
 
   /**
-   * True if a seek or reset has moved the position, and no commit has covered the move yet. A commit covers it if it
-   * succeeds, or if it is sent with retries. A seek to the committed offset counts as a move, too, because a commit in
-   * flight may be about to replace that offset.
+   * True if a seek or offset reset has moved the position, and the new position still needs a commit. Becomes false
+   * when such a commit succeeds, or as soon as one is requested with retries.
+   *
+   * Even a seek to the committed offset sets this flag, because a commit in flight may be about to replace that offset.
    */
   get hasNewJump(): boolean {
     return this.#jumpOffset !== null;
@@ -90,8 +94,8 @@ export class CommitState {
   }
 
   /**
-   * Returns true if finding this offset in the store would not imply a commit by another member: it is the offset that
-   * this member last read or wrote, or tried to write.
+   * Returns true if this is the committed offset that this member last read or wrote, or one that it has tried to write
+   * since. Any other offset in the store must have been committed by someone else.
    */
   mayHaveStored(offset: number | null): boolean {
     return offset === this.#storedOffset || (offset !== null && this.#unconfirmed.has(offset));
@@ -103,10 +107,11 @@ export class CommitState {
   }
 
   /**
-   * Returns the offset that must replace the committed offset, because the log was truncated before it or has no
-   * message there. Returns null if the committed offset is fine.
+   * Returns a replacement for the committed offset, or null if none is needed. There are two cases. An offset in a part
+   * of the log that was truncated moves back to the point of truncation. An offset in a range without messages moves
+   * forward to the end of that range.
    *
-   * @param mayChoose - false if only the application may decide where a recreated topic starts. An offset in a
+   * @param mayChoose - false if only the application may choose a new offset (`auto.offset.reset=none`). An offset in a
    *   truncated part is then replaced with -1, which means "nothing is committed".
    */
   correctedOffset(mayChoose: boolean): number | null {
@@ -126,8 +131,8 @@ export class CommitState {
   /**
    * Records a successful commit.
    *
-   * @param jumps - the value of `reader.jumps` when the commit was requested. If a seek has happened since, the
-   *   committed offset does not keep lower offsets from being committed.
+   * @param jumps - how often the position had been set (`reader.jumps`) when the commit was requested. If a seek has
+   *   happened since, the next commit is allowed to be lower than this one.
    */
   stored(nextOffset: number, jumps: number): void {
     this.found(nextOffset === NO_OFFSET ? null : nextOffset);
@@ -192,16 +197,16 @@ export class CommitState {
 
   topicGone(): void {
     if (this.#reader.deliveredOffset !== null) this.truncated(0);
-    // Remember the old offset. If a rebalance still finds it in the store, it must not be mistaken for a commit by
-    // another member.
+    // Remember the committed offset of the deleted topic. A later rebalance may still find it in the store, and must
+    // not mistake it for a commit by another member.
     if (this.#storedOffset !== null) this.#unconfirmed.add(this.#storedOffset);
     this.#storedOffset = this.#committedOffset = null;
     this.#isMissing = false;
   }
 
   /**
-   * Clears the pending seek if a commit of `nextOffset` covers it. A lower offset does not: it may come from processing
-   * that began before the seek.
+   * Records that the last seek needs no further commit, if `nextOffset` is at or after the seek's target. A commit of a
+   * lower offset does not count, because it may come from processing that began before the seek.
    */
   #coverJump(nextOffset: number): void {
     if (nextOffset >= (this.#jumpOffset ?? 0)) this.#jumpOffset = null;

@@ -43,8 +43,8 @@ export class FetchCursor {
   }
 
   /**
-   * The topic identity and leader epochs of the log that is being fetched. They differ from `reader.history` after an
-   * offset reset, until the loop has reached that reset.
+   * The topic identity and leader epochs of the log that is being fetched. After an offset reset, `reader.history`
+   * still describes the old log until the application has read the messages that were fetched before the reset.
    */
   get history(): LogHistory {
     return this.#history;
@@ -91,7 +91,7 @@ export class FetchCursor {
 
   /**
    * The end offset from which the lag is computed: the last stable offset with `read_committed`, otherwise the high
-   * watermark. It is also updated while the partition is not being fetched.
+   * watermark. Fetch responses update it, but it can also be updated while the partition is not being fetched.
    */
   get readableEnd(): number {
     return this.#readableEnd;
@@ -103,8 +103,8 @@ export class FetchCursor {
   }
 
   /**
-   * Called when the partition has a new leader. An out-of-range offset gets another chance, because the new leader may
-   * have it.
+   * Called when the partition has a new leader. If the previous leader reported the fetch offset as out of range, the
+   * offset is tried once more, because the new leader's log may contain it.
    */
   bind(topic: TopicIdentity): void {
     this.#history.bind(topic);
@@ -122,8 +122,8 @@ export class FetchCursor {
   }
 
   /**
-   * Records that the leader has reported the fetch offset as out of range. The first report only causes another
-   * validation of the offset. The second causes an offset reset.
+   * Records that the leader has reported the fetch offset as out of range. After the first report, the offset is
+   * checked for log truncation and tried again. After the second, `auto.offset.reset` applies.
    */
   refused(): void {
     this.#status = this.#status === 'doubted' ? 'outOfRange' : 'doubted';
@@ -168,10 +168,11 @@ export class FetchCursor {
   }
 
   /**
-   * Makes the responses to fetches in flight stale.
+   * Makes the fetcher ignore the responses to all fetches in flight for this partition.
    *
-   * @param end - the new end offset, if the log has become shorter. The high watermark is lowered to it, because a loop
-   *   with `until` would otherwise take an out-of-range position for a valid one, and end early.
+   * @param end - the log's new end offset, if the log has become shorter. The known high watermark is lowered to it.
+   *   With the old high watermark, a loop with the `until` option would mistake an out-of-range position for a valid
+   *   one, and end too early.
    */
   stop(end = Infinity): void {
     this.#revision += 1;

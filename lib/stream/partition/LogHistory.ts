@@ -71,8 +71,8 @@ export class LogHistory {
   }
 
   /**
-   * Returns a copy of this history that ends at the given position. The position's own leader epoch is used if it lies
-   * before all fetched messages.
+   * Returns a copy of this history without the offsets from `position` on. If no fetched messages come before
+   * `position`, the copy starts there, and takes its leader epoch from `position`.
    */
   upTo(position: StoredPosition): LogHistory {
     const ranges = this.#rangesBelow(position.nextOffset);
@@ -82,7 +82,9 @@ export class LogHistory {
     return part;
   }
 
-  /** Forgets all recorded leader epochs. Called if the brokers do not know them. */
+  /**
+   * Forgets all recorded leader epochs. Called if the partition's leader does not know the epoch of the fetch offset.
+   */
   forgetEpochs(): void {
     this.#start = null;
     this.#ranges = [];

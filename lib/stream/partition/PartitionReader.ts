@@ -6,7 +6,10 @@ import type { ChunkMemory } from '../memory/PartitionMemory';
 import { LogHistory } from './LogHistory';
 import type { PartitionTopicInfo } from './PartitionTopicInfo';
 
-/** The data that one fetch has returned for one partition. Its messages are decoded only when a loop takes them. */
+/**
+ * The data that one fetch has returned for one partition. Its messages are decoded only when the application reads
+ * them.
+ */
 interface Chunk {
   readonly kind: 'messages';
   readonly cursor: MessageCursor;
@@ -16,9 +19,9 @@ interface Chunk {
 }
 
 /**
- * An offset reset or an error that is queued among the fetched data, so that a loop sees it only after the messages
- * that were fetched before it. `failure` stops the partition. `unauthorized` does not: fetching continues once the
- * permission is granted.
+ * An offset reset or an error. It is queued among the fetched data, so that a loop sees it only after the messages that
+ * were fetched before it. After a `failure`, the partition is no longer fetched. After `unauthorized`, fetching
+ * continues once the permission is granted.
  */
 type Notice =
   | { readonly kind: 'reset'; readonly nextOffset: number; readonly history: LogHistory }
@@ -121,8 +124,8 @@ export class PartitionReader {
   }
 
   /**
-   * Records that a `forEachBatch` callback has received the messages before `nextOffset`. Null clears the record, when
-   * those batches are discarded.
+   * Records that a `forEachBatch` callback has received the messages before `nextOffset`. Pass null to clear that
+   * record when the unfinished batches are discarded.
    */
   markWorkEnd(nextOffset: number | null): void {
     this.#workEndOffset = nextOffset === null ? null : Math.max(nextOffset, this.#workEndOffset ?? 0);
@@ -178,8 +181,8 @@ export class PartitionReader {
   }
 
   /**
-   * True if the next message was not yet due (`notBefore`) when a loop last checked it. The queue reads this flag to
-   * stop fetching the partition; the due time itself is in the loop's `DueTimes`.
+   * True if the option `notBefore` was delaying the partition's next message at the last check. The partition is not
+   * fetched while this is true. The time at which the message is due is kept in `DueTimes`.
    */
   get isDelayed(): boolean {
     return this.#isDelayed;
@@ -205,8 +208,8 @@ export class PartitionReader {
   }
 
   /**
-   * Starts to read the next fetched chunk. Returns false if the current chunk is unfinished, or if the next item is not
-   * a chunk that the loop may read.
+   * Starts to read the next chunk (fetch result). Returns false if that is not possible now, for example because the
+   * current chunk is unfinished, or because an offset reset or an error is queued next.
    */
   open(): boolean {
     if (!this.canOpen) return false;
@@ -216,8 +219,9 @@ export class PartitionReader {
   }
 
   /**
-   * Returns the next message, decoded. Returns undefined at the end of the current chunk, at the loop's end offset, or
-   * if an error occurs. Such an error is queued for `takeNotice`.
+   * Returns the next message, decoded. Returns undefined at the end of the current chunk (fetch result), or at the end
+   * offset of the `until` option. If reading or decoding fails, it queues the error for `takeNotice` and returns
+   * undefined.
    */
   read<K, V>(decoder: MessageDecoder<K, V>): Message<K, V> | undefined {
     const jumps = this.#jumps;
@@ -242,10 +246,10 @@ export class PartitionReader {
   }
 
   /**
-   * Reads messages until `read` has no more or a limit is reached. Returns undefined if there is no message.
+   * Reads messages from the current chunk (fetch result), up to the given limits. Returns undefined if there are none.
    *
-   * @param isDue - stops the reading at the first message for which it returns false. That message is put back, so
-   *   `decoder` must be one that leaves messages undecoded.
+   * @param isDue - if it returns false for a message, reading stops and that message is put back. Only undecoded
+   *   messages can be put back, so with `isDue`, `decoder` must be one that leaves keys and values as bytes.
    */
   take<K, V>(
     decoder: MessageDecoder<K, V>,
@@ -267,13 +271,14 @@ export class PartitionReader {
       if (message === undefined || (isDue !== undefined && !this.#admits(message as Message, isDue))) break;
       messages.push(message);
     }
-    // Discard the messages if `isDue` has called seek.
+    // Discard the messages if the application's `notBefore` callback, which `isDue` runs, has called seek.
     return isDue === undefined || jumps === this.#jumps ? messages : undefined;
   }
 
   /**
-   * Moves messages from the fetched chunks into the buffer until a limit is reached. That frees the chunks, so the
-   * partition is fetched further while a batch fills up. Returns true if another fetch could add more messages.
+   * Collects messages for a batch: moves them from the fetched data into the buffer until a limit is reached. That
+   * frees space in the queue, so fetching continues while the batch fills up. Returns true if another fetch could add
+   * more messages.
    */
   fill(decoder: MessageDecoder<unknown, unknown>, maxMessages: number, maxBytes: number): boolean {
     while (this.#buffer.length - this.#bufferAt < maxMessages && this.#bufferBytes < maxBytes) {
@@ -300,10 +305,11 @@ export class PartitionReader {
   }
 
   /**
-   * Removes and returns the next queued reset or error, if no messages come before it.
+   * Removes and returns the next queued offset reset or error, if no messages come before it.
    *
-   * @param isHeld - true if delivery is paused. Only a missing permission is returned then, because the loop may be
-   *   waiting for an end offset that cannot be looked up without the permission.
+   * @param isHeld - true if delivery is paused. In that case only an authorization error is returned, wherever it is in
+   *   the queue. Delivery may be paused until an end offset has been looked up, and without the permission that would
+   *   never happen.
    */
   takeNotice(isHeld: boolean): Notice | undefined {
     const waiting = this.#waiting;
@@ -328,8 +334,8 @@ export class PartitionReader {
   #advance(decoder: MessageDecoder<unknown, unknown>): MessageCursor | null {
     const chunk = this.#chunk;
     if (chunk === null) return null;
-    // Stop at the loop's end offset, unless the chunk is finished and only needs closing. The log may have become
-    // shorter, and the resulting error is queued behind the chunk.
+    // Stop at the end offset of the `until` option. But if this chunk (fetch result) has no messages left, go on and
+    // close it. An error may be queued behind it, for example because the log has become shorter.
     if (this.#partition.isBeyondEnd(this.#readOffset) && this.#readOffset < chunk.nextOffset) return null;
     const { cursor } = chunk;
     try {

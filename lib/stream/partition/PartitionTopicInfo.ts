@@ -59,11 +59,11 @@ const ENTERED_FROM: Readonly<Record<PartitionState, readonly PartitionState[]>> 
 const IGNORED_IN: Readonly<Partial<Record<PartitionState, readonly PartitionState[]>>> = {
   // `claim` is also called for a newly created partition, whose initial state is already `claimed`.
   claimed: ['claimed'],
-  // A shutdown or rebalance stops every partition that the member remembers. That includes partitions that an earlier
-  // attempt has stopped, and partitions that the member has lost or given up.
+  // A shutdown or rebalance requests `draining` for every partition that the member remembers. Some of them are already
+  // stopped, lost or given up.
   draining: ['draining', 'stopped', 'releasing', 'lost', 'released'],
-  // After the wait for messages in progress, every partition that was asked to drain is asked to enter `stopped`. That
-  // includes partitions that were stopped or given up earlier, or during the wait.
+  // Once the application has finished its current messages, a rebalance or shutdown requests `stopped` for all
+  // partitions that it was stopping. Some of them may have been stopped or given up already.
   stopped: ['stopped', 'releasing', 'released'],
 };
 
@@ -98,8 +98,8 @@ export class PartitionTopicInfo implements TopicPartition {
   #hasThrown = false;
   #endOffset = NO_END;
   /**
-   * The target of a pending rewind: an offset reset to an earlier offset, which the loop has not reached yet. Null if
-   * there is none.
+   * Set if an offset reset has moved fetching back to this earlier offset, but the application is still reading the
+   * messages that were fetched before the reset. Otherwise null.
    */
   #rewindTo: number | null = null;
   /**
@@ -164,7 +164,9 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#state = next;
     if (this.isDraining) this.reader.discard();
     else if (!this.isRunning) {
-      // Do this only now, because the position can still change while the application finishes its current messages.
+      // The partition is not being read, so apply a pending offset reset, and make later fetches start at the position.
+      // In the state `draining` this would be too early, because the application's current messages can still move the
+      // position.
       this.#applyRewind();
       this.#fetchAgain();
     }
@@ -199,8 +201,8 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * True while delivery is suspended because the committed offset is being written again to keep it from expiring.
-   * Fetching continues.
+   * True while delivery is suspended for an offset renewal. A renewal writes the committed offset again, so that Kafka
+   * does not expire it. Fetching continues meanwhile.
    */
   get isHeld(): boolean {
     return this.#isHeld;
@@ -243,8 +245,8 @@ export class PartitionTopicInfo implements TopicPartition {
     const position = this.reader.deliveredOffset;
     if (this.#state !== 'reading' || this.#endOffset === END_UNKNOWN) return false;
     if (position === null || !this.isBeyondEnd(position)) return false;
-    // A position beyond the end offset may be out of range and about to be reset. It counts only once a fetch has shown
-    // that it is valid.
+    // The position is at or after the end offset. If it is after it, it may be out of range and about to be reset. So
+    // count it as the end only once a fetch has shown that the position exists in the log.
     return (
       position === this.#endOffset || position <= this.highWatermark || position < (this.fetch.offset ?? 0)
     );
@@ -265,8 +267,8 @@ export class PartitionTopicInfo implements TopicPartition {
 
   setHeld(isHeld: boolean): void {
     this.#isHeld = isHeld;
-    // Notify the queue only if there is something to deliver. Most held partitions are idle, and thousands of them
-    // should not wake the fetchers at every offset renewal.
+    // Notify the queue only if there is something to deliver. This method is called for each periodic renewal of a
+    // committed offset, mostly on idle partitions. Thousands of such calls should not wake the fetchers.
     if (!this.reader.isEmpty) this.queue.changed(this);
   }
 
@@ -291,7 +293,10 @@ export class PartitionTopicInfo implements TopicPartition {
     return this.fetch.highWatermark;
   }
 
-  /** The leader epoch of the message before the fetch offset, or `NO_EPOCH`. A leader with a lower epoch is stale. */
+  /**
+   * The leader epoch of the message before the fetch offset, or `NO_EPOCH`. A broker that claims to lead the partition
+   * with a lower epoch is out of date.
+   */
   get knownEpoch(): number {
     const { offset, history } = this.fetch;
     return offset === null || history.topic?.isGone === true ? NO_EPOCH : history.epochBefore(offset);
@@ -323,8 +328,9 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Sets which incarnation of the topic is being read. If the topic was recreated, the old offsets are forgotten.
-   * Called when the partition is assigned, and whenever it gets a new leader.
+   * Sets the identity of the topic that is being read, which distinguishes it from a deleted topic of the same name. If
+   * the topic was recreated, the old offsets are forgotten. Called when the partition is assigned, and whenever it gets
+   * a new leader.
    */
   bind(topic: TopicIdentity): void {
     this.forgetIfGone();
@@ -357,8 +363,9 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Returns true if a commit of `nextOffset` must also move the position, in place of an offset that
-   * `auto.offset.reset` has chosen or is about to choose.
+   * Returns true if the application's commit of `nextOffset` must also act as a seek, so that it takes precedence over
+   * `auto.offset.reset`. That is the case if the partition has no position yet. It is also the case if
+   * `auto.offset.reset` has chosen a higher offset, and nothing has been delivered since.
    */
   overridesAutoReset(nextOffset: number): boolean {
     const position = this.reader.deliveredOffset;
@@ -380,8 +387,8 @@ export class PartitionTopicInfo implements TopicPartition {
       reader.add({ kind: 'reset', nextOffset: to, history });
       return;
     }
-    // All fetched messages are processed, so move the position now. The new position then survives a rebalance that
-    // comes before the next message.
+    // All fetched messages are processed, so apply the reset now instead of queueing it. A queued reset could be lost
+    // if a rebalance came before the next message.
     this.#jump(to, history);
     if (from === null) this.#lookedUpOffset = to;
     reader.discard();
@@ -432,8 +439,9 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Applies a pending reset to an earlier offset that no loop has reached yet. This must happen before the last commit,
-   * because the next owner may not be able to detect the truncation.
+   * If the log was truncated below the delivered offset, moves the position back now. Normally that happens only when a
+   * loop reaches the queued offset reset. It must be done before the partition's last commit, because the next owner
+   * may not be able to detect the truncation.
    */
   #applyRewind(): void {
     const { deliveredOffset, processedOffset } = this.reader;

@@ -1,12 +1,14 @@
 /** What a member knows about the age of a partition that has no committed offset. */
 export interface StartEvidence {
   /**
-   * True if the partition was created after the group began to read its topic, or if the group's commits suggest so.
+   * True if the partition was created after the group began to read its topic. This may be known for certain, or be
+   * inferred from the offsets that the group has committed.
    */
   readonly isAdded: boolean;
   /**
-   * Present if `isAdded` is true only because a look-up has failed. Repeats the look-up, and resolves with true if the
-   * partition is old after all. Called once the partition has a leader.
+   * Present if the partition's age could not be looked up, so that `isAdded` is only an assumption. Repeats the
+   * look-up, and resolves with true if the partition existed before the group began to read its topic. Called once the
+   * partition has a leader.
    */
   readonly provesOld?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
   /**
@@ -15,8 +17,9 @@ export interface StartEvidence {
    */
   readonly readSinceMs?: number;
   /**
-   * The partition's end offset when this member got it. Present if the committed offset could not be read at that time.
-   * Reading starts no later than here, so that the delay does not cause more messages to be skipped.
+   * The partition's end offset at the time it was assigned to this member. Present only if the committed offset could
+   * not be read then. If it turns out that none is committed, reading starts no later than here. Messages that arrived
+   * during the wait are therefore not skipped.
    */
   readonly endAtClaim?: number | undefined;
   /** True if the group is known to have committed an offset for any partition. */
@@ -44,9 +47,9 @@ export type Start =
   | { readonly at: 'auto.offset.reset'; readonly reason: 'out of range' | 'old partition' | 'new group' };
 
 /**
- * Decides where a partition without a valid offset starts, for all kinds of groups. `auto.offset.reset` may skip
- * messages, so it applies only if the offset is out of range, or if the partition existed before the group began to
- * read its topic. Newer partitions start at their first message.
+ * Decides where reading starts in a partition that has no valid offset. `auto.offset.reset` may skip messages, so it
+ * applies in only two cases: the offset is out of range, or the partition existed before the group began to read its
+ * topic. Newer partitions start at their first message.
  */
 export function startOf(evidence: StartEvidence & LogEvidence): Start {
   const { isOutOfRange, isRecreated, isAdded, hasOlderMessages, hasCommitted } = evidence;

@@ -25,17 +25,17 @@ interface Batch {
   readonly task: Task;
   readonly work: PartitionWork;
   /**
-   * The value of `reader.jumps` when the batch was sent to the thread. If it has changed since, a seek has made the
-   * batch stale.
+   * How often the partition's position had been set (`reader.jumps`) when the batch was sent to the thread. If that
+   * counter has changed since, a seek has made the batch stale.
    */
   readonly jumps: number;
   readonly isRetry: boolean;
 }
 
 /**
- * Implements one call of `forEachInThread`. It is a loop over batches whose callback sends each batch to the worker
- * thread, and marks the messages that the thread finishes as processed. The base class retries a failed message, and
- * redelivers the rest of a batch that has stopped early.
+ * Implements one call of `forEachInThread`. It works like `forEachBatch` with a built-in callback. That callback sends
+ * each batch to the worker thread, and marks each message as processed once the thread has finished it. The base class
+ * retries a failed message, and redelivers the rest of a batch that has stopped early.
  */
 export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], Message> {
   readonly #threadSettings: WorkThreadSettings;
@@ -81,8 +81,8 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
   }
 
   /**
-   * Also updates whether the worker thread may start further messages. Every pause, seek, rebalance and abort calls
-   * this method, so each of them takes effect in the thread synchronously.
+   * Wakes the loop, and tells the worker thread whether it may start further messages. Every pause, seek, rebalance and
+   * abort calls this method, so each of them takes effect in the thread synchronously.
    */
   override wake(): void {
     super.wake();
@@ -91,7 +91,8 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
 
   override interrupt(which: Selection, why: string): void {
     const batch = this.#batch?.task.isAborted === false ? this.#batch : null;
-    // Mark the finished messages as processed first, because marks are ignored after the interruption.
+    // Mark the messages that the thread has finished as processed now. After `super.interrupt`, that would have no
+    // effect.
     if (batch !== null && which(batch.work.partition)) this.#markFinished();
     super.interrupt(which, why);
     if (batch?.task.isAborted === true) batch.thread.abort(batch.task.signal.reason);
@@ -140,7 +141,8 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
     const { thread, task, work, jumps, isRetry } = this.#batch;
     const { state, reader, isPaused } = work.partition;
     const isCurrent = !task.isVoid && state === 'reading' && reader.jumps === jumps;
-    // A retry continues even while the stream is paused, as it does in `forEach`.
+    // Pausing the stream keeps new messages from starting, but does not stop the retry of a failed one. `forEach`
+    // behaves the same way.
     const isWanted = isRetry ? task.mayRetry : !(this.holdsBack || isPaused);
     thread.progress.permit(isCurrent && isWanted && this.isValid ? this.source.lease.endsAtMs : 0);
   }

@@ -35,7 +35,7 @@ export interface BatchResult {
 }
 
 /**
- * The state of a worker thread. It only moves down this list.
+ * The state of a worker thread. It can change only to a state further down this list.
  *
  * - `loading`: the thread is loading the module. A batch that is sent now waits in its message port.
  * - `ready`: the thread can run batches.
@@ -74,7 +74,10 @@ export class WorkThread {
     return this.#state === 'exited';
   }
 
-  /** Sends a batch to the thread. Resolves when the thread has stopped working on the batch, even if it has exited. */
+  /**
+   * Sends a batch to the thread. Resolves when the thread reports that it is done with the batch, or when the thread
+   * exits.
+   */
   run(messages: PackedMessages, attempt: number): Promise<BatchResult> {
     this.progress.resetCounts();
     this.#worker.postMessage({ command: 'run', messages, attempt } satisfies Command, [
@@ -126,8 +129,8 @@ export class WorkThread {
   #onReport(report: Report | null | undefined): void {
     if (report?.report === 'output') process[report.to].write(report.chunk, report.encoding);
     if (report?.report === 'loaded') this.#loaded(report.error && { error: unpackError(report.error) });
-    // Ignore `done` from a thread that is being terminated, so that it is not sent another batch. Its exit ends the
-    // current batch.
+    // Ignore a `done` report from a thread that is being terminated, because finishing the batch here would let the
+    // loop send it another one. The batch is finished when the thread exits instead.
     if (report?.report === 'done' && this.#state === 'ready')
       this.#finish({
         failure: report.error && { error: unpackError(report.error) },

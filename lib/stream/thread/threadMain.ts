@@ -111,7 +111,8 @@ function pollingController(): AbortController {
   const created = new AbortController();
   const { signal } = created;
   const isAborted = (): boolean => {
-    // Poll only during a batch. Between batches the next command may be `run`, which must go to the port's listener.
+    // Check the port for an `abort` command only while a batch is running. Between batches, this could take a `run`
+    // command from the port, and the port's listener would never see it.
     const received = isRunning ? receiveMessageOnPort(port) : undefined;
     if (received !== undefined) obey(received.message as Command);
     return Reflect.get(AbortSignal.prototype, 'aborted', signal);

@@ -26,7 +26,7 @@ export type Report =
   | { readonly report: 'done'; readonly error: PackedError | null; readonly durationMs: number };
 
 /**
- * The worker thread starts no further message of a batch after this time, so that the stream's other partitions are
- * served, too.
+ * Once a batch has run for this long, the worker thread starts none of its remaining messages. This keeps one partition
+ * from delaying the stream's other partitions.
  */
 export const MAX_BATCH_MS = 100;

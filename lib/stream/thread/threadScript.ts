@@ -15,9 +15,9 @@ export function threadScript(): string {
 }
 
 /**
- * Returns the path of the worker thread's entry file. The package's build keeps the present module out of its bundle,
- * so that `__dirname` is correct. Throws if the file cannot be found, as in an application's ESM bundle, which has no
- * `__dirname`.
+ * Returns the path of the worker thread's entry file, which lies next to this file. The package's build does not bundle
+ * this file, so that `__dirname` is correct. Throws if the entry file cannot be found. That happens, for example, if
+ * the application bundles this package as ESM, where `__dirname` does not exist.
  */
 function mainFile(): string {
   const file = typeof __dirname === 'string' && path.join(__dirname, `threadMain${path.extname(__filename)}`);
