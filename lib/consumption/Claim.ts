@@ -28,12 +28,15 @@ export interface Claim {
 }
 
 /**
- * A token that this member gets each time it acquires a partition. Comparing two tokens shows whether another member
- * has owned the partition in between: if either field is equal, no other member has. The committed offset cannot show
- * this, because the other owner may not have committed.
+ * A token that this member gets each time it acquires a partition. Comparing the new token with the previous one shows
+ * whether another member has owned the partition in between. If the two tokens agree in at least one field, no other
+ * member has. Comparing committed offsets would not be enough, because another owner may not have committed anything.
  */
 export interface OwnershipToken {
-  /** Two tokens have the same symbol if a watch has shown that the partition had no other owner between them. */
+  /**
+   * The previous token's symbol is reused if this member has observed that nobody else owned the partition in between.
+   * Otherwise this is a new symbol.
+   */
   readonly watched: symbol;
   /**
    * Two tokens have the same value if no other member has acquired any partition of the topic between them. Null if

@@ -36,7 +36,10 @@ export class ClaimedPartitions {
     this.#fetchSizeBytes = fetchSizeBytes;
   }
 
-  /** The most recent assignment, with its offset store and lease. Null once all partitions have been given up. */
+  /**
+   * The most recent assignment of partitions, with everything that is needed to read and commit them. Null once all
+   * partitions have been given up.
+   */
   get claim(): Claim | null {
     return this.#claim;
   }
@@ -77,8 +80,8 @@ export class ClaimedPartitions {
   }
 
   /**
-   * Moves all lost partitions to the state `released`, so that no rebalance waits for their messages in progress any
-   * more.
+   * Moves all lost partitions to the state `released`. After that, a rebalance no longer waits for the application to
+   * finish processing their messages.
    */
   releaseLost(): void {
     for (const partition of this.all) if (partition.state === 'lost') partition.enter('released');
@@ -126,7 +129,8 @@ export class ClaimedPartitions {
     const isRemembered =
       found === null && last !== undefined && isSameTopic(last, topic, evidence.get(key)?.isAdded === true);
     const stored = isRemembered ? storedBy(last.partition) : found;
-    // If this member wrote the committed offset itself, it knows which incarnation of the topic the offset belongs to.
+    // Check whether this member already knew the committed offset. If so, it also knows which topic the offset belongs
+    // to, in case the topic has since been deleted and recreated under the same name.
     const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
     const before = isUnbroken(last?.token, token) ? last?.partition : undefined;
     const partition = this.#partitionFor(
@@ -137,8 +141,9 @@ export class ClaimedPartitions {
     );
     if (partition.reader.history.topic === null) partition.bind(topic.identity);
     if (entry?.outdatedBy === 'replaced cluster') partition.commits.replaces(entry.partition.commits);
-    // Kafka deletes committed offsets together with their topic. So write a missing offset back only if a recreation of
-    // the topic would have been noticed.
+    // The store has lost the committed offset, so have it written again. But Kafka also deletes offsets when their
+    // topic is deleted. So for offsets in Kafka, do this only if this member would have noticed a recreation of the
+    // topic.
     if (isRemembered && (showsRecreation(topic) || !store.forgets)) partition.commits.foundMissing();
     partition.forgetIfGone();
     partition.setPaused(this.#pauses.has(at));
@@ -147,10 +152,12 @@ export class ClaimedPartitions {
   }
 
   /**
-   * Returns the state object for a newly assigned partition. It normally starts at the committed offset. But if no
-   * other member has owned the partition in between, and nobody (such as a tool) has committed another offset, it
-   * continues where this member left off. If the partition has moved to another stream or had failed, it continues
-   * after the last processed message, because the old stream may still have a message in progress.
+   * Returns the state object for a newly assigned partition. Reading normally starts at the committed offset.
+   *
+   * Reading instead continues where this member left off if two conditions hold: no other member has owned the
+   * partition in between, and nobody (such as a tool) has committed another offset. If such a partition has moved to
+   * another stream or had failed, it continues after the last processed message rather than the last delivered one. The
+   * old stream may not have finished that delivered message.
    *
    * @param stored - the committed offset, null if there is none, or the error if it could not be read
    * @param before - the state object from this member's previous ownership; undefined if other members may have owned
@@ -190,8 +197,8 @@ function showsRecreation({ identity, createdBy }: KnownTopic): boolean {
 function isSameTopic({ partition, wasRecreated }: Entry, topic: KnownTopic, isAdded: boolean): boolean {
   const { identity } = topic;
   if (!isAdded && !identity.isRecreated) return true;
-  // The topic may have been created or recreated even before this member last acquired the partition. The remembered
-  // offsets are valid if the topic has not changed since then.
+  // The topic was recreated, or the partition was added, at some point. If that was before this member last acquired
+  // the partition, the remembered offsets are valid. So check that the topic has not changed since then.
   return (
     showsRecreation(topic) &&
     partition.reader.history.topic === identity &&

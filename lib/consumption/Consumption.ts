@@ -119,8 +119,9 @@ export class Consumption {
     }
     void this.automaticCommits.restoreMissing(claim.partitions, this.#claimEnds.signal);
     this.automaticCommits.positionsChanged();
-    // Resume the application's waiting calls, unless a cooperative member got no partitions. It may get them in a
-    // follow-up rebalance, and an empty assignment does not call its rebalance listener.
+    // Resume the application's commits and seeks that are waiting for an assignment. If a cooperative member got no
+    // partitions, let them keep waiting, because the partitions may come in a follow-up rebalance. That cannot block
+    // the rebalance listener, which is not called for an empty assignment.
     if (claim.partitions.length > 0 || !this.isCooperative) for (const resolve of this.#onClaimed) resolve();
   }
 
@@ -199,8 +200,8 @@ export class Consumption {
     else await this.streams.drain((partition) => stopping.has(partition) && partition.isDraining, 0);
     for (const partition of stopping) {
       partition.enter(partition.state === 'lost' ? 'released' : 'stopped');
-      // Make the last commit check that the topic was not just recreated, because no later commit would correct a stale
-      // offset.
+      // Force the partition's final commit to check again whether the topic has been recreated. If it stored an offset
+      // of the old topic, no later commit would correct that.
       partition.reader.history.topic?.expireConfirmation();
     }
   }
@@ -213,7 +214,8 @@ export class Consumption {
   async release(partitions: Iterable<TopicPartition>): Promise<void> {
     if (this.claimed.claim === null) return;
     const releasing = this.claimed.ownedAmong(partitions);
-    // Request the last commit and change the state without an await in between, so that no seek can be missed.
+    // Do not await between requesting the final commit and entering `releasing`, which forbids seeks. A seek in between
+    // would be accepted, but never committed.
     const storing = this.automaticCommits.storeAtRelease(releasing);
     for (const partition of releasing) partition.enter('releasing');
     this.#endEmptyClaim();
@@ -245,11 +247,12 @@ export class Consumption {
   }
 
   /**
-   * Makes a call of the application, such as a commit or seek, wait while this member owns no partitions. Resolves when
+   * Makes an application call, such as a commit or seek, wait while this member owns no partitions. Resolves when
    * partitions are assigned, or when `attempt` (the current rebalance attempt) has ended.
    *
-   * The call may come from a loop body or from the rebalance listener. To avoid a deadlock, the rebalance waits for
-   * neither of them in the meantime.
+   * The application may make that call while it processes a message, or from its rebalance listener. A rebalance
+   * normally waits for both, which would be a deadlock here. So the rebalance stops waiting for them while this method
+   * is pending.
    */
   async untilClaimed(attempt: Promise<void>): Promise<void> {
     this.claimed.releaseLost();
@@ -265,7 +268,10 @@ export class Consumption {
     }
   }
 
-  /** A signal that is in the aborted state while a call of the application is waiting in `untilClaimed`. */
+  /**
+   * Shows whether the application is waiting for an assignment. The signal is aborted while one of its commits or seeks
+   * is waiting in `untilClaimed`, and is replaced with a new signal afterwards.
+   */
   get awaited(): AbortSignal {
     return this.#awaited.signal;
   }
@@ -303,8 +309,8 @@ export class Consumption {
     for (const partition of stopping) {
       partition.enter(state);
       staying.delete(partition);
-      // Partitions that are stopped only by the shutdown still count as kept, so that a rebalance that ends during the
-      // shutdown does not report them as moved.
+      // Remove the partition from `#kept`, the partitions that a rebalance reports as unchanged. Do not do so if only
+      // the shutdown is stopping it. A rebalance that ends during the shutdown would otherwise report it as moved.
       if (this.#shutdownMs === null || state === 'lost') this.#kept.delete(partition);
     }
     for (const stream of this.streams) stream.stop();

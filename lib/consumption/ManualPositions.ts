@@ -43,8 +43,8 @@ export class ManualPositions {
   readonly #options: ManualPositionsOptions;
   readonly #consumption: Consumption;
   /**
-   * The number of seeks so far. `#lastSeeks` has the number of the last seek that took effect for each partition key,
-   * so that a slow seek cannot overwrite a later one.
+   * The number of seeks so far, which gives each seek a sequence number. `#lastSeeks` maps each partition key to the
+   * sequence number of the last seek that took effect. This keeps a slow seek from overwriting a later one.
    */
   #seekCount = 0;
   readonly #lastSeeks = new Map<string, number>();
@@ -72,8 +72,8 @@ export class ManualPositions {
     const gone = [...claimed.all, ...inProgress].filter(
       (partition) => !partition.isOwned && isMeant(partition),
     );
-    // Await only if there is no assignment, because messages that are delivered after this call must not be included in
-    // the commit.
+    // If there is an assignment, continue without any await. Messages could be delivered during an await, and would
+    // wrongly be included in this commit.
     if (claimed.claim === null) await this.#untilClaimed();
     // Fail if this member has no assignment, except inside the rebalance listener, where having nothing to commit is
     // normal.
@@ -134,8 +134,8 @@ export class ManualPositions {
       if (nextOffset === null) continue;
       this.#lastSeeks.set(keyOf(at), number);
       const { reader, failure } = partition;
-      // A seek that replaces a missing or out-of-range offset is committed at once, like an offset reset. If the
-      // application had to choose again after a crash, it could skip messages.
+      // If the seek replaces a missing or out-of-range offset, have the new position committed at once. Otherwise the
+      // application would have to choose a position again after a crash, and might then skip messages.
       if (reader.processedOffset === null || failure?.code === 'OFFSET_OUT_OF_RANGE')
         automaticCommits.positionsChanged();
       partition.seek(nextOffset);

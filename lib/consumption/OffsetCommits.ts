@@ -24,8 +24,9 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 export interface WantedCommit extends NewPosition {
   readonly source: PartitionTopicInfo;
   /**
-   * The value of the partition's `claims` counter when the commit was requested; `jumps` is that of its reader's
-   * `jumps`. If they have changed since, the partition was reassigned or its position was moved.
+   * How often this member had acquired the partition when the commit was requested. `jumps` is how often the
+   * partition's position had been set by then. If the partition's own counters differ later, it has been reassigned, or
+   * a seek or offset reset has happened.
    */
   readonly claims: number;
   readonly jumps: number;
@@ -61,8 +62,9 @@ export function wantedOf(
 }
 
 /**
- * Creates commit requests for the offsets that have disappeared from the store. `jumps: -1` allows a later commit to
- * store a lower offset, as it may after a seek backwards.
+ * Creates commit requests that restore the committed offsets that have disappeared from the store. `jumps: -1` marks
+ * each request as older than any seek. A later commit may therefore store a lower offset, which is needed after a seek
+ * backwards.
  */
 export function wantedRestores(partitions: readonly PartitionTopicInfo[]): WantedCommit[] {
   const wanted = wantedOf(partitions, ({ commits }) => (commits.isMissing ? commits.storedOffset : null));
@@ -99,8 +101,9 @@ export class OffsetCommits {
   /** Runs one commit at a time, so that an earlier commit can never overwrite a later one. */
   readonly #queue = new PQueue({ concurrency: 1 });
   /**
-   * The merged requests for the next write. If requests were written one by one, they could pile up until the last
-   * commit before a release timed out.
+   * The commit requests that have arrived during the current write, merged into one next write. If each were written
+   * separately, they could pile up, and the final commit for a partition that is being given up could time out behind
+   * them.
    */
   #waiting: Batch | null = null;
 
@@ -155,8 +158,8 @@ export class OffsetCommits {
   }
 
   /**
-   * Writes committed offsets again so that they do not expire (see `OffsetStore.renew`). It runs in the commit queue,
-   * so no commit of this member can come between its read and its write.
+   * Reads committed offsets and writes them back, so that they do not expire (see `OffsetStore.renew`). This runs in
+   * the same queue as commits, so no commit of this member can come between the read and the write.
    */
   async renew(
     store: OffsetStore,
@@ -178,8 +181,8 @@ export class OffsetCommits {
   }
 
   /**
-   * Resolves when all commits that were requested so far have ended. It does not wait for an empty queue, because other
-   * partitions may keep committing.
+   * Resolves when all commits that were requested so far have ended. Commits that are requested later are not waited
+   * for, because other partitions may never stop committing.
    */
   async finished(): Promise<void> {
     await this.#queue.add(() => undefined);
@@ -194,13 +197,14 @@ export class OffsetCommits {
         : commits.needs(nextOffset) || (store.forgets && nextOffset === commits.storedOffset),
     );
     const outcomes = new Map<PartitionTopicInfo, unknown>();
-    // If the previous commit has failed, skip the partitions that are being released. Their release waits for this
-    // commit, and an unavailable store must not delay the group twice.
+    // If the previous commit has failed, skip the partitions that this member is giving up. The rebalance is waiting
+    // for their commit, and has already waited for the failed one. An unavailable store must not delay it a second
+    // time.
     const claimed = needed.filter(
       (one) => !isNoLongerOwned(one) && (one.source.isOwned || batch.followsFailure !== true),
     );
-    // Make sure that the topics of paused partitions are checked again, because no fetch would have noticed their
-    // deletion.
+    // Force a new check of whether the topics of paused partitions still exist. These partitions are not fetched, so no
+    // fetch error would have revealed a deletion.
     for (const { source, identity } of claimed) if (source.isPaused) identity?.expireConfirmation();
     await cluster.confirmTopics(identitiesOf(claimed));
     const owned = new Set(claimed.filter((one) => !isNoLongerOwned(one)));

@@ -35,8 +35,8 @@ export class PartialBatches {
     const last = this.#commits.get(partition);
     // Ignore an offset that is not higher than the last one. Concurrent batches may finish in any order.
     if (last?.jumps === jumps && last.nextOffset >= nextOffset) return;
-    // Keep the record of a partly committed batch that has ended. A commit in a later batch must not suppress the
-    // warning.
+    // Keep the existing record if it describes a batch that has ended with only a part of it committed. The warning for
+    // that batch is logged at the next automatic commit, and replacing the record now would lose it.
     const leftEnd = last?.jumps === jumps ? (last.batchEnd ?? Infinity) : Infinity;
     if ((processedOffset ?? 0) >= leftEnd && nextOffset > leftEnd) return;
     const end = receivedOffset ?? 0;
@@ -44,7 +44,10 @@ export class PartialBatches {
     this.#commits.set(partition, { nextOffset, jumps, batchEnd: isInside ? end : null });
   }
 
-  /** Called when the application commits everything that it has received. No warning is needed after that. */
+  /**
+   * Called when the application commits everything that it has received. This cancels any pending warning about a
+   * partly committed batch.
+   */
   onFullCommit(partition: PartitionTopicInfo): void {
     const last = this.#commits.get(partition);
     if (last !== undefined) last.batchEnd = null;

@@ -14,8 +14,8 @@ const LONGEST_TRANSACTION_MS = 15 * 60_000;
 /** A warning is logged only after this many failed renewals in a row, because any rebalance can make one fail. */
 const WARN_AT_FAILURES = 3;
 /**
- * How long a renewal may delay a message while it reads the committed offset. The same limit applies again while it
- * writes the offset.
+ * A renewal reads a committed offset and writes it back, and suspends delivery meanwhile. This is the longest time for
+ * which it may delay a message during the read. The same limit applies again during the write.
  */
 const MAX_HOLD_MS = 1_000;
 /**
@@ -24,12 +24,15 @@ const MAX_HOLD_MS = 1_000;
  */
 const ATTEMPT_BACKOFF = { firstMs: 500, maxMs: 60_000 };
 /**
- * The backoff between checks of whether the application has finished its current messages, so that the renewal can
- * start.
+ * An offset can be renewed only while the application is not processing messages of its partition. This is the backoff
+ * between checks for that.
  */
 const WORK_BACKOFF = { firstMs: 5, maxMs: 200 };
 
-/** What the periodic renewal has observed for a partition since its committed offset last changed. */
+/**
+ * What the periodic checks have observed for a partition since its committed offset last changed. It is used to decide
+ * when to renew that offset (write it again, so that it does not expire).
+ */
 interface Seen {
   readonly nextOffset: number;
   /** The partition's delivered offset at the last periodic check. */
@@ -57,7 +60,10 @@ export class Renewals {
   readonly #commits: OffsetCommits;
   readonly #streams: Pick<Streams, 'activityOf'>;
   readonly #seen = new WeakMap<PartitionTopicInfo, Seen>();
-  /** The partitions whose renewal is in progress. Their delivery may already have resumed, if the renewal is slow. */
+  /**
+   * The partitions whose committed offsets are being renewed right now. Delivery is normally suspended for them, but
+   * resumes early if the renewal is slow.
+   */
   readonly #renewing = new Set<PartitionTopicInfo>();
   #failures = 0;
 
@@ -90,8 +96,9 @@ export class Renewals {
     const hasFailedWrite = running.some((one) => (this.#seen.get(one)?.attempts ?? 0) > 0);
     if (hasRead && !hasFailedWrite) this.#failures = 0;
 
-    // Step 2: suspend delivery for these partitions, read their offsets again, and write them. A partition whose
-    // messages are being processed is renewed separately, once that has ended.
+    // Step 2: for the partitions that need renewal, suspend delivery, read the offsets again, and write them back. Idle
+    // partitions are renewed together. Each of the others is renewed separately, once the application has finished its
+    // current messages.
     const idle = due.filter((partition) => this.#isIdle(partition));
     for (const partition of due) if (!this.#isIdle(partition)) void this.#renewSeen([partition]);
     await this.#renewSeen(idle);
@@ -117,8 +124,9 @@ export class Renewals {
   }
 
   /**
-   * True if this connector has no group membership and has committed nothing. It may then only be inspecting the
-   * messages of a group that others consume, and should leave that group's offsets alone.
+   * True if this connector has not joined a group (`group.membership=none`), and the application has committed nothing.
+   * Such a connector may only be inspecting messages while other consumers use the same group id. It should avoid
+   * rewriting their offsets.
    */
   get #isOnlooker(): boolean {
     const hasGroup = this.#context.config['group.membership'] !== 'none';
@@ -130,8 +138,9 @@ export class Renewals {
   }
 
   /**
-   * Returns true if an open transaction may be about to commit a newer offset, and the broker cannot report that. The
-   * application has a reason for such a commit only if it has received a message after the committed offset.
+   * Returns true if the application may have a newer offset pending in an open transaction that the broker cannot
+   * report. Renewing the committed offset would then be unsafe. This is assumed only with manual commits, and only if
+   * the application has received a message that the committed offset does not cover.
    */
   #mayBePending({ reader }: PartitionTopicInfo, { nextOffset, isStable }: FoundOffset): boolean {
     if (isStable || this.#context.config['auto.commit.enable']) return false;
@@ -150,8 +159,8 @@ export class Renewals {
     const isIdle = this.#isIdle(partition);
     const isQuiet = isIdle && seen.deliveredOffset === deliveredOffset;
     seen.deliveredOffset = deliveredOffset;
-    // The first uncommitted message is still being processed, and the application will probably commit it. So restart
-    // the deadline for a forced renewal.
+    // If the application is still processing the first uncommitted message, it will probably commit soon. So postpone
+    // the time at which the offset is renewed regardless of activity.
     if (!isIdle && (reader.processedOffset ?? 0) <= reader.pastGap(found.nextOffset))
       seen.patience = seen.patience.restarted();
     if (seen.pause?.isOver === false) return false;
@@ -197,8 +206,8 @@ export class Renewals {
       partition.setHeld(true);
     }
     let limit: NodeJS.Timeout | undefined;
-    // If the renewal is slow, resume delivery anyway, because delivery matters more. A partition without a waiting
-    // message can stay suspended.
+    // Delivery matters more than the renewal. If the renewal takes longer than `MAX_HOLD_MS`, resume the partitions
+    // that have a message to deliver. The others can stay suspended at no cost.
     const restartLimit = (): void => {
       clearInterval(limit);
       limit = setInterval(() => {
@@ -210,8 +219,8 @@ export class Renewals {
       restartLimit();
       const hasSucceeded = await this.#exchange(partitions, (partition, found) => {
         if (!partition.isHeld || !isDue(partition, found)) return false;
-        // Restart the time limit for the write. A write cannot be cancelled, so it gets the full time however slow the
-        // read was.
+        // Before the write, restart the limit on how long delivery stays suspended. A write cannot be cancelled once it
+        // is sent, so it gets the full `MAX_HOLD_MS` however long the read took.
         if (written.size === 0) restartLimit();
         written.add(partition);
         return true;
@@ -228,8 +237,10 @@ export class Renewals {
   }
 
   /**
-   * Resolves with true once no message of the partition is being processed, or with false if it gives up. With
-   * concurrent processing it gives up after `MAX_HOLD_MS`. With sequential processing there is no time limit, because
+   * Waits until no message of the partition is being processed. Resolves with true then, or with false if it gives up.
+   *
+   * Delivery is suspended during this wait. If the application processes messages concurrently, that delays other
+   * messages, so the wait ends after `MAX_HOLD_MS`. If it processes them one at a time, there is no time limit, because
    * the next message has to wait anyway.
    */
   async #untilIdle(partition: PartitionTopicInfo): Promise<boolean> {
@@ -275,8 +286,9 @@ export class Renewals {
 }
 
 /**
- * Returns true if the periodic renewal may handle a partition in this state. In other states, the rebalance listener
- * may be committing through another client.
+ * Returns true if the partition's state allows its committed offset to be renewed periodically. In all other states a
+ * rebalance is under way, and the application's rebalance listener may be committing through another client. A renewal
+ * could overwrite that commit.
  */
 function mayRenew({ state }: PartitionTopicInfo): boolean {
   return state === 'reading' || state === 'listenerFailed';

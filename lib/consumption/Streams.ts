@@ -8,7 +8,10 @@ import type { Activity } from '../stream/Loop';
 import type { ConnectorStream } from '../stream/MessageStream';
 import type { Selection } from '../stream/partition/PartitionTopicInfo';
 
-/** Stands in for the topic in the key of a stream that reads several topics. It is not a valid topic name. */
+/**
+ * Streams are stored under their topic name. A stream that reads several topics is stored under this placeholder, which
+ * cannot clash with a real topic name.
+ */
 const ALL_TOPICS = '*';
 
 /** Holds all streams of a connector. */

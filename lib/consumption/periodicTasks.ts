@@ -14,7 +14,8 @@ const UNREAD_INTERVAL_MS = 5_000;
  */
 const CORRECT_INTERVAL_MS = 1_000;
 /**
- * The shortest interval between renewals of committed offsets. With a shorter one, a partition could look idle while
+ * The shortest interval between checks for committed offsets that must be written again before they expire. A partition
+ * that has delivered nothing between two checks counts as idle. With a shorter interval, it could count as idle while
  * the application is still committing its last message.
  */
 const MIN_RENEW_INTERVAL_MS = 1_000;
