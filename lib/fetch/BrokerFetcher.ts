@@ -117,8 +117,8 @@ export class BrokerFetcher {
   /** The time by which the broker should respond to the fetch in flight. Infinity if no fetch is in flight. */
   #dueMs: MonotonicMs = Infinity;
   /**
-   * The memory share per partition at the time the idle partitions were last requested. If the share changes, their
-   * fetch sizes must be sent again.
+   * How much memory each partition was allowed to use when the fetch sizes of all partitions were last sent to the
+   * broker. If that allowance changes, the sizes must be sent again, even for idle partitions in the fetch session.
    */
   #shareBytes = 0;
   #hasConnected = false;
@@ -268,7 +268,8 @@ export class BrokerFetcher {
     this.#follow(outcome);
     if (probe !== null) await this.#endEmpty(this.#endProbe.count(response), link);
     const { hasBacklog } = partitions;
-    // Report that there is no backlog only if the fetch included all partitions. Those that were left out may have one.
+    // Tell the memory budget whether this fetcher has a backlog. Report "no backlog" only if the fetch included all
+    // partitions, because a partition that was left out may have one.
     if (hasBacklog || leftOut === 'nothing') budget.setBacklog(this, hasBacklog);
     const visited = outcome.hasMoved && hasBacklog ? 0 : session.size;
     const pauseMs = Math.max(
@@ -279,8 +280,8 @@ export class BrokerFetcher {
   }
 
   /**
-   * Returns the partitions that must be considered for the next fetch. In an open fetch session, that excludes idle
-   * partitions.
+   * Returns the partitions that must be considered for the next fetch. In an open fetch session, this normally excludes
+   * partitions that are only waiting for new messages, because the broker remembers them.
    */
   #activeFor(version: number): AssignedPartition[] {
     const { shareBytes } = this.#settings.budget;
@@ -293,8 +294,9 @@ export class BrokerFetcher {
   }
 
   /**
-   * Returns the highest Fetch version that is safe to use. With newer versions, a broker that has lost the leadership
-   * would silently keep serving as a follower, unless the request has a leader epoch.
+   * Returns the highest Fetch version that is safe to use. From version 11 on, followers serve fetches. Unless the
+   * request has a leader epoch, a broker that has lost the leadership would then keep responding without an error. From
+   * version 13 on, a request needs the ids of all its topics.
    */
   #maxVersion(): number {
     const { source } = this.#settings;
@@ -352,8 +354,9 @@ export class BrokerFetcher {
   }
 
   /**
-   * Handles partitions whose fetches stay empty before the end offset of an `until` loop. Only the leader can tell
-   * whether messages are left, so a fetcher that reads from a follower sends them back to the leader.
+   * Handles partitions that a loop with the `until` option cannot finish, because their fetches stay empty before the
+   * end offset. Only the leader can tell whether messages are left. So if this fetcher reads from a follower, it hands
+   * the partitions back to be read from their leaders.
    */
   async #endEmpty(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     if (this.#settings.source === 'replica') for (const assigned of empty) this.#refer(assigned, null);
@@ -427,8 +430,11 @@ function partitionsOf(partitions: readonly AssignedPartition[]): PartitionTopicI
 }
 
 /**
- * After a fetch by topic id, records that the topics without errors still exist under their ids. This is valid in a
- * fetch session, too, because a response lists every partition that has an error, unless it was throttled or truncated.
+ * Records that the fetched topics have not been deleted or recreated. Called after a fetch that names topics by id: if
+ * none of a topic's partitions has an error, the topic still exists under that id.
+ *
+ * In a fetch session, a response omits unchanged partitions, but it lists every partition that has an error. A
+ * throttled or incomplete response may not list them all, so it confirms nothing.
  */
 function confirmTopics(topics: ReadonlyMap<string, TopicIdentity>, response: FetchResponse): void {
   const { errorCode, throttleMs, isCut, partitions } = response;

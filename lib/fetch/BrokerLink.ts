@@ -19,8 +19,8 @@ import { findMessages, type MessageQuestion } from './findMessages';
 import { holdsBack } from './pacing';
 
 /**
- * The longest time to wait for a response that a broker delays to enforce a quota. The delay has no limit on the
- * broker's side. The value is the Java consumer's request.timeout.ms.
+ * The longest time to wait for a response that a broker is delaying to enforce a quota. Brokers put no limit on that
+ * delay, so the client needs one. The value is taken from the Java consumer's `request.timeout.ms`.
  */
 const MAX_HOLD_MS = 305_000;
 /** The timeout for the request that checks whether an unresponsive broker is still alive. */

@@ -27,8 +27,8 @@ export interface ConsumerFetcherManagerSettings {
 }
 
 /**
- * The fetcher that a partition is assigned to, with the kind of broker it reads from, and the leader that was known at
- * that time.
+ * The fetcher that a partition is assigned to. `source` says whether that fetcher reads from the leader or a follower.
+ * `leader` is the partition's leader at the time of the assignment.
  */
 interface Assignment {
   readonly fetcher: BrokerFetcher;
@@ -50,8 +50,9 @@ export class ConsumerFetcherManager {
   readonly #leaderFinder: LeaderFinder;
   readonly #stalled: StalledPartitions;
   /**
-   * The authorization errors that have been reported to streams, keyed by topic and thread id. `revision` is the
-   * partition's fetch revision at the time of the report; if it has changed, a seek may have discarded the error.
+   * The authorization errors that have been reported to streams, keyed by topic and thread id. `revision` records how
+   * often fetching of the partition had been restarted at the time of the report. If that counter has changed, a seek
+   * may have discarded the error before the application saw it.
    */
   readonly #unauthorized = new Map<string, Stall & { readonly revision: number }>();
   /**
@@ -92,8 +93,8 @@ export class ConsumerFetcherManager {
   start(partitions: Iterable<PartitionTopicInfo>): void {
     const isRunning = this.#running.size > 0;
     for (const partition of partitions) {
-      // When adding partitions later, use the cached leader. Otherwise all members of a cooperative group would request
-      // the metadata of whole topics at the same moment.
+      // If the fetchers are already running, use the cached leader instead of looking it up. Otherwise, in a
+      // cooperative rebalance, all members of the group would request the metadata of whole topics at the same moment.
       const leader = isRunning ? this.#settings.cluster.knownLeader(partition) : null;
       if (leader === null) this.#leaderFinder.add([partition]);
       else this.#assign(partition, leader, 'leader');

@@ -10,7 +10,10 @@ import type { BrokerLink } from './BrokerLink';
 import { isOutdated, type AssignedPartition, type FetcherPartitions } from './FetcherPartitions';
 import type { Stall } from './StalledPartitions';
 
-/** The interval between probe fetches for a partition whose fetch offset is not advancing. */
+/**
+ * If a loop with the `until` option makes no progress on a partition, extra fetches (probes) check whether any messages
+ * are left before its end offset. This is the interval between those probes.
+ */
 const PROBE_INTERVAL_MS = 1_000;
 const MIN_EMPTY_PROBES = 3;
 
@@ -28,8 +31,8 @@ interface Tail {
   readonly sinceMs: MonotonicMs;
   emptyProbes: number;
   /**
-   * Set if the probes stay empty although the broker says that messages are left. It explains why the loop is still
-   * waiting.
+   * Set if repeated fetches return nothing for the partition although the broker says that messages are left. The error
+   * explains why the loop has not reached its end offset yet.
    */
   error: ConnectorError | null;
 }
@@ -83,7 +86,10 @@ export class EndOfLogProbe {
     return due;
   }
 
-  /** Evaluates the response to a probe fetch. Returns the partitions for which enough probes have been empty. */
+  /**
+   * Evaluates the response to a probe, which is an extra fetch that checks whether messages are left. Returns the
+   * partitions whose probes have now been empty at least `MIN_EMPTY_PROBES` times.
+   */
   count({ partitions, throttleMs }: FetchResponse): AssignedPartition[] {
     const empty: AssignedPartition[] = [];
     for (const fetched of throttleMs > 0 ? [] : partitions) {
@@ -92,8 +98,8 @@ export class EndOfLogProbe {
       if (requested !== null && !isOutdated(requested) && fetched.errorCode === NONE) {
         const { assigned } = requested;
         const tail = this.#tails.get(assigned);
-        // If the response has bytes but no new message, the next message may need a larger fetch. Count such a probe
-        // only at the maximum fetch size.
+        // A response with bytes but no new message may only mean that the fetch was too small for the next message. So
+        // count it as empty only if the fetch size was already at its maximum.
         const hadRoom =
           !hasBytes || assigned.partition.fetch.sizeBytes >= this.#context.config['fetch.max.bytes'];
         if (tail !== undefined && hadRoom && ++tail.emptyProbes >= MIN_EMPTY_PROBES) empty.push(assigned);
@@ -117,8 +123,9 @@ export class EndOfLogProbe {
       const waiting: AssignedPartition[] = [];
       ending = ending.filter((assigned) => {
         const { offset = null, errorCode = UNSUPPORTED_VERSION } = offsets.get(assigned.key) ?? {};
-        // No offset, or an unsupported query, gives no sign of further messages. After any other error, the next probe
-        // asks again.
+        // The broker has returned no offset. If it has found none or does not support the query, assume that no
+        // messages are left. After any other error, keep the partition waiting, and ask again after the next empty
+        // fetch.
         if (offset === null) return errorCode === NONE || errorCode === UNSUPPORTED_VERSION;
         const hasMore = (assigned.partition.fetch.offset ?? 0) < (time === 'newest' ? offset + 1 : offset);
         if (hasMore) waiting.push(assigned);
@@ -155,8 +162,9 @@ export class EndOfLogProbe {
 }
 
 /**
- * Returns true if the fetch offset is before the loop's end offset, and the broker can serve everything up to that end.
- * A follower or a newly elected leader may not be able to yet.
+ * Returns true if the partition has not been fetched up to the end offset of the `until` option, although the broker's
+ * log is readable up to there. The second condition matters because a follower or a newly elected leader may lag
+ * behind.
  */
 function isBeforeEnd({ fetch: { offset, readableEnd }, endOffset }: PartitionTopicInfo): boolean {
   return offset !== null && offset < endOffset && endOffset <= readableEnd;

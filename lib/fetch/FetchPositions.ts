@@ -116,9 +116,9 @@ export class FetchPositions {
   }
 
   /**
-   * Asks the leader where the leader epoch of each offset ends in its log (KIP-320), to detect truncation. Returns the
-   * validations that need another request, because they have moved back into an earlier epoch that may also be
-   * truncated.
+   * Checks whether the log was truncated below each fetch offset (KIP-320). It asks the leader where the offset's
+   * leader epoch ends in the leader's log. If the log was truncated, the offset moves back. It may then lie in an
+   * earlier epoch, which must be checked in the same way. Returns the validations that need such another request.
    */
   async #validate(
     validations: readonly Validation[],
@@ -153,8 +153,9 @@ export class FetchPositions {
         this.#complete(validation);
         continue;
       }
-      // If the leader does not have our epoch, it returns an earlier one. The logs then diverge where that epoch ends
-      // in the leader's log or in ours, whichever comes first.
+      // If the leader's log lacks the leader epoch that we asked about, the leader answers for an earlier epoch. Its
+      // log then agrees with what we have read only up to the end of that earlier epoch. That end may differ between
+      // the two, so take the lower offset.
       const lacksEpoch = leaderEpoch < history.epochBefore(offset);
       const nextOffset = Math.min(endOffset, lacksEpoch ? history.endOf(leaderEpoch) : Infinity);
       if (nextOffset >= offset) {

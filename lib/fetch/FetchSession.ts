@@ -121,9 +121,9 @@ export class FetchSession {
   }
 
   /**
-   * Makes the next fetch a full one if the Fetch version has changed, or if a partition was assigned to this fetcher
-   * again. In the old session, the broker would not repeat that partition's watermarks, and its topic id may have
-   * changed.
+   * Starts a new fetch session with the next request if the current one can no longer be used. That is the case if the
+   * Fetch version has changed, or if a partition has left this fetcher and come back. The old session would not send
+   * that partition's watermarks again, and may have an outdated topic id for it.
    */
   restartIfOutdated(active: readonly AssignedPartition[], version: number): void {
     const isReassigned = (one: AssignedPartition): boolean =>
@@ -139,8 +139,9 @@ export class FetchSession {
   }
 
   /**
-   * Builds the partition lists of the next request, so that the broker fetches the `requested` partitions and none of
-   * the other `active` ones. If no session is open, `active` must have all partitions of the fetcher.
+   * Builds the partition lists for the next Fetch request. The broker will fetch the partitions in `requested`.
+   * Partitions that are in `active` but not in `requested` are removed from the fetch session. If no session is open,
+   * `active` must contain all partitions of the fetcher.
    */
   contentFor(active: readonly AssignedPartition[], requested: readonly RequestedPartition[]): FetchContent {
     if (this.#version < FIRST_WITH_SESSIONS) return withoutSession(requested, this.#version);
@@ -173,16 +174,17 @@ export class FetchSession {
   advance({ errorCode, sessionId, isCut }: FetchResponse): boolean {
     const wasOpen = this.isOpen;
     if (errorCode === NONE) this.#id = sessionId;
-    // Start a new session after a truncated response. The broker assumes that we have received the watermarks in the
-    // missing part, and would not repeat them.
+    // If the response was cut off because it was too large, start a new session. The broker assumes that we have
+    // received the watermarks in the missing part, and would not send them again in this session.
     const continues = errorCode === NONE && sessionId !== NO_SESSION && !isCut;
     this.#epoch = continues ? (this.#epoch % MAX_INT) + 1 : FULL;
     return wasOpen && SESSION_ERRORS.includes(errorCode);
   }
 
   /**
-   * Leaves the fetch session to be closed by the next fetcher for this broker, or by the shutdown. A stopped fetcher
-   * cannot close it itself, because its connection is still waiting for a response.
+   * Records that the fetch session is left open, so that the next fetcher for this broker, or the shutdown, closes it.
+   * A fetcher that is being stopped cannot close the session, because its connection is still waiting for a fetch
+   * response.
    */
   abandon(): void {
     if (this.#id !== NO_SESSION) this.#abandoned.push(this.#id);

@@ -35,13 +35,15 @@ export interface FetchChoice {
   readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
   /**
-   * The shortest time since a starved partition that is left out of this fetch last received data (see
-   * `BlockingQueue.sinceStarvedChunkMs`). Infinity if there is no such partition.
+   * A partition is starved if it has run out of fetched data although the broker has more. If this fetch leaves out
+   * such partitions, this is the time since any of them last received data (see `BlockingQueue.sinceStarvedChunkMs`).
+   * Otherwise it is Infinity.
    */
   readonly starvedMs: number;
   /**
-   * An upper limit for `fetch.min.bytes`. It is the smallest size to which the memory limit has reduced the request for
-   * a partition with a backlog, because the broker should not wait for more than that.
+   * An upper limit for this fetch's `fetch.min.bytes`. When memory is short, the fetch requests fewer bytes than usual
+   * for partitions with a backlog. The broker should not wait for more bytes than were requested, so this is the
+   * smallest of those reduced sizes. Infinity if no size was reduced.
    */
   readonly enoughBytes: number;
 }
@@ -63,13 +65,13 @@ export class FetcherPartitions {
   readonly #partitions = new Map<string, AssignedPartition>();
   #active = new Set<AssignedPartition>();
   /**
-   * The idle partitions, grouped by the queue of their stream. They hold no fetched data, so checking one of them for
-   * free space answers the question for the whole group.
+   * The partitions that are only waiting for new messages, grouped by the queue of their stream. None of them holds
+   * fetched data. So if the queue has space for one partition of a group, it has space for any of them.
    */
   readonly #idle = new Map<BlockingQueue, Set<AssignedPartition>>();
   /** Caches the result of `leaders`. Reset to null when a partition is added or removed. */
   #leaders: Leaders | null = null;
-  /** The partitions that were chosen for the fetch in flight. They hold memory reservations until `settle`. */
+  /** The partitions that were chosen for the fetch in flight. Memory is reserved for them until `settle` is called. */
   #requested: readonly RequestedPartition[] = [];
 
   get all(): AssignedPartition[] {
@@ -144,8 +146,9 @@ export class FetcherPartitions {
   }
 
   /**
-   * Excludes caught-up and halted partitions from consideration for later fetches, because their entries in the fetch
-   * session need no update. Called after the session has recorded the current request.
+   * Marks the partitions that are caught up, paused or failed as inactive, so that they are skipped when later requests
+   * are built. The fetch session needs no updates for them. Must be called after the session has recorded the current
+   * request.
    */
   deactivateQuiet(): void {
     for (const assigned of this.#active) {
@@ -160,13 +163,13 @@ export class FetcherPartitions {
   }
 
   /**
-   * Chooses the partitions for the next fetch, and reserves memory for them until `settle`. Returns null if no
-   * partition has space for more data.
+   * Chooses the partitions for the next fetch, and reserves memory for them until `settle` is called. Returns null if
+   * no partition has space for more data.
    *
-   * Before Fetch version 3, a request has no size limit for all partitions together. So the client limits the sum of
-   * their sizes, and moves every requested partition to the end of its list. From version 3 on, all partitions are
-   * requested, and the broker serves them in order until the response is full. Then only partitions that returned
-   * messages move to the end.
+   * Partitions are served in rotation, by moving those that were served to the end of the list. Before Fetch version 3,
+   * a request cannot limit the size of the whole response. So this method chooses only as many partitions as fit into
+   * the limit, and moves all of them to the end. From version 3 on, it requests all partitions, and the broker serves
+   * them in order until the response is full. Only those that return messages are then moved to the end.
    */
   choose(
     candidates: readonly AssignedPartition[],

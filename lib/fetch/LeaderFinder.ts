@@ -16,8 +16,8 @@ export interface LeaderFinderSettings {
   /** Receives the partitions whose leaders cannot be found, so that they are reported as stalled. */
   readonly stalled: StalledPartitions;
   /**
-   * The partitions that are assigned to fetchers. The value is a new object for each assignment, which shows whether a
-   * partition has moved.
+   * The partitions that are assigned to fetchers. Each assignment has a new object as its value. Comparing the values
+   * before and after a look-up therefore shows whether a partition was reassigned meanwhile.
    */
   readonly assignments: ReadonlyMap<PartitionTopicInfo, object>;
   /** Called when the leader of a partition has been found. */
@@ -34,8 +34,8 @@ export interface LeaderFinderSettings {
  */
 export class LeaderFinder {
   /**
-   * The partitions whose leader is unknown. The value is true if the metadata from a single broker is not enough to
-   * trust for that partition.
+   * The partitions whose leader is unknown. The value is true if the look-up must ask a second broker, because the
+   * metadata of a single broker may be stale.
    */
   readonly #leaderless = new Map<PartitionTopicInfo, boolean>();
   /** The number of look-ups since partitions were last added. It determines the backoff. */

@@ -31,9 +31,9 @@ interface Pooled extends Response {
  * Provides the buffers for one fetcher's responses. Large buffers are reused, because a new one costs a page fault per
  * 4 KiB and makes V8 run a full garbage collection sooner.
  *
- * A buffer is overwritten only when all cursors that read from it are done. Those cursors know that their buffer will
- * be reused, so they never give the application a view of it. The fetcher creates all cursors for a response before it
- * sends the next request.
+ * Each partition's messages are read from the buffer through a cursor. A buffer is overwritten only when all its
+ * cursors are done. For that to be safe, the fetcher must create all cursors for a response before it sends the next
+ * request. Cursors never give the application a view into a buffer that will be reused.
  */
 export class ResponseBuffers {
   readonly #budget: MemoryBudget;
@@ -42,8 +42,9 @@ export class ResponseBuffers {
   /** The buffer of the most recent response, or null if that buffer is not from the pool. */
   #current: Pooled | null = null;
   /**
-   * The cursors into responses whose buffers are not from the pool. Each cursor keeps its whole response in memory
-   * without the memory budget counting it, so they are detached when the next response arrives.
+   * The message cursors that read from responses outside the buffer pool. Each cursor keeps its whole response in
+   * memory, and the memory budget does not count that. So once the next response has arrived, these cursors are made to
+   * copy their unread data and let go of the response.
    */
   readonly #pinning: Response = { cursors: [], sinceMs: 0 };
 

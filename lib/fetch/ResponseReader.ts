@@ -113,7 +113,8 @@ export class ResponseReader {
       return;
     }
     partition.fetch.accepted();
-    // A loop with an end offset is woken even without new messages: the new high watermark may show that it is done.
+    // Queue the messages. If there are none, wake the stream anyway if its loop has the `until` option: the new high
+    // watermark may show that the loop has reached its end.
     if (this.#enqueue(requested, fetched, isCut, sizes, outcome.failures)) {
       outcome.hasMoved = true;
       this.#partitions.moveToEnd(assigned);
@@ -156,11 +157,12 @@ export class ResponseReader {
     const nextOffset = Math.max(offset, scan.nextOffset);
     if (nextOffset === offset && !scan.damaged) {
       fetch.needs(scan.needsBytes > maxBytes ? scan.needsBytes : maxBytes * 2);
-      // If the fetch was reduced to save memory, just retry. It does not show that the configured fetch size is too
-      // small.
+      // The fetch was too small for the next message. If it was smaller than usual only because memory was short, just
+      // fetch again. The partition's normal fetch size may well be large enough.
       if (maxBytes < fetch.sizeBytes && !isCut) return true;
-      // The response has no complete message, so request more next time, up to `fetch.max.bytes`. If the connection has
-      // truncated the response, the message is already known to exceed that limit.
+      // The response has no complete message, so request more next time, up to `fetch.max.bytes`. Fail if the message
+      // cannot fit into that limit. That is also certain if the response was so large that the connection cut it off
+      // (`isCut`).
       const limitBytes = config['fetch.max.bytes'];
       if (scan.partial && (isCut || fetch.sizeBytes >= limitBytes)) {
         failures.set(
@@ -169,9 +171,10 @@ export class ResponseReader {
         );
       }
       fetch.resize(Math.min(limitBytes, Math.max(scan.needsBytes, fetch.sizeBytes * 2)));
-      // If the data does not even have the beginning of a message, it is the padding of a down-converted batch
-      // (transaction markers), or a compressed batch whose last messages were compacted away. That is not progress: the
-      // next message may need a larger fetch, or may not have been written yet.
+      // Report progress only if the data has the beginning of a message, which a larger fetch will complete. Other data
+      // without a new message is either the padding of a down-converted batch (transaction markers), or a compressed
+      // batch whose last messages were compacted away. In those cases the next message may need a larger fetch, but it
+      // may also not have been written yet.
       return scan.partial;
     }
     fetch.advance(nextOffset, scan);

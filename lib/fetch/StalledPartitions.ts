@@ -22,7 +22,9 @@ export interface Stall {
 }
 
 interface Entry extends Stall {
-  /** The time since which the partition could have accepted data: it has been neither paused nor full. */
+  /**
+   * Since when the partition has been ready for more data without a break, that is, neither paused nor out of space.
+   */
   wantedSinceMs: number;
   isLogged: boolean;
 }
@@ -86,8 +88,8 @@ export class StalledPartitions {
       // A paused or full partition would not be fetched anyway, so this time does not count as a stall.
       if (partition.isFetchPaused || !partition.hasSpace) {
         stall.wantedSinceMs = nowMs;
-        // If its broker is connected again, treat the partition as recovered, because no fetch will be sent that could
-        // show it.
+        // A stall normally ends with a successful fetch, but a paused or full partition is not fetched. So treat it as
+        // recovered as soon as its fetcher is connected to the broker.
         if (this.#isServed(partition)) this.remove(partition);
       }
       const { wantedSinceMs, error, isLogged } = stall;

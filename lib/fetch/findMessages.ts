@@ -19,14 +19,14 @@ import { scanMessageSet } from '../kafka/records/messageSet';
 import { partitionFailure } from './fetchErrors';
 
 /**
- * The fetch sizes per partition that a search tries, in this order. It starts small because a broker fills the
- * requested size with whole record batches, most of which are not needed. 16 KiB is the Java producer's default batch
- * size.
+ * The fetch sizes per partition that a search for a message tries, in this order. The first is small, because the
+ * search usually needs only one message, but a broker fills whatever size is requested. The second, 16 KiB, is the Java
+ * producer's default batch size.
  */
 const FETCH_SIZES = [1 << 10, 1 << 14, 1 << 17, 1 << 20, 1 << 24];
 /**
- * The maximum size of a response. Together with `REQUESTS_PER_BROKER`, the number of requests in flight, it limits the
- * memory that a search uses.
+ * The maximum size of one fetch response in a search for messages. At most `REQUESTS_PER_BROKER` requests are in
+ * flight, so the two constants together limit the memory that a search uses.
  */
 const RESPONSE_BYTES = 1 << 20;
 const REQUESTS_PER_BROKER = 2;
@@ -80,8 +80,8 @@ interface LeaderAccess {
 }
 
 /**
- * Searches for messages by fetching from one leader. All searches are resolved together at the end, so that their
- * follow-up searches can share requests, too.
+ * Runs several searches for messages by fetching from one leader. Their promises are all resolved at the same time, at
+ * the end. If the callers then start further searches, those start together and can share Fetch requests.
  */
 export async function findMessages(
   questions: Iterable<MessageQuestion>,
@@ -103,8 +103,8 @@ export async function findMessages(
         if (isTooSmall) return;
         await fetchFor(leader, some, maxBytes);
         const found = some.filter(({ time }) => time !== undefined).length;
-        // If the smallest fetch size finds nothing for most partitions, skip its remaining requests. It saves too
-        // little to be worth them.
+        // If the smallest fetch size was too small for most partitions of this request, it probably is for the
+        // remaining partitions as well. Skip their requests of this size, and go on with the next larger size.
         isTooSmall = maxBytes === FETCH_SIZES[0] && found < some.length / 2;
         report?.(found);
       }),

@@ -28,8 +28,8 @@ export class TimestampsUnavailable extends ConnectorError {}
 
 /**
  * Looks up a partition's earliest offset, its latest offset, or the offset for a time. For a time, the result is the
- * first message with that timestamp or a later one, or the end offset if all messages are older. If the messages have
- * no timestamps, the result is an error, because they might be newer.
+ * offset of the first message with that timestamp or a later one. If all messages are older, it is the end offset. If
+ * the messages have no timestamps, the result is an error, because returning the end offset could skip newer messages.
  */
 export function lookUpOffset<P extends TopicPartition>(
   at: P,
@@ -39,18 +39,18 @@ export function lookUpOffset<P extends TopicPartition>(
   if (typeof place !== 'number') return source.list(at, place);
   // Clamp the time to 0, because ListOffsets gives negative timestamps special meanings.
   return new TimeSearch(at, Math.max(0, place), source).run().catch((error: unknown) => {
-    // Return only errors that concern this partition. A connection error is rethrown, so that a fetcher does not stop
-    // the partition because of it.
+    // Return an error that concerns only this partition, and rethrow any other, such as a connection error. A fetcher
+    // may stop the partition because of a returned error, which would be wrong for a connection error.
     if (ConnectorError.is(error) && error.context.topic !== undefined) return error;
     throw error;
   });
 }
 
 /**
- * Finds the offset for a timestamp, working around a limitation of ListOffsets. A broker searches only the first log
- * segment that seems new enough. An offset that it finds is correct. But it finds nothing if compaction has emptied
- * that segment, or if the segment's new messages lie before the log start offset. In those cases this class reads the
- * log itself.
+ * Finds the offset for a timestamp, working around a limitation of ListOffsets. An offset that ListOffsets returns is
+ * correct, but it may wrongly return none. The broker searches only the first log segment that seems new enough. It
+ * finds nothing there if compaction has emptied that segment, or if the segment's matching messages lie before the log
+ * start offset. In those cases this class fetches and searches the messages itself.
  */
 class TimeSearch<P extends TopicPartition> {
   readonly #at: P;
@@ -70,8 +70,9 @@ class TimeSearch<P extends TopicPartition> {
     const found = await this.#listSince(this.#timeMs);
     if (found !== null) return found;
 
-    // A matching message may have arrived since that search. So get the end offset first, and return it only if a later
-    // search still finds nothing.
+    // The broker has found no message for this time, which suggests the end offset as the result. But a matching
+    // message may arrive at any moment. So get the end offset first, and return it only if a later check still finds no
+    // match.
     const end = orThrow(await list(this.#at, 'largest'));
     const newest = await this.#newest();
     if (newest !== null && newest.timestampMs < this.#timeMs) return end;
@@ -113,9 +114,10 @@ class TimeSearch<P extends TopicPartition> {
   }
 
   /**
-   * Uses a binary search to find an offset, as high as possible, before which all messages are older than the wanted
-   * time. Timestamps need not be in order, so finding one old message proves nothing about earlier ones. Instead, the
-   * broker is asked for the first offset with that message's timestamp; everything before that offset is older.
+   * Returns an offset, as high as possible, before which all messages are older than the wanted time. It uses a binary
+   * search. Timestamps need not be in order, so an old message does not prove that the messages before it are old. For
+   * each old message that it finds, the search therefore asks the broker for the first offset with that timestamp or a
+   * later one. All messages before that offset are certain to be older.
    */
   async #skipOlder(start: number, end: number): Promise<number> {
     let [proven, low, high] = [start, start, end];
@@ -159,8 +161,8 @@ class TimeSearch<P extends TopicPartition> {
   async #find(query: MessageQuery): Promise<SearchEnd> {
     const found = await this.#source.find(this.#at, query);
     if (!ConnectorError.is(found) || found.context.nextOffset === undefined) return orThrow(found);
-    // Replace the error with one that has no `nextOffset`. An application that seeks to `nextOffset` to skip the
-    // unreadable message would also skip all messages before it.
+    // A message is unreadable. Such an error normally has a `nextOffset` to which the application can seek to skip the
+    // message. Throw an error without it, because here that seek would also skip unread messages before the bad one.
     throw this.#impossible(
       `message ${found.context.offset ?? query.from} cannot be read (${found.code})`,
       found,

@@ -18,8 +18,9 @@ type Listed =
   { readonly offset: number; readonly leaderEpoch: number; readonly timestampMs: number } | ConnectorError;
 
 /**
- * Returns true if the error means that the leader has responded, but has found no offset. The check for `broker`
- * excludes metadata errors for a partition without a leader, which may also have no error code.
+ * Returns true if the error means that the leader has responded to ListOffsets, but has found no offset. Such an error
+ * has the error code NONE and names the broker. The error for a partition without a leader may have the same code, but
+ * names no broker.
  */
 export function isNotFound({ context }: ConnectorError): boolean {
   return context.brokerCode === NONE && context.broker !== undefined;
@@ -82,8 +83,8 @@ interface SourceOptions {
  * of a rebalance.
  */
 export function offsetsOf(cluster: Cluster, options: SourceOptions): OffsetSource<TopicPartition> {
-  // Send `newest` queries in separate requests. During a rolling upgrade, a leader may be too old for them, and that
-  // must not fail the other queries.
+  // Queries for the message with the largest timestamp (`newest`) get requests of their own. During a rolling upgrade,
+  // a leader may be too old to support them, and that must not fail the other queries.
   const [list, listNewest] = [listIn(cluster, options), listIn(cluster, options)];
   return {
     list: (at, time) => (time === 'newest' ? listNewest : list)(at, time),
@@ -114,8 +115,8 @@ function listIn(
 }
 
 /**
- * Returns the `find` function of an `OffsetSource`. It uses the cached leaders, which are fresh because the same search
- * has just listed offsets.
+ * Returns the function with which an `OffsetSource` searches for a message by fetching. It does not look up the
+ * partition's leader, because the ListOffsets request that precedes each search has just put it into the cache.
  */
 function findIn(
   { metadata, pool }: Cluster,

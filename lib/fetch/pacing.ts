@@ -5,24 +5,24 @@ import type { FetchResponse } from '../kafka/protocol/fetch';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
 /**
- * Under a byte quota, fetches are sized so that the broker throttles each for about this long, because smaller
- * responses arrive sooner. A quota on request time never throttles for longer than this (`quota.window.size.seconds`),
- * so it does not shrink the fetches, which would not help.
+ * The throttle time to aim for. If a broker throttles a fetch for longer than this, the next fetch is made smaller, so
+ * that messages arrive sooner.
+ *
+ * Smaller fetches help only with a byte quota, not with a quota on request time. The latter never throttles for longer
+ * than one second (`quota.window.size.seconds`), so it stays within this value.
  */
 const WANTED_HOLD_MS = 1_000;
-/**
- * The factor by which the fetch size shrinks after a throttled broker has returned an empty response with a long
- * throttle time.
- */
+/** The fetch size is multiplied by this factor after an empty response whose throttle time exceeds `WANTED_HOLD_MS`. */
 const LONG_CUT = 0.25;
 /**
- * The factor by which the fetch size shrinks after an empty response with a short throttle time. It is below 1, because
- * older brokers never serve a fetch that exceeds the byte quota of their whole window, even slightly.
+ * The fetch size is multiplied by this factor after an empty response with a short throttle time. The size must shrink
+ * at least a little: older brokers never serve a fetch that is larger than the quota allows for a whole quota window,
+ * even if only slightly.
  */
 const SHORT_CUT = 0.99;
 /**
- * The limits for automatically growing fetch sizes: for one partition, and (`MAX_RESPONSE_BYTES`) for all partitions
- * with messages in a response.
+ * Fetch sizes grow automatically while there is a backlog. `MAX_PARTITION_BYTES` limits the size for one partition.
+ * `MAX_RESPONSE_BYTES` limits the sum for all partitions that have messages in a response.
  */
 const MAX_PARTITION_BYTES = 8 * 1024 * 1024;
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
@@ -37,8 +37,9 @@ const MAX_RESPONSE_MS = 500;
  */
 export const SHORT_WAIT_MS = 10;
 /**
- * A starved partition (one that ran out of data despite a backlog) must be fetched as soon as it has space. So a fetch
- * that leaves it out waits for at most this fraction of the time since that partition last received data.
+ * Limits how long the broker may hold a fetch that leaves out a starved partition. A partition is starved if it has run
+ * out of fetched data despite a backlog. It should be fetched as soon as it has space, but must wait for the fetch in
+ * flight. So that fetch may wait only for this fraction of the time since the partition last received data.
  */
 const STARVED_WAIT_SHARE = 1 / 3;
 /**
@@ -48,23 +49,29 @@ const MIN_ROUND_MS = 10;
 /** The backoff after empty responses that arrive immediately. Its maximum is the default of `fetch.wait.max.ms`. */
 const EMPTY_BACKOFF = { firstMs: MIN_ROUND_MS, maxMs: 100 };
 /**
- * With a fetch session, each fetch and the pause after it take at least 1 ms for this many partitions. A session makes
- * fetches cheap for the client, but the broker still visits every partition for each fetch. Without this limit, the
- * broker would get more fetches, and have more work, than without sessions.
+ * Limits how often a fetcher with a fetch session sends requests: at least 1 ms must pass between two fetches for every
+ * this many partitions in the session. A session makes fetches cheap for the client, but the broker still visits every
+ * partition for each fetch. Without this limit, sessions would lead to more fetches, and so to more work for the
+ * broker.
  */
 const PARTITIONS_PER_MS = 100;
 /**
- * After an idle period, this many consecutive fetches may be sent without the pause that `PARTITIONS_PER_MS` requires.
+ * A fetcher with many partitions pauses between fetches to spare the broker (see `PARTITIONS_PER_MS`). After an idle
+ * period, it may send this many fetches in a row without that pause.
  */
 const BURST_FETCHES = 8;
 /**
- * After an empty response, the pause that `PARTITIONS_PER_MS` requires is tripled, but extended by no more than this.
+ * A fetcher with many partitions pauses between fetches to spare the broker (see `PARTITIONS_PER_MS`). After an empty
+ * response, it pauses three times as long. This constant limits the extra time.
  */
 const MAX_IDLE_EXTRA_MS = 25;
 
 /**
- * Which partitions a fetch leaves out. `full`: those whose streams have no space. `too-much`: also some that did not
- * fit into the size limit of the request.
+ * Says which of its partitions a fetcher has left out of a fetch.
+ *
+ * - `nothing`: none.
+ * - `full`: only partitions whose streams have no space for more data.
+ * - `too-much`: at least one partition that did not fit into the size limit of the request.
  */
 export type LeftOut = 'nothing' | 'full' | 'too-much';
 
@@ -77,9 +84,9 @@ export interface PacedResponse {
 }
 
 /**
- * Decides how many bytes a fetch requests in total. That is the maximum, unless the broker throttles this client.
- * Before Kafka 2.0, a throttling broker delays the response, and the larger the response, the longer. Since 2.0, it
- * returns an empty response and then ignores requests for a while.
+ * Decides how many bytes a fetch requests in total. It requests the configured maximum unless the broker throttles this
+ * client. Before Kafka 2.0, a broker throttles by delaying the response, and larger responses are delayed for longer.
+ * Since 2.0, it returns an empty response and then ignores requests for a while.
  */
 export class FetchPace {
   /** True if the Fetch version lets the broker limit the size of the whole response. */
@@ -128,15 +135,16 @@ export function holdsBack(version: number): boolean {
 
 /**
  * Decides, from one response, how many bytes to request for each of its partitions in the next fetch. The fetch size
- * limits a partition's throughput per round trip. So it doubles while the partition has a backlog and its stream is
- * waiting for the network, and halves otherwise.
+ * limits how much of a partition arrives per round trip. The size is doubled if the partition has a backlog and its
+ * stream has run out of data. Otherwise it shrinks back towards `fetch.message.max.bytes`.
  */
 export class FetchSizes {
   readonly #minBytes: number;
   readonly #maxBytes: number;
   /**
-   * The partitions whose fetch size may grow, because their streams had read everything when the response arrived.
-   * Empty if the response was slow or had too many partitions.
+   * The partitions whose fetch size may grow, because their streams had read everything when the response arrived. The
+   * list is empty if no size may grow, for example because the response was slow, or had too many partitions to give
+   * each of them more room.
    */
   readonly #waiting: readonly PartitionTopicInfo[];
 
@@ -177,14 +185,14 @@ export class FetchTiming {
   /** How many consecutive responses were empty and arrived immediately. */
   #instantRounds = 0;
   /**
-   * How many fetches have been empty since a stream last reported free space. While a stream stays full, the wait time
-   * grows with this count.
+   * How many fetches have been empty since a stream last reported free space. Fetches that leave out the partitions of
+   * a full stream start with a short maximum wait time, which grows with this count.
    */
   #emptyRounds = 0;
   #savedMs = 0;
   /**
-   * True if the last fetch had a very short wait time because of a starved partition. A quick, empty response is then
-   * expected, and is no sign of a busy loop.
+   * True if the last fetch told the broker to wait only very briefly, because a partition that it left out urgently
+   * needs data. A quick, empty response is then expected, and is no sign of a busy loop.
    */
   #isHurried = false;
 
@@ -197,9 +205,10 @@ export class FetchTiming {
   }
 
   /**
-   * Returns the maximum wait time for the next fetch.
+   * Returns how long the broker may wait for messages in the next fetch.
    *
-   * @param starvedMs - the time since a starved partition that the fetch leaves out last received data, or Infinity
+   * @param starvedMs - Infinity, unless the fetch leaves out a partition that has run out of data despite a backlog. In
+   *   that case, the time since that partition last received data.
    */
   waitMs(leftOut: LeftOut, starvedMs = Infinity): number {
     const hurriedMs = Math.max(1, Math.ceil(starvedMs * STARVED_WAIT_SHARE));
