@@ -13,8 +13,8 @@ import {
 } from './OffsetStore';
 
 /**
- * The ZooKeeper store. `ignored` has the offsets that it has found to belong to a deleted topic of the same name, by
- * partition key.
+ * The store for offsets in ZooKeeper. ZooKeeper may still contain offsets of a topic that has been deleted and
+ * recreated. `ignored` lists those that the store has recognized as stale, by partition key.
  */
 type ZookeeperSide = OffsetStore & { readonly ignored?: ReadonlyMap<string, number> };
 
@@ -68,7 +68,8 @@ export class DualOffsetStore implements OffsetStore {
       return !failedInKafka.has(key) && this.#inZookeeper.get(key) !== at.nextOffset;
     });
     if (changed.length === 0) return failedInKafka;
-    // Clear the cached offsets first, because a write that fails may or may not have taken effect.
+    // Forget the cached ZooKeeper offsets of these partitions before writing. If a write fails, it is unknown which
+    // offset ZooKeeper contains.
     for (const at of changed) this.#inZookeeper.delete(keyOf(at));
     const failedInZookeeper = await this.#zookeeper.write(changed, options);
     for (const at of changed) {
@@ -97,16 +98,18 @@ export class DualOffsetStore implements OffsetStore {
 }
 
 /**
- * Returns the larger of a partition's two committed offsets, or the error if one could not be read.
+ * Returns the larger of a partition's committed offsets in Kafka and in ZooKeeper, or the error if one could not be
+ * read.
  *
- * @param ignored - the offset in ZooKeeper, if it belongs to a deleted topic of the same name
+ * @param ignored - the offset in ZooKeeper, if it is stale because the topic has been deleted and recreated since
  */
 export function largerOf<P extends StoredPosition | null | ConnectorError>(
   inKafka: P,
   inZookeeper: P,
   ignored: number | undefined,
 ): P | null {
-  // The same stale offset may be in Kafka, because brokers before 0.10.2 do not delete the offsets of a deleted topic.
+  // If Kafka has the very offset that was found to be stale in ZooKeeper, it also belongs to the deleted topic. Brokers
+  // before 0.10.2 do not delete the offsets of a deleted topic.
   if (isPosition(inKafka) && inKafka.nextOffset === ignored) return null;
   if (ConnectorError.is(inKafka)) return inKafka;
   if (!isPosition(inKafka) || !isPosition(inZookeeper)) return inZookeeper ?? inKafka;

@@ -36,8 +36,8 @@ import {
  */
 export const OFFSETS_PER_COMMIT = 1_000;
 /**
- * The metadata that is committed with each offset while a group has moved from ZooKeeper to the coordinator, but can
- * still be rolled back.
+ * The metadata string that is committed with each offset during a migration from ZooKeeper. It means that the group
+ * already uses the coordinator, but that the migration can still be rolled back.
  */
 export const COORDINATOR_MARK = 'migration:coordinator';
 /**
@@ -46,14 +46,15 @@ export const COORDINATOR_MARK = 'migration:coordinator';
  */
 export const FINISHED_MARK = 'migration:finished';
 /**
- * The highest OffsetFetch versions of Kafka 0.11 to 2.4. These brokers support transactions, but do not report offsets
- * that are pending in an open transaction.
+ * If a broker's highest OffsetFetch version is in this list, it runs Kafka 0.11 to 2.4. Such a broker supports
+ * transactions, but does not report that an open transaction has a pending offset.
  */
 const HIDING_TRANSACTIONS: readonly unknown[] = [3, 4, 5, 6];
 /** The timeout for connecting in `prepare`. It is short, because other requests are queued behind that attempt. */
 const PREPARE_LIMIT_MS = 1_000;
 /**
- * The backoff between retries of a commit that was rejected because the member does not have its next generation yet.
+ * During a rebalance, the coordinator may reject a commit because this member has not received the group's new
+ * generation yet. This is the backoff between retries of such a commit.
  */
 const JOIN_BACKOFF = { firstMs: 10, maxMs: 250 };
 
@@ -130,8 +131,8 @@ export class KafkaOffsetStore implements OffsetStore {
   readonly #coordinator: GroupCoordinator;
   readonly #closing = new AbortController();
   /**
-   * The keys of the partitions that the coordinator still did not know at the end of the last request. Later requests
-   * do not retry for these partitions.
+   * The keys of the partitions that the coordinator reported as unknown even in the last attempt of the previous
+   * request. If a later request gets the same error for one of them, it is not retried.
    */
   readonly #unknown = new Set<string>();
   /**
@@ -179,8 +180,9 @@ export class KafkaOffsetStore implements OffsetStore {
     const errors = new Map<string, ConnectorError>();
     let pending = positions;
     const attempt = async (): Promise<void> => {
-      // Queue each attempt separately, so that other requests can run in between. The group leader may have to read
-      // offsets before it can complete the rebalance that this commit is waiting for.
+      // Queue each attempt separately, so that other requests to the coordinator can run in between. This commit may be
+      // waiting for a rebalance to end. If this member is the group leader, it may have to read offsets to complete
+      // that rebalance.
       const { results, generation } = await this.#coordinator.inTurn((turn) =>
         this.#commit(turn, pending, first, { maxTries, deadline: this.#deadline(this.#closing.signal) }),
       );
@@ -203,8 +205,8 @@ export class KafkaOffsetStore implements OffsetStore {
       });
       if (generation !== null) for (const code of refusals) member?.commitRefused(code, generation);
     };
-    // `retry` gets no deadline. Only `attempt` can record an offset as failed, so one more attempt must run after the
-    // deadline has passed.
+    // The deadline is checked inside `attempt`, not by `retry`. Only `attempt` records the errors of offsets that were
+    // not stored, so it must run once more after the deadline has passed.
     const pauseMs = (_: unknown, retries: number): number | null =>
       pending.length === 0 ? null : backoff(retries, JOIN_BACKOFF);
     await retry(new Deadline(Infinity), attempt, { pauseMs });
@@ -327,8 +329,8 @@ export class KafkaOffsetStore implements OffsetStore {
           if (first === null || !member.hasOwnedSince(first)) throw rebalanced();
           generation = member.generation;
         }
-        // The session may be valid although a single partition is lost, because its owner znode or its topic was
-        // deleted.
+        // Check each partition as well as the session. A single partition can be lost while the session is valid, if
+        // its owner znode or its topic is deleted.
         assertNoneLost(pending);
       },
       request: (pending) =>
@@ -392,12 +394,14 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 
   /**
-   * Returns the pending partitions that are worth a retry. It leaves out some of those that the coordinator does not
-   * know.
+   * Returns the pending partitions that are worth a retry. These are all of them, except for some that the coordinator
+   * has reported as unknown:
    *
-   * A topic is briefly unknown when it is new or the coordinator has just started, so that is retried. A topic is also
-   * unknown while it is marked for deletion. That deletion may never happen (`delete.topic.enable`), so such a topic is
-   * not waited for, and its offsets count as deleted only once the topic itself is.
+   * - If the topic exists, the partition is retried, because a topic is briefly unknown when it is new or the
+   *   coordinator has just started. It is not retried if it already stayed unknown throughout the previous request.
+   * - If the topic is only marked for deletion, the partition keeps its error and is not retried. The deletion may
+   *   never happen (`delete.topic.enable`), so its offset does not count as deleted.
+   * - If the topic has been deleted, the partition is not retried, and gets its result from `deletedResult`.
    *
    * @param deletedResult - returns the result for a partition whose topic has been deleted
    */
@@ -501,8 +505,8 @@ function isObsolete({ identity, isNoLongerOwned }: Wanted): boolean {
 }
 
 /**
- * Throws if any of the partitions has been lost, or if its topic may have been recreated. The retry leaves those
- * partitions out.
+ * Throws if this member has lost any of the partitions, or if one of their topics may have been recreated. The commit
+ * is then retried without the affected partitions.
  */
 function assertNoneLost(pending: readonly NewPosition[]): void {
   const lost = pending.filter(isObsolete);
@@ -526,10 +530,12 @@ function isRetriable(result: unknown, request: GroupRequest): boolean {
     case 'unknown partition':
     case 'unavailable':
       return true;
-    // `write` retries a commit itself, once the member has its new epoch.
+    // The member epoch is outdated. Do not retry a commit here, because `KafkaOffsetStore.write` retries it once the
+    // member has received its new epoch.
     case 'stale epoch':
       return request !== 'OffsetCommit';
-    // A transaction can stay open for minutes, and must not delay the reading of the other partitions.
+    // Do not retry a read at once. The transaction can stay open for minutes, and waiting for it would delay the
+    // offsets of the other partitions in the request.
     case 'open transaction':
       return request === 'OffsetCommit';
     case 'partition refused':

@@ -15,11 +15,16 @@ import {
  */
 export type StoredPositions = ReadonlyMap<string, StoredPosition | null | ConnectorError>;
 
-/** An offset to commit. The optional fields are missing if it comes from an admin tool. */
+/**
+ * An offset to commit. The optional fields are set when a consumer commits, and are missing when an admin tool does.
+ */
 export interface NewPosition extends NextOffset {
   /** The leader epoch of the message before the committed offset. */
   readonly leaderEpoch?: number;
-  /** The incarnation of the topic that the offset belongs to. It shows whether the topic has been recreated since. */
+  /**
+   * Identifies the topic that the offset belongs to, as opposed to a later topic of the same name. It is used to detect
+   * that the topic has been deleted and recreated.
+   */
   readonly identity?: TopicIdentity | null;
   /** Returns true if this member has lost the partition since the commit was requested. */
   readonly isNoLongerOwned?: () => boolean;
@@ -45,8 +50,8 @@ export interface WriteOptions {
    */
   readonly retryOnFailure: boolean;
   /**
-   * Checks again whether the topics have been deleted or recreated. A store calls this if a write has had to wait. It
-   * sends no request if the last check is recent.
+   * Checks again whether the topics of the offsets have been deleted or recreated. A store calls this before a write
+   * that may have been delayed. The check sends no request if the previous one is recent.
    */
   readonly confirmTopics?: () => Promise<void>;
 }
@@ -61,8 +66,8 @@ export interface OffsetStore {
   /** True if the committed offsets may have been copied from ZooKeeper, in which case they have no leader epochs. */
   readonly mayHaveCopies?: boolean;
   /**
-   * Reads the committed offsets of these partitions. Rejects if the store is unavailable, and soon after the signal is
-   * aborted.
+   * Reads the committed offsets of these partitions. Rejects if the store is unavailable. Also rejects promptly if the
+   * signal is aborted.
    */
   read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions>;
   /**
@@ -74,8 +79,9 @@ export interface OffsetStore {
     options: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>>;
   /**
-   * Reads committed offsets, and writes back unchanged those for which `isDue` returns true, so that they do not
-   * expire. Only stores that expire offsets have this method. It makes one attempt, and rejects if that fails.
+   * Keeps committed offsets from expiring. It reads them, and writes the same value back for each partition whose
+   * `isDue` returns true. Only stores that expire offsets have this method. It makes one attempt, and rejects if that
+   * fails.
    *
    * @param deadline - the deadline for the read. The write gets the same amount of time again.
    */

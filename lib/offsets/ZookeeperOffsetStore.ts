@@ -22,13 +22,13 @@ interface OffsetNode extends NextOffset {
   readonly updatedBy: bigint;
 }
 
-/** Callbacks for topics that were created after their offsets had been committed. */
+/** Callbacks for committed offsets that are older than their topic, which suggests that the topic was recreated. */
 export interface OutdatedOffsets {
   /** Called if the offsets belong to a deleted topic of the same name. They are treated as missing. */
   readonly onRecreated: (topic: string) => void;
   /**
-   * Called if it is unclear whether the topic was recreated or ZooKeeper's data was only copied. The offsets are still
-   * used.
+   * Called if the offsets are older than the topic's znode, but the cause is unclear. The topic may have been
+   * recreated, or the znodes may just have been copied from another ZooKeeper ensemble. The offsets are used anyway.
    */
   readonly onDoubt: (topic: string) => void;
 }
@@ -38,8 +38,8 @@ export type AssertOwned = (at: TopicPartition) => Promise<void>;
 
 /**
  * Stores offsets in ZooKeeper, in the persistent znodes `/consumers/[group]/offsets/[topic]/[partition]`. Each holds
- * the offset of the next message as a decimal number. The parent znode for the topic has data only after
- * `topicRecreated`.
+ * the offset of the next message as a decimal number. The parent znode for the topic is normally empty;
+ * `topicRecreated` may write the topic's id into it.
  */
 export class ZookeeperOffsetStore implements OffsetStore {
   readonly forgets = false;
@@ -48,7 +48,10 @@ export class ZookeeperOffsetStore implements OffsetStore {
   readonly #paths: GroupPaths;
   readonly #outdated: OutdatedOffsets | undefined;
   readonly #assertOwned: AssertOwned | undefined;
-  /** The new ids of recreated topics that may not have been written to ZooKeeper yet, by topic name. */
+  /**
+   * The ids that `topicRecreated` still has to write to ZooKeeper, by topic name. Each is the new id of a topic that
+   * was deleted and recreated.
+   */
   readonly #unmarked = new Map<string, string>();
   /**
    * The offsets that the last read has ignored because they were written before their topic's znode was created, by
@@ -98,8 +101,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * Writes offsets, and returns the errors by partition key. It does not retry, because the session already waits for a
-   * reconnection.
+   * Writes offsets, and returns the errors by partition key. It does not retry failed writes, because the ZooKeeper
+   * session itself waits for a reconnection if the connection is lost.
    */
   async write(
     positions: readonly NewPosition[],
@@ -118,9 +121,12 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * Invalidates the offsets that are currently stored for a recreated topic. This is needed for brokers in KRaft mode,
-   * which have no topic znodes that would show the recreation. The first member that notices it writes the new topic id
-   * to ZooKeeper, so that a member that notices it later does not discard offsets of the new topic.
+   * Invalidates the offsets that are stored for a topic that has been deleted and recreated. This is needed for brokers
+   * in KRaft mode, which have no topic znodes that would show the recreation.
+   *
+   * It writes the new topic id to ZooKeeper, and offsets that are older than this write count as stale. Only the first
+   * member that notices the recreation writes the id. A second write would invalidate offsets that already belong to
+   * the new topic.
    */
   topicRecreated(topic: string, id: string): void {
     this.#unmarked.set(topic, id);
@@ -141,7 +147,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
       this.#session.children(BROKER_IDS_PATH),
     ]);
     const isKraft = (brokers ?? []).length === 0;
-    // If the znode changes between the read and this write, another member has already written the topic id.
+    // Write the topic id only if the znode is unchanged since it was read. If it has changed, another member has
+    // already written the id.
     if (isKraft && node !== null && decodeId(node.data, 'topic_id') !== id)
       await this.#session.replace(path, Buffer.from(JSON.stringify({ topic_id: id })), node.version);
     if (this.#unmarked.get(topic) === id) this.#unmarked.delete(topic);
@@ -175,9 +182,11 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * Returns the offsets that were last written before the topic's znode was created, and so belong to an earlier topic.
-   * Copying ZooKeeper's data can produce the same order of writes. To rule that out, some topic must have been deleted
-   * in this ensemble, and `/brokers/topics` must be older than the offset.
+   * Returns the offsets that belong to a deleted topic of the same name. Such offsets were last written before the
+   * current topic's znode was created.
+   *
+   * That order of writes can also result from copying znodes to a new ZooKeeper ensemble. So two more conditions must
+   * hold: some topic has been deleted in this ensemble, and `/brokers/topics` is older than the offset.
    */
   async #olderThanNode(topic: string, offsets: readonly OffsetNode[]): Promise<OffsetNode[]> {
     const node = await this.#session.exists(topicPath(topic));
@@ -209,8 +218,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
         throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
       }
       if (identity?.isContested === true) throw contested({ topic, partition });
-      // Check the ownership separately, because `#assertOwned` misses a lost owner znode that has since been forgotten
-      // or acquired again.
+      // Also check that the partition has not been lost at any time since the commit was requested. `#assertOwned` is
+      // not enough for that: it misses a loss if this member has since forgotten the partition or acquired it again.
       if (isNoLongerOwned?.() !== true) return;
       const text = `${topic}/${partition} was lost, so nothing is committed for it`;
       throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });

@@ -17,7 +17,7 @@ export type FailureReason =
   | 'coordinator moved'
   /** The coordinator does not know the topic or the partition. */
   | 'unknown partition'
-  /** The coordinator has given this member a new epoch, which the member has not received yet. */
+  /** The request had an outdated member epoch (KIP-848), because this member has not received its new one yet. */
   | 'stale epoch'
   /** An open transaction has a pending offset for the partition. */
   | 'open transaction'
@@ -29,8 +29,8 @@ export type FailureReason =
   | 'request refused';
 
 /**
- * The error for a commit that was not sent because some of its partitions were lost. The retry leaves those partitions
- * out.
+ * The error for a commit that was not sent because this member has lost some of its partitions. The commit is then
+ * retried without those partitions.
  */
 export class PartitionsLost extends ConnectorError {
   constructor(lost: readonly TopicPartition[]) {
