@@ -27,14 +27,28 @@ function anchorOf(heading: string): string {
     .replaceAll(' ', '-');
 }
 
-function anchorsOf(page: string): string[] {
-  return capturesOf(/^#+ (.+)$/gm, proseOf(page)).map(anchorOf);
+const anchorsByPage = new Map<string, ReadonlySet<string>>();
+
+/** The anchors of a page's headings and HTML elements. GitHub numbers repeated headings: `name`, `name-1`, and so on. */
+function anchorsOf(page: string): ReadonlySet<string> {
+  const known = anchorsByPage.get(page);
+  if (known) return known;
+  const prose = proseOf(page);
+  const anchors = new Set<string>();
+  for (const anchor of capturesOf(/^#+ (.+)$/gm, prose).map(anchorOf)) {
+    let unique = anchor;
+    for (let number = 1; anchors.has(unique); number++) unique = `${anchor}-${number}`;
+    anchors.add(unique);
+  }
+  for (const id of capturesOf(/<a id="([^"]+)">/g, prose)) anchors.add(id);
+  anchorsByPage.set(page, anchors);
+  return anchors;
 }
 
 function resolves(page: string, link: string): boolean {
   const [file = '', anchor] = link.split('#');
   const target = file === '' ? page : path.posix.join(path.posix.dirname(page), file);
-  return existsSync(path.join(ROOT, target)) && (anchor === undefined || anchorsOf(target).includes(anchor));
+  return existsSync(path.join(ROOT, target)) && (anchor === undefined || anchorsOf(target).has(anchor));
 }
 
 describe('the docs', () => {
@@ -61,10 +75,11 @@ describe('the docs', () => {
     expect(links.filter((link) => !resolves('README.md', link))).toEqual([]);
   });
 
-  it('list every exported name in api.md', () => {
+  it('have a section for every exported name in the API reference', () => {
     const reports = filesIn('etc', '.api.md').map(read).join('\n');
     const exported = capturesOf(/^export (?:abstract )?\w+ (\w+)/gm, reports);
-    const listed = capturesOf(/`(\w+)`/g, read('docs/reference/api.md'));
+    const pages = filesIn('docs/reference/api', '.md').map(read).join('\n');
+    const listed = capturesOf(/^### (?:`abstract` )?(\w+)/gm, pages);
     expect(exported).toContain('ZookeeperConsumerConnector');
     expect(exported.filter((name) => !listed.includes(name))).toEqual([]);
   });
