@@ -28,8 +28,8 @@ export class Library<Api> {
   get(): Api | null {
     if (this.#api !== undefined) return this.#api;
     try {
-      // `createRequire` hides the package from bundlers, which would fail on a native module or omit a WebAssembly
-      // file.
+      // Load the package through `createRequire`, so that bundlers do not try to bundle it. They would fail on a native
+      // module, or omit a WebAssembly file.
       this.#api = this.#load(createRequire(__filename));
     } catch (error) {
       this.#api = null;

@@ -48,12 +48,13 @@ export interface WasmInstance {
 }
 
 /**
- * The maximum input and output size for WebAssembly. Larger data goes to the fallback decoder, which does not need to
- * copy it into and out of WebAssembly memory.
+ * The maximum input and output size for decompressing in WebAssembly. Larger data is decompressed without WebAssembly,
+ * which avoids copying the data into and out of WebAssembly memory.
  */
 const MAX_SET_BYTES = 16 * 1024 * 1024;
 /**
- * An instance is discarded after a call that needed more memory than this, because WebAssembly memory never shrinks.
+ * If a call needs more WebAssembly memory than this, the WebAssembly instance is discarded afterwards. That is the only
+ * way to free the memory, because the memory of an instance never shrinks.
  */
 const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 
@@ -95,8 +96,8 @@ export class WasmDecoder {
   }
 
   #run(instance: WasmInstance, compressed: Buffer, from: number, maxBytes: number): Buffer | null {
-    // Allow one extra byte to detect output that is too large, because lz4 stops without an error when its buffer is
-    // full.
+    // Make the output buffer one byte larger than the limit, so that output above the limit can be detected. The lz4
+    // decoder stops without an error when its buffer is full.
     const roomBytes = maxBytes + 1;
     const inputAt = this.#reserve(instance, compressed.length + roomBytes);
     if (inputAt === 0) return null;

@@ -16,9 +16,9 @@ export type CodecName = 'gzip' | 'snappy' | 'lz4' | 'zstd';
  * data is corrupt or decompresses to more than `maxBytes`. Its result is delivered without being copied, so the
  * function must not modify the result afterwards.
  *
- * The function must not modify `compressed` either. For `gzip` and `zstd`, `compressed` is all compressed data of one
- * batch. For `snappy`, it is one raw block without snappy-java's framing. For `lz4`, it is a frame with a correct
- * header checksum, even if an old producer wrote a wrong checksum.
+ * The function must not modify `compressed` either. Its content depends on the codec. For `gzip` and `zstd`, it is all
+ * compressed data of one batch. For `snappy`, it is one raw block without snappy-java's framing. For `lz4`, it is a
+ * frame with a correct header checksum, even if an old producer wrote a wrong checksum.
  */
 export type Decompressor = (compressed: Buffer, maxBytes: number) => Uint8Array;
 

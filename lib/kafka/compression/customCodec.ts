@@ -5,7 +5,10 @@ import { shownValue } from '../../common/shownValue';
 import type { CodecName, Decompressor, Inflate } from './codecs';
 import { isTooLarge, TooLargeError } from './damage';
 
-/** Thrown if a decompression function that the application supplied has failed. The compressed data may be valid. */
+/**
+ * Thrown if a decompression function that the application supplied has failed. The fault may be in that function, so
+ * this error does not prove that the compressed data is corrupt.
+ */
 export class CustomCodecError extends Error {
   override readonly name = 'CustomCodecError';
 }
@@ -16,7 +19,8 @@ export class CustomCodecError extends Error {
  */
 export function checkedCodec(name: CodecName, codec: Decompressor): Inflate {
   return (compressed, maxBytes) => {
-    // Pass a copy, because the input buffer will be reused, and the application may keep it or return a view of it.
+    // Give the application's function a copy of the input. The function may keep its input or return a view of it, but
+    // the original buffer will be overwritten later.
     const result = callCodec(name, codec, Buffer.from(compressed), maxBytes);
     if (!isUint8Array(result)) throw invalidResult(name, result);
     if (result.length > maxBytes) throw new TooLargeError(maxBytes);
@@ -42,7 +46,8 @@ function invalidResult(name: CodecName, result: unknown): CustomCodecError {
       `the application's ${name} codec returned ${shownValue(result)} instead of a Uint8Array`,
     );
   }
-  // Ignore a rejection of the returned Promise, because an unhandled rejection would terminate the process.
+  // The application's function has wrongly returned a Promise. If that Promise rejects, ignore the rejection, because
+  // an unhandled rejection would terminate the process.
   Promise.resolve(result).catch(() => undefined);
   return new CustomCodecError(
     `the application's ${name} codec returned a Promise; it must return a Uint8Array synchronously`,

@@ -13,8 +13,8 @@ const MAX_CHUNK_BYTES = 1024 * 1024;
 const MAX_BYTES_PER_BYTE = 1032;
 
 /**
- * Decompresses gzip data. The decompressed size in the gzip trailer is not trusted, but serves as a hint: with an
- * output chunk of that size plus one byte, most data is decompressed in one step into a buffer of the right size.
+ * Decompresses gzip data. The gzip trailer states the decompressed size, which may be wrong and is therefore used only
+ * as a hint. zlib gets an output buffer of that size plus one byte, so that it can usually finish in one step.
  */
 export function gunzip(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const hintBytes = compressed.length >= 4 ? compressed.readUInt32LE(compressed.length - 4) + 1 : 0;

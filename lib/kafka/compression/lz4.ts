@@ -11,13 +11,17 @@ const CHECKSUM_BYTES = 4;
 /** The maximum compression ratio of lz4: each additional length byte extends a match by at most 255 bytes. */
 const MAX_BYTES_PER_BYTE = 255;
 
-/** For an invalid match with distance 0, liblz4 writes at least these four zero bytes to its output. */
+/**
+ * The bytes that reveal a possibly invalid lz4 match (back-reference). If a match has the forbidden distance 0, liblz4
+ * reports no error, and writes at least four zero bytes to its output.
+ */
 const ZEROS = Buffer.alloc(4);
 const SEARCH_FROM_BYTES = 1024;
 
 /**
- * Decompresses one lz4 frame. Bytes after the frame are an error here, whereas the JVM client silently drops them. If
- * the WebAssembly library is unavailable or rejects the frame, the JavaScript decoder runs, which has precise errors.
+ * Decompresses one lz4 frame. Bytes after the frame are an error here, whereas the JVM client silently drops them. The
+ * WebAssembly decoder is tried first. If it is unavailable or rejects the frame, the JavaScript decoder is used, which
+ * can report exactly what is wrong.
  */
 export function lz4Frame(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const header = readLz4Header(compressed);
@@ -48,9 +52,9 @@ export function lz4Frame(compressed: Buffer, maxBytes: number, allocate?: Alloca
 }
 
 /**
- * Returns true if the frame has a match with distance 0, which the lz4 format forbids but liblz4 accepts. liblz4
- * outputs zeros for such a match, so for a large frame, a quick search for zeros in the output can avoid parsing the
- * blocks.
+ * Returns true if the frame has a match (back-reference) with distance 0. The lz4 format forbids such a match, but
+ * liblz4 accepts it and outputs zeros for it. As a shortcut, a large frame is not parsed if `decoded`, the output of
+ * liblz4, does not contain four zero bytes in a row.
  */
 function hasMatchWithoutSource(compressed: Buffer, header: Lz4Header, decoded: Buffer): boolean {
   if (compressed.length >= SEARCH_FROM_BYTES && !decoded.includes(ZEROS)) return false;
@@ -192,9 +196,9 @@ function readLz4Header(frame: Buffer): Lz4Header {
 }
 
 /**
- * Returns the lz4 frame with a correct header checksum, copying the frame if the checksum must be fixed. Up to 0.9,
- * Kafka wrongly included the frame's magic number in the checksum, and brokers still do so for message format 0, even
- * when they down-convert (KAFKA-3160). In other message formats, a wrong checksum is an error.
+ * Returns the lz4 frame with a correct header checksum, copying the frame if the checksum must be fixed. Kafka up to
+ * 0.9 computed this checksum wrongly: it included the frame's magic number (KAFKA-3160). Newer brokers keep that bug
+ * for message format 0, even when they down-convert. In other message formats, a wrong checksum is an error.
  */
 export function withValidHeader(frame: Buffer, magic: number): Buffer {
   const checksumAt = checksumPosition(frame);

@@ -39,7 +39,8 @@ export const lz4Library = new WasmDecoder(NAME, 'lz4', (require) => {
     free: module._free,
     decode: (outputAt, roomBytes, inputAt, inputBytes) => {
       const sizeBytes = module._decompressFrame(context, outputAt, roomBytes, inputAt, inputBytes);
-      // Throw so that the whole instance is replaced, because the module cannot reset or free an unfinished context.
+      // Decoding has stopped in the middle of a frame, and the module cannot reset or free a decompression context in
+      // that state. Throw, so that `WasmDecoder` replaces the whole WebAssembly instance.
       if (sizeBytes < 0 || sizeBytes === roomBytes)
         throw new Error('the context is in the middle of a frame');
       return sizeBytes;
@@ -48,7 +49,8 @@ export const lz4Library = new WasmDecoder(NAME, 'lz4', (require) => {
 });
 
 function startModule(require: NodeJS.Require): Lz4Module {
-  // Check first, because if WebAssembly is missing, Emscripten prints an error and rejects a promise.
+  // Check for WebAssembly support before loading the module. Without WebAssembly, the module's Emscripten loader would
+  // print an error and reject a promise instead of throwing.
   if (!('WebAssembly' in globalThis)) throw new Error('WebAssembly is not defined');
   const errors: unknown[] = [];
   const module: Hook = {
@@ -56,7 +58,8 @@ function startModule(require: NodeJS.Require): Lz4Module {
       try {
         receive(start(require, imports));
       } catch (error) {
-        // Rethrow this error later, because Emscripten would print it and reject a promise.
+        // Save the error, and throw it after the Emscripten loader has returned. If the loader saw the error, it would
+        // print it and reject a promise.
         errors.push(error);
       }
       return {};

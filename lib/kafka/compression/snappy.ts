@@ -9,7 +9,10 @@ interface Block {
   readonly end: number;
 }
 
-/** The magic bytes of a snappy-java stream. Its version and the oldest compatible version follow. */
+/**
+ * The magic bytes at the start of a snappy-java stream. They are followed by two version numbers: the stream's format
+ * version, and the oldest version that is compatible with it.
+ */
 const MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
 const VERSION_AT = 8;
 const HEADER_BYTES = 16;
@@ -30,8 +33,8 @@ export function snappyBlock(compressed: Buffer, maxBytes: number, allocate?: All
 }
 
 /**
- * Decompresses raw snappy blocks into one buffer. If the WebAssembly library is unavailable or rejects a block, the
- * JavaScript decoder runs, which has precise errors.
+ * Decompresses raw snappy blocks into one buffer. The WebAssembly decoder is tried first. If it is unavailable or
+ * rejects a block, the JavaScript decoder is used, which can report exactly what is wrong.
  */
 function decodeBlocks(
   compressed: Buffer,

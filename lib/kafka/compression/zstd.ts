@@ -27,8 +27,9 @@ const LIBRARY_BELOW_BYTES = native === undefined ? Infinity : 32 * 1024;
 const withoutLibrary: typeof zstdInJs = native === undefined ? zstdInJs : zstdNative(native);
 
 /**
- * Decompresses all zstd frames in `compressed`. If the WebAssembly library is unavailable or rejects the data, Node's
- * zstd or the JavaScript decoder runs, which has precise errors.
+ * Decompresses all zstd frames in `compressed`. Below `LIBRARY_BELOW_BYTES`, the WebAssembly decoder is tried first. If
+ * it is not used or fails, Node's zstd or the JavaScript decoder takes over. Both can report what is wrong with the
+ * data.
  */
 export function zstd(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   if (compressed.length >= LIBRARY_BELOW_BYTES) return withoutLibrary(compressed, maxBytes);
@@ -37,8 +38,8 @@ export function zstd(compressed: Buffer, maxBytes: number, allocate?: Allocate):
 }
 
 /**
- * Decompresses zstd data in JavaScript. This is the fallback before Node 22.15, which added zstd. Exported for its
- * spec.
+ * Decompresses zstd data in JavaScript. This is the fallback for Node versions before 22.15, which have no built-in
+ * zstd. The function is exported only for tests.
  */
 export function zstdInJs(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const frames = zstdFramesOf(compressed);
@@ -55,8 +56,8 @@ export function zstdInJs(compressed: Buffer, maxBytes: number, allocate?: Alloca
 }
 
 /**
- * Wraps Node's zstd function so that it is called with one complete frame at a time, because it accepts truncated
- * frames without an error and stops after the first frame. Exported for its spec.
+ * Wraps Node's zstd function so that it is called with one complete frame at a time. On its own, Node's function stops
+ * after the first frame, and accepts an incomplete frame without an error. The wrapper is exported only for tests.
  */
 export function zstdNative(decompress: NativeZstd): (compressed: Buffer, maxBytes: number) => Buffer {
   return (compressed, maxBytes) => {

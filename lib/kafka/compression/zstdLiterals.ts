@@ -108,7 +108,8 @@ export class ZstdLiterals {
   }
 
   /**
-   * Points `bytes`, `start` and `end` at the scratch buffer, and returns that buffer for decoding `size` literals into.
+   * Prepares for decoding `size` literals into the shared scratch buffer: makes `bytes`, `start` and `end` refer to
+   * that buffer, and returns it.
    */
   #own(size: number): Buffer {
     scratch ??= Buffer.allocUnsafeSlow(MAX_LITERALS + ROOM_FOR_WORDS);

@@ -143,8 +143,9 @@ export class ZstdSequences {
         distance2 = distance1;
         distance1 = distance;
       } else {
-        // Offsets 1 to 3 select a recent distance. If the sequence has no literals, their meaning shifts by one,
-        // because repeating the most recent distance would only extend the previous match.
+        // In zstd, the offset values 1 to 3 refer to the three most recent match distances. In a sequence without
+        // literals, they mean the second distance, the third distance, and the first distance minus 1. The first
+        // distance itself would be useless there, because it would only extend the previous match.
         const place = literalLength === 0 ? offset + 1 : offset;
         if (place === 1) {
           distance = distance1;

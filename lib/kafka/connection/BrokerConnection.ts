@@ -45,8 +45,8 @@ export interface BrokerConnectionOptions {
 type AttemptOptions = BrokerConnectionOptions & Route;
 
 /**
- * How long to wait for an ApiVersions response from a broker that may be too old for the request. Kafka 0.8 closes the
- * connection, but 0.9 never responds.
+ * How long to wait for an ApiVersions response from a broker that may be too old to know that request. The timeout is
+ * needed for Kafka 0.9, which never responds. Kafka 0.8 closes the connection instead.
  */
 const VERSIONS_TIMEOUT_MS = 2000;
 
@@ -70,9 +70,9 @@ export class BrokerConnection {
   }
 
   /**
-   * Connects to a broker, negotiates request versions, and authenticates. If the host has several IP addresses, the
-   * login is sent only to the first address that responds, because brokers limit the rate of logins, and user
-   * directories lock an account after a few failed logins.
+   * Connects to a broker, negotiates request versions, and authenticates. If the host has several IP addresses, this
+   * method logs in only at the first address that responds. Parallel logins are avoided because brokers limit the rate
+   * of logins, and because a few failed logins can lock the user's account.
    */
   static async connect(broker: BrokerEndpoint, given: BrokerConnectionOptions): Promise<BrokerConnection> {
     const options = { addresses: new HostAddresses(), ...given };
@@ -90,15 +90,17 @@ export class BrokerConnection {
 
   /**
    * Connects to one IP address and negotiates request versions. If the broker does not respond to ApiVersions, this
-   * method reconnects and assumes Kafka 0.8 or 0.9. However, it throws if the broker's registration in ZooKeeper shows
-   * a newer release, because with the old request versions, the broker would have to down-convert every message, and
-   * messages would lose their timestamps.
+   * method reconnects and assumes Kafka 0.8 or 0.9.
+   *
+   * If the broker's registration in ZooKeeper shows a newer release, the method throws instead. Old request versions
+   * would force such a broker to down-convert every message, and the messages would lose their timestamps.
    */
   static async #negotiate(broker: BrokerEndpoint, options: AttemptOptions): Promise<BrokerConnection> {
     const { memory, signal, timeoutMs, security = PLAINTEXT } = options;
     const isKerberos = security.sasl?.mechanism === 'GSSAPI';
-    // In strict mode, the broker must respond to ApiVersions. Any SASL mechanism other than Kerberos implies strict
-    // mode, because brokers that are too old for ApiVersions support only Kerberos.
+    // `strict` means that the broker is known to support ApiVersions, so a missing response is an error. That is known
+    // from its registration in ZooKeeper, or from a SASL mechanism other than Kerberos: brokers that are too old for
+    // ApiVersions support only Kerberos.
     const strict = supportsApiVersions(broker) || (security.sasl !== undefined && !isKerberos);
     if (strict || !memory?.lacksApiVersions(broker)) {
       if (broker.kafka09 !== undefined && security.sasl === undefined)
@@ -120,8 +122,8 @@ export class BrokerConnection {
         const isKerberosOf09 = isKerberos && !strict && requests.isHungUp;
         if (security.sasl && !isKerberosOf09)
           throw isLegacy(broker) ? saslUnsupported(requests.address, error) : error;
-        // A closed TLS connection does not indicate an old broker: without SASL, only Kafka 0.8 closes the connection
-        // on ApiVersions, and 0.8 does not support TLS.
+        // If a broker closes a TLS connection, report the error instead of assuming an old broker. Without SASL, the
+        // only release that closes the connection on ApiVersions is Kafka 0.8, which does not support TLS.
         if (strict || (security.protocol === 'SSL' && requests.isHungUp)) throw error;
       }
     }
@@ -131,8 +133,8 @@ export class BrokerConnection {
       await open(broker, options),
     );
     try {
-      // A broken address also fails to respond to ApiVersions. Check with a login or another request that an old broker
-      // really listens here.
+      // ApiVersions got no response, which can mean either an old broker or an IP address that does not work. Confirm
+      // that a broker listens here, by logging in or by sending an empty ListOffsets request.
       await connection.#logInIfRequired(options);
       if (options.hasAlternatives && !security.sasl)
         await connection.request(listOffsetsRequest([], 'read_uncommitted'), { ...(signal && { signal }) });
@@ -145,8 +147,9 @@ export class BrokerConnection {
   }
 
   /**
-   * Connects to a broker that is known to run Kafka 0.9 or later. Kafka 0.9 is detected with a probe request instead of
-   * a timeout, so that a network problem cannot make a newer broker look like 0.9.
+   * Connects to a broker that is known to run Kafka 0.9 or later. Kafka 0.9 ignores ApiVersions, so it is recognized by
+   * responding to a later request first. A timeout is not used for this, because a network problem could then make a
+   * newer broker look like 0.9.
    */
   static async #connectSince09(broker: BrokerEndpoint, options: AttemptOptions): Promise<BrokerConnection> {
     let requests = await open(broker, options);
@@ -245,8 +248,8 @@ function saslUnsupported(broker: string, cause?: unknown): ConnectorError {
 }
 
 /**
- * The interval at which the probe request that detects Kafka 0.9 is repeated. One probe is not enough, because 0.9
- * loses requests that it reads at the same time as an ApiVersions request from any client.
+ * The interval at which the probe request that detects Kafka 0.9 is repeated. A single probe could get lost: when Kafka
+ * 0.9 reads an ApiVersions request from any client, it drops the other requests that it has read at the same time.
  */
 const PROBE_INTERVAL_MS = 1_000;
 const EARLY_PROBE_MS = 50;

@@ -33,8 +33,8 @@ export interface RequestOptions extends Pick<ExpectedResponse, 'allocate'> {
   /** The request fails and the connection is closed if no bytes arrive for this long. */
   readonly timeoutMs?: number;
   /**
-   * Called when the timeout expires. If it resolves with true, the broker is known to be alive and is only delaying the
-   * response, so the timeout is restarted.
+   * Called when the timeout expires, to ask whether the broker is alive and is only delaying its response. If this
+   * function resolves with true, the timeout restarts and the request keeps waiting.
    */
   readonly isHeldBack?: () => Promise<boolean>;
   /**
@@ -54,7 +54,10 @@ interface Pending extends ExpectedResponse {
   readonly fail: (error: ConnectorError) => void;
 }
 
-/** The maximum size of a response until `open` is called. It is small because the server has not been verified yet. */
+/**
+ * The maximum size of a response during version negotiation and authentication, which end with the call of `open`. The
+ * limit is small because at that stage, the server may not be a Kafka broker at all.
+ */
 const MAX_LOGIN_BYTES = 64 * 1024;
 const MAX_CORRELATION_ID = 0x7fff_ffff;
 
@@ -172,8 +175,9 @@ export class BrokerRequests implements LoginConnection {
   }
 
   /**
-   * Sends an extra request that reuses the correlation id of the previous request. Whichever response arrives first
-   * resolves the previous request. A second response is treated as an error.
+   * Sends a fallback for the previous request, in case the broker ignores that request. The fallback uses the same
+   * correlation id, so the first response to either request resolves the previous request's promise. A second response
+   * is treated as an error.
    */
   sendAlternative(request: KafkaRequest<unknown>): void {
     if (this.#closedBy === null)
@@ -301,12 +305,14 @@ export class BrokerRequests implements LoginConnection {
     const { tls, sasl } = this.#options.security;
     const always = '; if this happens every time,';
     if (this.#pending.length === 0) return '';
-    // With TLS 1.3, the handshake completes on the client before the broker has checked the client's certificate.
+    // A connection that closes before the first response may mean a rejected client certificate. With TLS 1.3, the
+    // client considers the handshake complete before the broker has checked that certificate.
     if (this.#responses === 0 && tls)
       return `${always} the broker rejects this client's certificate or requires one: check ssl.keystore.location`;
     if (this.#responses === 0)
       return `${always} this is not the port of a broker, or the listener requires TLS: check security.protocol`;
-    // Before authentication, a SASL listener responds to ApiVersions, and closes the connection on other requests.
+    // A connection that closes after exactly one response suggests a SASL listener. Such a listener responds to
+    // ApiVersions without a login, but closes the connection on the next ordinary request.
     if (this.#responses === 1 && !sasl)
       return `${always} the listener requires SASL: check security.protocol`;
     return '';

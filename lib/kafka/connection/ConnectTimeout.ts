@@ -13,8 +13,8 @@ export class ConnectTimeout extends Error {
 }
 
 /**
- * Returns the error text for an aborted step: "`late` within N ms" if the abort reason is a ConnectTimeout, and
- * `otherwise` for any other reason.
+ * Returns the error text for an aborted step of a connection attempt. If the attempt has timed out, the text is the
+ * `late` argument followed by "within N ms". For any other abort reason, it is the `otherwise` argument.
  */
 export function abortText(reason: unknown, late: string, otherwise = 'aborted'): string {
   return reason instanceof ConnectTimeout ? `${late} within ${reason.limitMs} ms` : otherwise;

@@ -5,18 +5,19 @@ export interface BytesSink {
   /** Returns the buffer into which the socket should read next. */
   room(): Buffer;
   /**
-   * Reports that `bytes` bytes have arrived at the start of `buffer`, which need not come from `room`. Never throws.
+   * Reports that `bytes` bytes have arrived at the start of `buffer`. That buffer may be one that `room()` returned, or
+   * any other buffer. Never throws.
    */
   filled(buffer: Buffer, bytes: number): void;
 }
 
-/** The size of the buffer into which the socket reads until a sink is attached. */
+/** The size of the temporary buffer into which a socket reads until the real receiver of its bytes is attached. */
 const ROOM_BYTES = 1024;
 
 /**
- * Buffers the bytes that a socket receives before its receiver (the sink) is attached. This is rare, because brokers
- * never send first and a paused socket reads nothing. But bytes can arrive together with the end of a TLS handshake.
- * The socket is then paused until the sink is attached.
+ * Buffers the bytes that a socket receives before its receiver (the sink) is attached, and pauses the socket until
+ * then. Such bytes are rare, because brokers never send first and a paused socket reads nothing. They can, however,
+ * arrive together with the end of a TLS handshake.
  */
 export class EarlyBytes {
   readonly #room = Buffer.allocUnsafeSlow(ROOM_BYTES);

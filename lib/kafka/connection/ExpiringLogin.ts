@@ -16,9 +16,9 @@ const MIN_INTERVAL_MS = 1000;
  * re-authenticates before sending the next request. An idle connection needs no timer, because brokers accept
  * re-authentication even after the login has expired.
  *
- * Requests are not pipelined, for two reasons. No other request may be sent during re-authentication. And a pipelined
- * request could outlive the login, because the broker reads it, and checks the expiry, only after responding to the
- * previous request.
+ * Requests are sent one at a time, for two reasons. First, no other request may be sent during re-authentication.
+ * Second, the login could expire while a pipelined request waits at the broker, because the broker checks the expiry
+ * only after it has responded to the previous request.
  */
 export class ExpiringLogin {
   readonly #requests: BrokerRequests;
@@ -54,9 +54,9 @@ export class ExpiringLogin {
   }
 
   /**
-   * Re-authenticates on the open connection. A failure is reported as BROKER_UNREACHABLE, because a login on a new
-   * connection may still succeed: brokers refuse re-authentication as a different user, and the user changes with
-   * temporary AWS credentials.
+   * Re-authenticates on the open connection. A failure is reported as the retriable BROKER_UNREACHABLE, because a login
+   * on a new connection may succeed. For example, renewing temporary AWS credentials changes the user, and brokers do
+   * not allow the user of an open connection to change.
    */
   async #renew(signal: AbortSignal | undefined): Promise<void> {
     try {

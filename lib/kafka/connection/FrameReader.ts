@@ -17,8 +17,9 @@ export interface ExpectedResponse {
   /** The longest frame accepted, not counting the length field. */
   readonly maxBytes: number;
   /**
-   * For a frame that exceeds `maxBytes`: how many of its first bytes are delivered (at most `maxBytes`) before the
-   * connection fails. If this is 0, the connection fails as soon as the length has been read.
+   * How many bytes to deliver from the start of a frame that exceeds `maxBytes`. The value is at most `maxBytes`. The
+   * connection fails after these bytes have been delivered, or, if the value is 0, as soon as the frame's length is
+   * read.
    */
   readonly headBytes: number;
   /** Returns a buffer of exactly `sizeBytes` for the response body. By default, a new buffer is allocated. */
@@ -77,8 +78,8 @@ export class FrameReader {
   }
 
   /**
-   * Processes the first `bytes` bytes of `buffer`, which need not come from `room`. Throws FrameError if they are not a
-   * valid response.
+   * Processes the first `bytes` bytes of `buffer`. That buffer may be one that `room()` returned, or any other buffer.
+   * Throws FrameError if the bytes are not a valid response.
    */
   filled(buffer: Buffer, bytes: number): void {
     if (this.#body === null || buffer.buffer !== this.#body.buffer) {

@@ -31,7 +31,8 @@ export interface BrokerSocket {
 }
 
 /**
- * The members of kafka-node's client that are used here. They are declared here because kafka-node's types omit most.
+ * The members of kafka-node's client class that this file uses to create sockets. They are declared here because most
+ * of them are missing from kafka-node's type definitions.
  */
 interface SocketSource {
   /** If true, kafka-node assumes that it is shutting down, and does not look for other brokers when a socket closes. */
@@ -77,8 +78,10 @@ const noop = (): void => undefined;
 
 /**
  * Loads kafka-node's client class. It is loaded on demand because loading is slow, and a program that never connects
- * should not pay for it. This uses `require` because `import()` fails in jest, and bundlers can follow a `require` with
- * a literal name. The first call blocks the event loop, so call this function before starting a timeout.
+ * should not pay for it. The first call blocks the event loop, so call this function before starting a timeout.
+ *
+ * The function uses `require`, because `import()` fails in jest. The module name is a literal, so that bundlers find
+ * it.
  */
 export function loadSocketSource(): SocketSourceClass {
   // eslint-disable-next-line @typescript-eslint/no-require-imports
@@ -140,8 +143,8 @@ function openSocket(
 ): Promise<BrokerSocket> {
   const { timeoutMs, tls, signal } = options;
   /**
-   * Advice for a failed TLS handshake. A plaintext listener reads the first bytes of the handshake as the length of a
-   * huge request, and closes the connection.
+   * The advice to append to the error message if the broker closes the connection during the TLS handshake. A plaintext
+   * listener does that, because it reads the first bytes of the handshake as the length of a huge request.
    */
   const hint = tls
     ? '; if this happens every time, the listener does not use TLS: check security.protocol'
@@ -195,9 +198,9 @@ function openSocket(
 }
 
 /**
- * Lets kafka-node create a plaintext or TLS socket, and then detaches kafka-node from the socket, so that it does not
- * write, read or reconnect. The rest of kafka-node is avoided because its parser does not limit the size of a response
- * and fails on malformed responses, and because its retries would continue in the background.
+ * Lets kafka-node create a plaintext or TLS socket, and then detaches kafka-node from the socket, so that kafka-node
+ * does not write, read or reconnect. The rest of kafka-node is avoided because its parser does not limit the size of a
+ * response and fails on malformed responses, and because its retries would continue in the background.
  */
 function createSocket(
   Source: SocketSourceClass,

@@ -38,8 +38,9 @@ export function brokerAddress({ host, port }: BrokerEndpoint): string {
 }
 
 /**
- * Completes a broker address from a response with the details of the broker in `known` that has the same id. If there
- * is no such broker, it is assumed to be as old as the oldest known broker.
+ * Turns a broker address from a Kafka response into a `BrokerEndpoint`, by adding the details of the broker in `known`
+ * that has the same id. If `known` has no such broker, the new broker is assumed to run the oldest Kafka release among
+ * the known brokers.
  */
 export function knownBroker(
   address: { readonly id: number; readonly host: string; readonly port: number },
@@ -67,8 +68,8 @@ type Wanted = Pick<KafkaRequest<unknown>, 'api' | 'minVersion' | 'maxVersion'>;
 
 /**
  * The highest version of each request in Kafka 0.8 and 0.9, which cannot report their versions. Null means that the
- * release lacks the request. The limits matter: 0.8 responds to Fetch v1 in the format of v0, and closes the connection
- * on OffsetCommit v2.
+ * release lacks the request. Higher versions must not be sent: for example, 0.8 responds to Fetch v1 in the format of
+ * v0, and closes the connection on OffsetCommit v2.
  */
 const LEGACY_VERSIONS: readonly (readonly [api: Api, in08: number | null, in09: number])[] = [
   [FETCH, 0, 1],

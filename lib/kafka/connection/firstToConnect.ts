@@ -55,8 +55,8 @@ export async function firstToConnect<A, T>(race: Race<A, T>): Promise<T> {
 }
 
 /**
- * Combines the errors from all addresses into one. Its code is BROKER_ERROR if any address refused the client, because
- * a refusal is permanent and matters more than an unreachable address.
+ * Combines the connection errors from all addresses into one error. If the broker at any address has refused the
+ * client, the code is BROKER_ERROR. A refusal takes precedence over an unreachable address because it is permanent.
  */
 function joined(errors: readonly unknown[]): unknown {
   const known = errors.filter((error) => ConnectorError.is(error));
@@ -66,8 +66,8 @@ function joined(errors: readonly unknown[]): unknown {
 }
 
 /**
- * Joins error messages with semicolons. A part that occurs in several messages, typically the advice after a semicolon,
- * is kept only at its last occurrence.
+ * Joins error messages with semicolons, without repeating text. Each message is first split at its own semicolons. If
+ * the same part occurs in several messages, as advice often does, only its last occurrence is kept.
  */
 export function joinMessages(errors: readonly Error[]): string {
   const parts = [...new Set(errors.map(({ message }) => message))].flatMap((one) => one.split('; '));

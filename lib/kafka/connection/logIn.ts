@@ -53,14 +53,17 @@ export interface LoginPlan {
   readonly broker: BrokerEndpoint;
   readonly sasl: SaslSettings;
   readonly versions: BrokerVersions;
-  /** How long the SASL mechanism may take to produce one token. `MIN_MECHANISM_LIMIT_MS` applies if it is longer. */
+  /**
+   * How long the SASL mechanism may take to produce one token. A value below `MIN_MECHANISM_LIMIT_MS` is raised to
+   * that.
+   */
   readonly timeoutMs: number;
 }
 
 export interface LoginValidity {
   /**
    * The `performance.now()` time at which the last SASL token was sent. The login's lifetime is counted from this time,
-   * which is safe because the broker starts counting slightly later.
+   * so the client's estimate of the expiry is never too late: the broker starts counting slightly later.
    */
   readonly fromMs: number;
   /** How long the login is valid. Infinity if the broker sets no limit. */
@@ -157,8 +160,8 @@ class LoginAttempt {
   }
 
   /**
-   * Sends a request after a Kerberos login to check that the login really works. A broker accepts a principal that it
-   * cannot map to a user name, but then closes the connection on the first request.
+   * Sends a request after a Kerberos login to check that the login really works. If a broker cannot map the Kerberos
+   * principal to a user name, it reports a successful login, but closes the connection on the first request.
    */
   async #confirmPrincipal(): Promise<void> {
     try {
@@ -204,7 +207,8 @@ class LoginAttempt {
 const MAX_SHOWN_CHARACTERS = 300;
 
 /**
- * The `cause` of the error when a login is aborted while it waits for the SASL mechanism rather than for the broker.
+ * Marks a login that was aborted while the SASL mechanism was producing a token, as opposed to while the client was
+ * waiting for the broker. It is used as the `cause` of the login's error.
  */
 export class MechanismInterrupted extends Error {
   override readonly name = 'MechanismInterrupted';

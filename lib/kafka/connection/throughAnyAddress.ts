@@ -68,8 +68,9 @@ export async function throughAnyAddress<T extends { close(): void }>(
       const why = abortText(error, 'the look-up of its name has not finished', otherwise);
       throw connectFailure(broker, why, error);
     });
-  // `known` may come from the cache while a DNS lookup is still running. If that lookup finds a new address, start
-  // over, because an attempt at the old address of a broker that has moved may hang for the whole timeout.
+  // The addresses in `known` may come from the cache while a DNS lookup is still running. If that lookup finds a new
+  // address, the broker may have moved, and an attempt at its old address could hang for the whole timeout. So abort
+  // the attempts in that case, and start again with the new addresses.
   const moved = new AbortController();
   const answer = addresses.awaitPendingLookUp(broker).then((found) => {
     if (found.some(({ address }) => known.every((old) => old.address !== address))) moved.abort();
@@ -84,9 +85,9 @@ export async function throughAnyAddress<T extends { close(): void }>(
 }
 
 /**
- * Connects to whichever address responds first. An unresponsive address takes the whole timeout to fail. During that
- * time, the addresses that have already failed as unreachable are retried, because the broker may just have been
- * restarting.
+ * Connects to whichever address responds first. If one address fails as unreachable while another has not responded
+ * yet, the failed address is retried in the meantime. The broker there may just have been restarting, and the silent
+ * address may take the whole timeout to fail.
  */
 function raceAddresses<T extends { close(): void }>(
   servers: readonly Server[],
@@ -114,8 +115,8 @@ function raceAddresses<T extends { close(): void }>(
     untilAnyAborted([lost, allFailed.signal], async (ending) => {
       for (let retries = 0; ; retries += 1) {
         await delay(backoff(retries, RETRY_BACKOFF), ending);
-        // Throw a plain Error, which `firstToConnect` ignores, so that the caller sees the errors of the first
-        // attempts.
+        // Stop retrying. `firstToConnect` leaves a plain Error out of its combined error, so the caller sees only why
+        // the initial attempt at each address failed.
         if (ending.aborted) throw new Error('the first attempts have ended');
         const connection = await tryAll([...unreachable], ending).catch(() => null);
         if (connection !== null) return connection;

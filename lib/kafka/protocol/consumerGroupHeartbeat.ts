@@ -80,8 +80,9 @@ export interface ConsumerGroupHeartbeatResult {
 }
 
 /**
- * Builds a heartbeat request. It always includes all fields, even unchanged ones, because the broker then repeats the
- * assignment in its response. A lost response therefore does no harm.
+ * Builds a heartbeat request. The request always includes all fields, even unchanged ones, which makes the broker
+ * include the member's assignment in every response. So if a response is lost, the next response has the assignment
+ * again.
  */
 export function consumerGroupHeartbeatRequest({
   group,

@@ -59,9 +59,9 @@ export function decodeSubscription(bytes: Buffer): MemberTopics & Claims {
 }
 
 /**
- * Encodes the user data of Java's StickyAssignor, which is the member's previous assignment. This client also sends its
- * own extra data, the `report`. Because the Sarama client rejects trailing bytes, the report is embedded as the names
- * of topics that have no partitions, which all assignors ignore.
+ * Encodes the user data of Java's StickyAssignor, which is the member's previous assignment. `report` is extra data
+ * that only members running this package read. It cannot simply be appended, because the Go client Sarama rejects
+ * trailing bytes. Instead, it is encoded as the names of dummy topics without partitions, which all assignors ignore.
  *
  * @param report - ASCII text
  */
@@ -77,9 +77,10 @@ export function encodeStickyData({ owned, generation }: Claims, report: Buffer):
 }
 
 /**
- * Decodes the user data of Java's StickyAssignor, and extracts this client's extra data (the `report`). It also accepts
- * the first version of the format, which has no generation, and a report at the end of the data, where earlier releases
- * of this client put it. If the bytes have another format, the result has no owned partitions.
+ * Decodes the user data of Java's StickyAssignor, which is a member's previous assignment. `report` in the result is
+ * the extra data that members running this package embed there. Two older formats are accepted: Java's first version,
+ * which has no generation, and that of earlier releases of this package, which appended the report at the end. For any
+ * other format, the result has no owned partitions.
  */
 export function decodeStickyData(bytes: Buffer): Claims & { readonly report: Buffer } {
   const reader = new ByteReader(bytes);

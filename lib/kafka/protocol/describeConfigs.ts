@@ -14,7 +14,8 @@ export const DESCRIBE_CONFIGS = {
   key: 32,
   name: 'DescribeConfigs',
   flexibleSince: 4,
-  // Older versions are not needed, because this request is used for group settings, which exist only since Kafka 4.
+  // Older versions are not needed. This client sends the request only for groups that use the protocol of KIP-848,
+  // which requires Kafka 4.
   clientVersions: { min: 4, max: 4 },
   request: struct({
     resources: field(

@@ -177,8 +177,8 @@ export interface FetchedPartition {
   /** The aborted transactions that overlap `records`, in any order. Brokers list them only for `read_committed`. */
   readonly abortedTransactions: readonly AbortedTransaction[];
   /**
-   * The id of the broker that the leader tells the client to fetch from instead, or -1 if there is no such broker. If a
-   * broker is named, `records` is empty.
+   * The id of the replica from which the client should fetch instead of the leader (KIP-392), or -1 if the leader names
+   * none. If a replica is named, `records` is empty.
    */
   readonly preferredReplica: number;
   /**
@@ -199,7 +199,10 @@ export interface FetchResponse {
   readonly throttleMs: number;
   /** The id of the fetch session that the broker keeps for this client, or 0 if there is no session. */
   readonly sessionId: number;
-  /** True if the response exceeded the connection's limit. The records of its last partition are then incomplete. */
+  /**
+   * True if only the beginning of the response was read, because it exceeded the connection's size limit. The records
+   * of the last partition are then incomplete.
+   */
   readonly isCut: boolean;
   readonly partitions: readonly FetchedPartition[];
 }
@@ -218,9 +221,11 @@ const HEAD_BYTES = 4 * 1024 * 1024;
 
 /**
  * Builds a Fetch request. Since version 3, the first partition with data returns at least one whole message or batch
- * regardless of `maxBytes` (KIP-74), so a response can have any size. If the response exceeds the connection's limit,
- * its beginning is still read, to find out which partition has the oversized batch and at which offset the batch ends.
- * Simply retrying the request would return the same response.
+ * regardless of `maxBytes` (KIP-74), so a response can have any size.
+ *
+ * If the response exceeds the connection's size limit, a retry would not help, because it would get the same response.
+ * So the beginning of the response is read, to find out which partition has the oversized batch and where that batch
+ * ends.
  */
 export function fetchRequest(args: FetchArguments): KafkaRequest<FetchResponse> {
   const { session = NO_SESSION, topicNames, maxVersion = Infinity } = args;
@@ -302,7 +307,8 @@ function readPartition(reader: ByteReader, topic: string): FetchedPartition {
 }
 
 function readAborted(reader: ByteReader): AbortedTransaction {
-  // Round a huge producer id in the same way as the id in a batch header, so that the two ids compare as equal.
+  // A producer id above 2^53 is rounded. The producer ids in record batch headers are rounded in the same way, so an
+  // aborted transaction can be matched with its batches.
   const aborted = { producerId: reader.roundedInt64(), firstOffset: reader.int64() };
   reader.tags();
   return aborted;

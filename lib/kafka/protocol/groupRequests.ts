@@ -119,7 +119,8 @@ export const LEAVE_GROUP = {
 } satisfies Api;
 
 /**
- * The protocol type that consumers send in JoinGroup. A group of another type, such as Kafka Connect's, rejects them.
+ * The protocol type that consumers send in JoinGroup. Consumers cannot join a group that has another protocol type,
+ * such as a Kafka Connect group.
  */
 const PROTOCOL_TYPE = 'consumer';
 

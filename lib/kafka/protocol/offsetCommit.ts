@@ -50,8 +50,8 @@ export interface CommittedPosition extends NextOffset {
   /** The leader epoch of the last consumed message, which precedes `nextOffset`. By default, no epoch is committed. */
   readonly leaderEpoch?: number;
   /**
-   * The topic id. If every position in a commit has an id, a broker with OffsetCommit v10 rejects offsets for a topic
-   * that has since been deleted and recreated.
+   * The topic id. It lets the broker reject the offset if the topic has been deleted and recreated in the meantime.
+   * This requires OffsetCommit v10, and a topic id for every partition in the request.
    */
   readonly topicId?: string | null;
   /** A text that is stored with the offset until the next commit replaces it. Default: an empty string. */
@@ -59,7 +59,8 @@ export interface CommittedPosition extends NextOffset {
 }
 
 /**
- * The identity for committing offsets without being a member at the coordinator, as in a group managed in ZooKeeper.
+ * The placeholder member identity for a commit from a consumer that has not joined the group at the coordinator. For
+ * example, the members of a group that is managed in ZooKeeper commit with this identity.
  */
 const UNMANAGED = { generationId: -1, memberId: '', instanceId: null };
 const LAST_BY_NAME = 9;
@@ -93,7 +94,7 @@ export function offsetCommitRequest(
         topic: version > LAST_BY_NAME ? (names.get(topicId) ?? topicId) : name,
         partition: partitionIndex,
         // If the group no longer exists, version 9 returns GROUP_ID_NOT_FOUND where earlier versions return
-        // ILLEGAL_GENERATION. Callers get the same code for both.
+        // ILLEGAL_GENERATION. Map the new code to the old one, so that callers need to handle only one.
         errorCode: errorCode === GROUP_ID_NOT_FOUND ? ILLEGAL_GENERATION : errorCode,
       })),
     ),

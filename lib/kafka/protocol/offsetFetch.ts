@@ -65,8 +65,9 @@ const NOTHING_STORED = { offset: -1, leaderEpoch: NO_EPOCH };
 const FIRST_WITH_ALL_TOPICS = 2;
 
 /**
- * Reads the committed offsets of a group from its coordinator. A group-level error is reported as an error of every
- * requested partition, as in version 1. Throws if `partitions` is empty, because Kafka 0.9 would return all partitions.
+ * Reads the committed offsets of a group from its coordinator. An error that concerns the whole group is reported for
+ * every requested partition, as OffsetFetch v1 does. Throws if `partitions` is empty, because Kafka 0.9 would take an
+ * empty list to mean all partitions.
  *
  * With `requireStable`, a partition whose offset was committed in a transaction that is still open gets the error
  * UNSTABLE_OFFSET_COMMIT (KIP-447). Versions before 7 return the offset from before the transaction instead.

@@ -25,8 +25,8 @@ export interface Layout {
 /** A Kafka API that this client uses. */
 export interface Api extends Layout {
   /**
-   * The versions that this client can send. The layout may describe more versions, which the embedded test broker
-   * serves.
+   * The versions that this client can send. The request and response layouts may cover further versions, because this
+   * package's embedded test broker uses the same layouts.
    */
   readonly clientVersions: VersionRange;
 }

@@ -93,12 +93,13 @@ class InnerSetError extends Error {
  *
  * In format 1, inner offsets are relative and start at 0, and the wrapper has the absolute offset of the last message,
  * even if compaction has left gaps. The result is the wrapper's offset minus the last inner offset. Messages of format
- * 0 have absolute offsets, even if an old log cleaner has left them inside a format 1 wrapper. The last inner offset
- * then equals the wrapper's offset, so the result is 0. Some old producers set the wrapper's offset to 0, in which case
- * the inner offsets are absolute too.
+ * 0 have absolute offsets, even if an old log cleaner has left them inside a format 1 wrapper. In that case, the last
+ * inner offset equals the wrapper's offset, so the result is 0. Some old producers set the wrapper's offset to 0, in
+ * which case the inner offsets are absolute too.
  *
  * The function scans the whole set before the first message is delivered, because it needs the last inner offset. It
- * throws if the set is truncated or out of order: the wrapper's checksum was correct, so the producer sent bad data.
+ * throws if an inner message is incomplete or out of order. That can only be the producer's fault, because the
+ * wrapper's checksum was correct.
  */
 function innerOffsetBase(view: DataView, wrapperMagic: number, wrapperOffset: number): number {
   const last = lastOffsetInside(view);

@@ -6,25 +6,26 @@ import { inflateSet, type Inflating, type SetHeader } from './inflateSet';
 import { SetBytes } from './SetBytes';
 
 /**
- * A decompressed set is kept in at most this many successive parts, because every part requires decompressing the whole
- * set again.
+ * When memory is short, a decompressed message set is held in memory one part at a time. This is the maximum number of
+ * parts. It is limited because the whole set must be decompressed again for each part.
  */
 const MAX_PARTS = 16;
 /**
- * A part is copied out of a decompressed set only if it is smaller than this fraction of the set. Copying a larger part
- * would save too little memory.
+ * When memory is short, the unread part of a decompressed message set may be copied so that the rest can be freed. This
+ * is done only if the part is smaller than this fraction of the set, because otherwise it would save too little.
  */
 const LARGEST_PART = 7 / 8;
 /**
- * The extra space, as a fraction of the required size, in an output buffer that is likely to be reused. It lets a
- * slightly larger set fit later. A buffer is reused only if its unused space is at most twice this fraction.
+ * The extra space to allocate in a decompression buffer that is likely to be reused, as a fraction of the required
+ * size. The extra space lets a later, slightly larger message set fit. To limit waste, a buffer is reused for a set
+ * only if the unused space would be at most twice this fraction.
  */
 const SPARE_ROOM = 1 / 8;
 
 /**
  * Holds the decompressed bytes of a compressed message set or record batch. If memory is short, only the part that will
- * be read next is kept, and the data is decompressed again when the following part is needed. Waiting for free memory
- * would cost less CPU time, but would let one stream block another.
+ * be read next is kept, and the data is decompressed again when the following part is needed. The alternative, waiting
+ * until enough memory is free, would cost less CPU time, but one stream could then block another by holding the memory.
  */
 export class InflatedSet {
   /**
@@ -33,7 +34,7 @@ export class InflatedSet {
   source: SetBytes;
   /**
    * True if `trim` has not been called since the set was decompressed. The caller must call `trim` before it reads a
-   * message, because the Buffers of that message would keep the whole set in memory.
+   * message. Otherwise the message's Buffers would be views of the untrimmed set, and would keep all of it in memory.
    */
   needsTrim = true;
   /** The byte position in the whole decompressed set at which `source` starts. */
@@ -60,16 +61,17 @@ export class InflatedSet {
   }
 
   /**
-   * The output buffer, if the next set may be decompressed into it. Null if the application may have a view of the
-   * buffer, or if there is no buffer to reuse.
+   * The buffer that holds this set, if it may be overwritten by decompressing the next set. Null if the application may
+   * have a view of the buffer, or if there is no buffer to reuse.
    */
   get spare(): Buffer | null {
     return this.source.isShared ? null : this.#output;
   }
 
   /**
-   * Switches to `entry`, a copy of the fetched entry that contains this set, so that the original can be released. In
-   * all message formats, the compressed bytes are at the end of the entry.
+   * Makes this set read its compressed bytes from `entry`, so that the buffer of the fetch response can be released.
+   * `entry` must be a copy of the record batch or wrapper message that contains the set. In all message formats, the
+   * compressed bytes are at its end.
    */
   moveTo(entry: Buffer): void {
     this.#compressed = entry.subarray(entry.length - this.#compressed.length);
@@ -102,8 +104,9 @@ export class InflatedSet {
     const setBytes = bytes.length;
     const partEnd = end + Math.ceil(Math.max(memory.allowedBytes(), setBytes / MAX_PARTS));
     if (partEnd - at < setBytes * LARGEST_PART) {
-      // Fields are copied rather than shared, because V8 may keep an old message of the application's loop alive. A
-      // view in that message would keep this part in memory after it no longer counts towards the memory limit.
+      // With 'copies', the application gets copies of keys and values instead of views of this buffer. V8 may keep a
+      // message alive after the application's loop has moved on. A view in that message would then keep this whole
+      // buffer in memory, although the buffer no longer counts towards the memory limit.
       this.source = new SetBytes(Buffer.from(bytes.subarray(at, partEnd)), 'copies');
       this.#output = null;
       this.#start = at;

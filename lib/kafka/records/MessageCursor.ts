@@ -30,7 +30,8 @@ export interface MessageCursorOptions {
   /** Limits how many bytes of a decompressed batch are kept in memory. By default, the whole batch is kept. */
   readonly memory?: SetMemory;
   /**
-   * True if the caller will overwrite the buffer with the fetched records after it has called `unpin`. Default: false.
+   * True if the caller will reuse the buffer that holds the fetched records. Before overwriting that buffer, the caller
+   * must call the cursor's `unpin`, which copies the unread bytes. Default: false.
    */
   readonly isBorrowed?: boolean;
 }
@@ -44,9 +45,9 @@ const DEFAULT_MAX_INFLATED_BYTES = 128 * 1024 * 1024;
  *
  * The cursor verifies the checksum of every message that it delivers, and of every compressed set or batch before
  * opening it. Messages below `fromOffset` are skipped without verification, so that `seek` can skip a corrupt message.
- * A whole batch is skipped only if its checksum or the next batch confirms its last offset. Repeated offsets are
- * skipped as well: since 2.0, brokers send the first messages twice when they down-convert data that starts with a
- * transaction marker (seen with 3.9.1).
+ * A whole batch is skipped only if its checksum or the next batch confirms its last offset. Messages whose offset has
+ * already been delivered are skipped, because since Kafka 2.0, brokers send the first messages twice when they
+ * down-convert data that starts with a transaction marker (seen with 3.9.1).
  *
  * If a message cannot be read, `advance()` throws a ConnectorError with topic, partition, offset and nextOffset. Every
  * later call throws the same error, so that corruption is never mistaken for the end of the data.
@@ -59,8 +60,8 @@ export class MessageCursor extends CurrentMessage {
   /** The byte position of the entry that was read last. */
   #entryAt = 0;
   /**
-   * The highest offset read so far. It is used to check that batches are in order, which is the only possible check of
-   * a batch's first offset, because the checksum does not cover that field.
+   * The highest offset read so far. The next batch must start above it. This is the only way to detect a corrupt first
+   * offset in a batch header, because the batch's checksum does not cover that field.
    */
   #lastOffset = -1;
   /** The value that `#lastOffset` had before the current entry was read. */
@@ -104,8 +105,8 @@ export class MessageCursor extends CurrentMessage {
   }
 
   /**
-   * Copies the unread bytes so that the buffer of the fetch response can be released. Does nothing unless that buffer
-   * will be reused, or the cursor's bytes are less than half of it.
+   * Copies the unread bytes so that the buffer of the fetch response can be released. The copy is made only if that
+   * buffer will be reused, or if this partition's bytes occupy less than half of it.
    *
    * If an uncompressed batch is being read, it will be read again from its start, and the messages that were already
    * delivered will be skipped by their offsets. The key, value and headers of the current message are cleared.
@@ -128,8 +129,8 @@ export class MessageCursor extends CurrentMessage {
   }
 
   /**
-   * Moves to the next message and stores its fields in this object. Returns false at the end of the data, or if only a
-   * truncated entry is left.
+   * Moves to the next message and stores its fields in this object. Returns false at the end of the data, or if only an
+   * incomplete message or batch is left.
    */
   advance(): boolean {
     if (this.#failure !== null) throw this.#failure;
@@ -223,15 +224,18 @@ export class MessageCursor extends CurrentMessage {
   }
 
   /**
-   * Creates the error for an entry whose own offset cannot be trusted. The error reports the expected offset instead.
+   * Creates the error for a corrupt message or batch whose offset field cannot be trusted. The error reports the offset
+   * that the cursor expected next.
    */
   #invalidEntry(what: string): MessageReadError {
     return new MessageReadError('MESSAGE_CORRUPT', `found ${what}`, this.#nextOffset, this.#nextOffset);
   }
 
   /**
-   * Converts a read error into the ConnectorError for the application, and stores it for later calls. The reported
-   * offsets are never below `#nextOffset`, because seeking to a lower offset would lead to the same corrupt data again.
+   * Converts a read error into the ConnectorError for the application, and stores it so that `advance` can throw it
+   * again. The error names the unreadable offsets, and the offset to seek to in order to skip them. These offsets are
+   * raised to at least the cursor's position, because seeking to a lower offset would lead to the same corrupt data
+   * again.
    */
   #fail(error: MessageReadError): ConnectorError {
     const topic = this.#topic;

@@ -35,7 +35,8 @@ export const MISSING = -1;
 export class CurrentMessage implements MessageFields {
   offset = -1;
   /**
-   * The timestamp, or `MISSING` if there is none. Null is avoided so that V8 can update the field without allocating.
+   * The timestamp, or `MISSING` if there is none. The field is never null, because V8 can update a field without
+   * allocating memory only if the field always holds a number.
    */
   timeMs = MISSING;
   timestampType: TimestampType | null = null;
@@ -68,8 +69,9 @@ export class CurrentMessage implements MessageFields {
   }
 
   /**
-   * `keptKey` and `keptValue` return bytes that never change, so they can be decoded later. Pass them only to a decoder
-   * whose result keeps no reference to its input.
+   * `keptKey` and `keptValue` return Buffers whose contents never change, so they can be decoded after the reader has
+   * moved on. The Buffers are not meant for the application to keep: pass them only to a decoder whose result holds no
+   * reference to its input.
    */
   get keptKey(): Buffer | null {
     return this.keyBytes === MISSING ? null : this.source.keep(this.keyAt, this.keyBytes);

@@ -33,8 +33,8 @@ const LAST_BITS_32 = 0x0f;
 const LAST_POWER_64 = 63;
 const LAST_BITS_64 = 1;
 /**
- * The value that `shortVarint` returns for a varint of more than two bytes. It is so far below zero that the checks for
- * negative sizes and decreasing offsets reject it.
+ * The value that `shortVarint` returns for a varint of more than two bytes. Callers need no separate check for this
+ * value: it is so far below zero that it fails their checks for negative sizes and decreasing offsets.
  */
 const LONG = -(2 ** 29);
 
@@ -166,8 +166,8 @@ export class RecordReader implements MessageRun {
   }
 
   /**
-   * Switches to the bytes that the decompressed set holds after `trim` or `restore`, and moves the read positions by
-   * `shift`. Returns `shift`.
+   * Updates this reader after `InflatedSet.trim` or `InflatedSet.restore` has replaced the buffer with the decompressed
+   * records. It switches to the new buffer, and adds `shift` to the read positions. Returns `shift`.
    */
   #follow({ source, needsTrim }: InflatedSet, shift: number): number {
     this.#source = source;
@@ -190,9 +190,11 @@ export class RecordReader implements MessageRun {
   #complete(into: CurrentMessage, end: number, timestampDelta: number): void {
     const { timestamp, appendTimestamp } = this.#base;
     into.offset = this.#offset;
-    // Assign only on a change, because V8's write barrier makes it slow to store a new object in a long-lived one.
+    // Assign `source` only if it has changed. Storing a reference to a new object in a long-lived object is slow,
+    // because it triggers the write barrier of V8's garbage collector.
     if (into.source !== this.#source) into.source = this.#source;
-    // This uses if/else because with `??`, V8 may allocate a heap number for the sum.
+    // This uses if/else instead of `appendTimestamp ?? timestamp + timestampDelta`, for which V8 may allocate a heap
+    // number.
     if (appendTimestamp === null) into.timeMs = timestamp + timestampDelta;
     else into.timeMs = appendTimestamp;
     into.timestampType = appendTimestamp === null ? 'create' : 'append';

@@ -8,7 +8,8 @@ import { bufferOver } from '../compression/bufferOver';
  *
  * - `views`: as views of the original bytes, which never change.
  * - `windows`: as views of copies that are made in blocks ("windows"), because the original buffer will be reused.
- * - `copies`: as one copy per field, because a view would retain memory that the memory limit no longer counts.
+ * - `copies`: as one copy per field, because a view could keep the whole buffer alive after the buffer has stopped
+ *   counting towards the memory limit.
  */
 export type Sharing = 'views' | 'windows' | 'copies';
 
@@ -19,8 +20,9 @@ export type Sharing = 'views' | 'windows' | 'copies';
  */
 const WINDOW_BYTES = 64 * 1024;
 /**
- * A field larger than this gets its own copy instead of starting a new window. The limit exists because a field that
- * crosses the end of a window is copied twice.
+ * If the fetch buffer will be reused, keys and values are handed out as views of a larger copied block, called a
+ * window. A key or value larger than this gets its own copy instead of starting a new window. The reason is that a
+ * field that crosses the end of one window must be copied again into the next.
  */
 const MAX_FIELD_IN_WINDOW = WINDOW_BYTES / 8;
 /** Fields up to this size are copied byte by byte, which is faster than creating the view that a native copy needs. */
@@ -40,8 +42,9 @@ export class SetBytes {
   readonly #buffer: ArrayBufferLike;
   readonly #byteOffset: number;
   /**
-   * The memory of which the application may get views. It holds the contents of `bytes[#sharedFrom..#sharedTo)`. Adding
-   * `#shift` to a position in `bytes` gives the position in this memory.
+   * The memory from which the application's Buffers are created as views: either the original memory, or a copy of a
+   * part of it. It holds the contents of `bytes[#sharedFrom..#sharedTo)`. Adding `#shift` to a position in `bytes`
+   * gives the position in this memory.
    */
   #shared: ArrayBufferLike;
   #sharedFrom = 0;
@@ -97,8 +100,9 @@ export class SetBytes {
   }
 
   /**
-   * Returns a key or a header value as a Buffer that the application may keep. The result is a copy, unless the
-   * application already gets views of the surrounding bytes through message values.
+   * Returns a key or a header value as a Buffer that the application may keep. The result is normally a copy, so that a
+   * small field does not keep a large buffer in memory. It is a view only if the application already gets message
+   * values as views of that same buffer.
    */
   shareSmall(at: number, sizeBytes: number): Buffer {
     if (!this.#sharesValues || at + sizeBytes > this.#sharedTo || at < this.#sharedFrom)
@@ -107,8 +111,8 @@ export class SetBytes {
   }
 
   /**
-   * Makes the bytes from position `at` available for views, by copying a window if necessary. Returns false if the
-   * field must get its own copy instead.
+   * Prepares the memory from which the field at position `at` can be handed out as a view. If the original buffer will
+   * be reused, a block of it is copied for this purpose. Returns false if the field must get its own copy instead.
    */
   #shareFrom(at: number, sizeBytes: number): boolean {
     if (this.sharing === 'views') {

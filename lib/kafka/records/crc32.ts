@@ -29,7 +29,7 @@ export function crc32(bytes: Buffer, view: DataView, start: number, end: number)
 
 /**
  * Computes a CRC-32 in JavaScript. It is used for small messages, and for all messages if no native implementation is
- * available. It is exported for its spec.
+ * available. It is exported only for tests.
  */
 export function crc32BySlices(view: DataView, start: number, end: number): number {
   return crcBySlices(TABLE, view, start, end);

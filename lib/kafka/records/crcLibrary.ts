@@ -7,8 +7,8 @@ interface CrcPackage {
 }
 
 /**
- * The native CRC library is used only for inputs of at least this size. Each call has an overhead of about 130 ns, in
- * which the JavaScript implementation processes about 200 bytes.
+ * The native CRC library is used only for inputs of at least this size. Each native call has an overhead of about 130
+ * ns. In that time, the JavaScript implementation can process about 200 bytes.
  */
 export const LIBRARY_FROM_BYTES = 256;
 

@@ -1,5 +1,8 @@
 const SLOTS = 512;
-/** Longer header names are not cached, because comparing them with the cached name is as slow as decoding them. */
+/**
+ * The maximum length of a record header name that is cached. For a longer name, comparing its bytes with the cached
+ * name would be as slow as decoding them.
+ */
 const MAX_NAME_BYTES = 64;
 
 const recent = new Array<string>(SLOTS).fill('');

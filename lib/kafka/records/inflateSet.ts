@@ -6,7 +6,10 @@ import { MessageReadError } from './MessageReadError';
 
 /** The memory accounting for the decompressed batch that a cursor is reading. */
 export interface SetMemory {
-  /** Returns how many decompressed bytes the cursor may keep in total. They replace the bytes that it keeps now. */
+  /**
+   * Returns the maximum number of decompressed bytes that the cursor may keep. The bytes that the cursor holds now do
+   * not reduce this number, because the new bytes will replace them.
+   */
   allowedBytes(): number;
   keep(bytes: number, setBytes: number): void;
 }

@@ -20,9 +20,15 @@ const OF_MESSAGES: Checksum = {
 };
 const OF_BATCHES: Checksum = { crcAt: 17, of: ({ view }, start, end) => crc32c(view, start, end) };
 
-/** The buffer into which small entries are copied to verify their checksums in one pass. It fits into the CPU cache. */
+/**
+ * The buffer into which several small messages or batches are copied, so that a single CRC call can verify all their
+ * checksums. It is small enough to fit into the CPU cache.
+ */
 const scratch = new SetBytes(Buffer.allocUnsafeSlow(32 * 1024));
-/** An entry larger than this is verified on its own, because copying it would cost more than a separate CRC call. */
+/**
+ * A message or batch up to this size is copied together with its neighbours, so that a single CRC call can verify them
+ * all. A larger one is verified on its own, because copying it would cost more than a separate call.
+ */
 const MAX_JOINED_BYTES = 4096;
 
 /** Returns true if the message of format 0 or 1 at `source[at..end)` has a correct checksum. */

@@ -28,8 +28,8 @@ const WORD = 0x1_0000_0000;
 export function readInt64(view: DataView, at: number): number {
   const high = view.getInt32(at);
   const low = view.getUint32(at + 4);
-  // Avoid the sum if possible. V8 treats its result as a float even if it is small, and would then allocate a heap
-  // number for the offsets of every message.
+  // Return `low` directly if the high word is 0. V8 treats the result of `high * WORD + low` as a float even if it is
+  // small, and would then allocate a heap number for the offsets of every message.
   return high === 0 ? low : high * WORD + low;
 }
 

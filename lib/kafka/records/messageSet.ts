@@ -30,9 +30,12 @@ export interface MessageSetScan {
    * The offset after the last complete entry, at which the next fetch starts. It is -1 if there is no complete entry.
    */
   readonly nextOffset: number;
-  /** True if the data ends with an entry that the broker truncated because of the fetch size limit. */
+  /** True if the data ends with an incomplete message or batch, which the broker cut off at the fetch size limit. */
   readonly partial: boolean;
-  /** The full size of the first entry if that entry is truncated. 0 if the entry is complete or its size is unknown. */
+  /**
+   * If the first message or batch is incomplete, the size that it would have in full. 0 if it is complete or its size
+   * is unknown.
+   */
   readonly needsBytes: number;
   /** True if the scan stopped at an invalid entry. */
   readonly damaged: boolean;
@@ -51,10 +54,10 @@ export interface MessageSetScan {
  * Checksums are normally left to the cursor. The scan verifies a checksum only if a batch header has an implausible
  * last offset, because the next fetch would otherwise start at a wrong offset.
  *
- * Since 2.0, brokers pad down-converted data with a truncated entry of offset -1, which counts as neither `partial` nor
- * `damaged`. If the padding is the only entry, the broker had nothing to convert, for example because it found only
- * transaction markers. The broker may return this result immediately and repeatedly, so the caller must back off as it
- * does after an empty response.
+ * Since Kafka 2.0, brokers pad down-converted data with an incomplete entry of offset -1, which counts as neither
+ * `partial` nor `damaged`. If the padding is the only entry, the broker had nothing to convert, for example because it
+ * found only transaction markers. The broker may return this result immediately and repeatedly, so the caller must back
+ * off as it does after an empty response.
  */
 export function scanMessageSet(records: Buffer, highWatermark = Infinity): MessageSetScan {
   const source = new SetBytes(records);
@@ -84,7 +87,8 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
       damaged = true;
       break;
     }
-    // Offsets can go backwards here, because some brokers repeat the first entries when they down-convert messages.
+    // Keep the highest offset rather than the latest. Some brokers repeat the first messages when they down-convert, so
+    // offsets can go backwards.
     if (last > lastOffset) lastOffset = last;
     const epoch = isBatch ? Math.max(NO_EPOCH, view.getInt32(at + LEADER_EPOCH_AT)) : NO_EPOCH;
     if (range?.epoch === epoch) range.nextOffset = lastOffset + 1;
@@ -104,9 +108,10 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
 }
 
 /**
- * Returns the last offset of a record batch, or -1 if it cannot be determined. If the offset in the header is invalid
- * or reaches the high watermark or the next batch, it is trusted only if the checksum is correct. With a wrong
- * checksum, the batch is assumed to end just before the next batch, because the cursor may skip it entirely.
+ * Returns the last offset of a record batch, or -1 if it cannot be determined. The value in the batch header is
+ * accepted without verification if it is valid, below the high watermark, and below the next batch. Otherwise the
+ * batch's checksum must confirm it. If the checksum is wrong, the batch is assumed to end just before the next batch,
+ * because `MessageCursor` may skip the corrupt batch entirely.
  */
 function lastOffsetOf(source: SetBytes, at: number, end: number, highWatermark: number): number {
   const last = lastOffsetOfBatch(source.view, at);
@@ -116,7 +121,10 @@ function lastOffsetOf(source: SetBytes, at: number, end: number, highWatermark: 
   return next === Infinity ? -1 : next - 1;
 }
 
-/** Returns the last offset of a truncated entry, or -1 if the available bytes do not show it. */
+/**
+ * Returns the last offset of a message or batch of which only the beginning was fetched, or -1 if the available bytes
+ * do not show that offset.
+ */
 export function lastOffsetOfCut(cut: Buffer): number {
   if (cut.length < ENTRY_HEADER_BYTES) return -1;
   const view = viewOf(cut);

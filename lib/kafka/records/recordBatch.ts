@@ -55,8 +55,8 @@ export function nextEntryOffset({ bytes, view }: SetBytes, at: number): number {
 
 /**
  * Verifies the checksum of the record batch at `source[at..end)`, and returns its last offset. For a corrupt batch, it
- * returns null if the next entry shows that the whole batch is below offset `from`, and throws MessageReadError
- * otherwise. The next entry decides because the header of a corrupt batch may be wrong.
+ * throws MessageReadError, unless the whole batch is below offset `from` and can be skipped, in which case it returns
+ * null. That is judged by the offset of the following batch, because the corrupt batch's own header may be wrong.
  */
 export function checkedLastOffset(source: SetBytes, at: number, end: number, from: number): number | null {
   const { view } = source;
@@ -73,9 +73,9 @@ export function checkedLastOffset(source: SetBytes, at: number, end: number, fro
 }
 
 /**
- * Estimates the last offset of a corrupt batch. The last offset in the batch header is capped so that it is below the
- * next batch. It is also capped by the record count, unless `from` is beyond that count, which shows that compaction
- * has left gaps in the offsets.
+ * Estimates the last offset of a corrupt batch. The value in the batch header may be too high, so it is capped twice:
+ * below the start of the next batch, and at the last offset that the record count implies. The second cap is dropped if
+ * the read position `from` is already beyond it, which shows that compaction has left gaps in the batch's offsets.
  */
 function lastOffsetOfDamaged(source: SetBytes, at: number, end: number, from: number): number {
   const { view } = source;
@@ -111,7 +111,8 @@ export function openRecordBatch(
   const lastOffset = lastOffsetOfBatch(view, at);
   const attributes = view.getUint8(at + BATCH_ATTRIBUTES_AT);
   if ((attributes & CONTROL_BIT) !== 0) {
-    // Process abort markers even below `from`. Otherwise the producer's later batches would be treated as aborted.
+    // Process an abort marker even if its offset is below the read position `from`. Otherwise the aborted transaction
+    // would never end, and the producer's later batches would be skipped as aborted.
     if (aborted !== null && isAbortMarker(readerOf(source, at, end, lastOffset, inflating)))
       aborted.abortMarker(readInt64(view, at + PRODUCER_ID_AT), lastOffset);
     return null;

@@ -2,7 +2,10 @@ const WORD = 0x1_0000_0000;
 const NULL = -1;
 const MAX_INT64 = 2n ** 63n - 1n;
 const FIRST_CAPACITY_BYTES = 512;
-/** A Buffer of at least this size is not copied when it is written, but only once, by `toBuffer()`. */
+/**
+ * The writer keeps a reference to a Buffer of at least this size, instead of copying it immediately. Such a Buffer is
+ * then copied only once, by `toBuffer()`.
+ */
 const LARGE_BYTES = 4096;
 /** The maximum size of a string, because Kafka encodes the length as an int16. */
 const MAX_STRING_BYTES = 0x7fff;

@@ -74,7 +74,8 @@ export function struct<F extends Fields>(fields: F): Struct<F> {
   const entries = Object.entries(fields) as unknown as [string, Field<unknown>][];
   const fallbacks = Object.fromEntries(entries.map(([name, { fallback }]) => [name, fallback]));
   const known: VersionFields[] = [];
-  // The cache key includes `isFlexible`, because requests that share a struct become flexible in different versions.
+  // The fields are cached by version and by `isFlexible`. The version alone is not enough, because several APIs may
+  // share this struct, and each API switches to the flexible encoding (KIP-482) at a different version.
   const fieldsIn = (encoding: Encoding): VersionFields =>
     (known[encoding.version * 2 + Number(encoding.isFlexible)] ??= select(entries, encoding));
   return {
@@ -159,7 +160,8 @@ function writeTagged(
   for (const one of tagged) {
     if (value[one.name] === undefined) continue;
     const bytes = bytesOf(writer, one, value[one.name]);
-    // Compare the encoded bytes, because `===` would treat an empty array as different from an empty default.
+    // Write a tagged field only if its value differs from its default. The encoded bytes are compared, because `===`
+    // would treat two empty arrays as different.
     if (!bytes.equals(bytesOf(writer, one, one.fallback))) present.push([one.tag, bytes]);
   }
   writer.unsignedVarint(present.length);

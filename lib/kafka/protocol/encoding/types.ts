@@ -19,7 +19,10 @@ export interface Writable<W> {
 export interface Type<T, W = T> extends Readable<T>, Writable<W> {
   /** The default value for fields of this type. It is used when a version lacks the field, or the writer omits it. */
   readonly fallback: T;
-  /** Returns the smallest encoded size of a value. Readers use it to reject an array length that cannot be correct. */
+  /**
+   * Returns the smallest number of bytes that an encoded value can have. Readers use it to reject an array whose stated
+   * length could not fit into the remaining bytes.
+   */
   minBytes(encoding: Encoding): number;
 }
 
