@@ -70,8 +70,8 @@ export class ConnectionLogin {
       throw new Error('a response during the login belongs to no request');
     if (error !== 0) this.#fail(this.#rejection(error));
     else if (this.#exchange?.isComplete) this.#succeed();
-    // A response without a token means that the server has no SASL, or would let the client continue unauthenticated.
-    // Both cases count as a failed login.
+    // Treat a response without a token as a failed login. It means either that the server does not support SASL, or
+    // that the server would let the client continue unauthenticated.
     else if (token === null) this.#fail(this.#rejection(error));
     else if (this.#sentCount === MAX_TOKENS) throw new Error(`the login takes more than ${MAX_TOKENS} steps`);
     else void this.#respond(token);

@@ -1,6 +1,6 @@
 /**
- * The maximum size of a response; no valid response is larger. Without a limit, the bytes of an HTTP or TLS server
- * would be read as a huge length, and be buffered forever.
+ * The maximum size of a response; no valid response is larger. The limit matters if the port belongs to an HTTP or TLS
+ * server. Its first bytes would be read as a huge length, and the client would wait forever for the rest.
  */
 const MAX_FRAME_BYTES = 32 * 1024 * 1024;
 

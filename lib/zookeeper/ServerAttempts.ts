@@ -21,10 +21,16 @@ import { openServerSocket } from './serverSocket';
 import { attachSocket, replaceConnect, type ConnectionManager } from './sessionGuards';
 import type { ZookeeperSecurity } from './sessionTypes';
 
-/** The interval at which all servers are probed for availability while a connection attempt has had no response. */
+/**
+ * While a connection attempt is waiting for a response, all ZooKeeper servers are probed at this interval, to find one
+ * that is available.
+ */
 const PROBE_INTERVAL_MS = 700;
 
-/** The maximum number of SASL logins on connections that are opened only to close a session. */
+/**
+ * The maximum number of SASL logins after the client has started to close its session. A login is needed whenever the
+ * client must reconnect to send the close request.
+ */
 const MAX_LOGINS_TO_CLOSE = 2;
 
 export interface ServerAttemptsOptions extends Network {
@@ -52,11 +58,11 @@ interface Route {
  * attempts failed. It replaces the logic in node-zookeeper-client, which cannot be cancelled, waits forever for a
  * server that accepts connections but never responds, and does not report failures.
  *
- * Only one attempt runs at a time, and it gets a generous timeout, because a busy server may need seconds to open a
- * session and each parallel attempt would open another session. However, a server that was down when the attempt
- * started may never respond to it, even after recovering. So while an attempt is pending, all addresses of all servers
- * are probed with a request that opens no session. As soon as a server responds to a probe, the pending attempt is
- * replaced with an attempt at that server.
+ * Only one attempt runs at a time, because each parallel attempt would open another session. The attempt gets a
+ * generous timeout, because a busy server may need seconds to open a session. However, a server that was down when the
+ * attempt started may never respond to it, even after recovering. So while an attempt is pending, all addresses of all
+ * servers are probed with a request that opens no session. As soon as a server responds to a probe, the pending attempt
+ * is replaced with an attempt at that server.
  */
 export class ServerAttempts {
   /** The start time of the most recent connection attempt, whether it is still pending or has succeeded. */
@@ -77,8 +83,8 @@ export class ServerAttempts {
   /** A server that is known to be available. If this is set, the next attempt goes to that server without a pause. */
   #serving: Server | undefined;
   /**
-   * The number of attempts since the last stable connection. There is no pause until all addresses have been tried
-   * once.
+   * The number of connection attempts since the last stable connection. It determines when all addresses have been
+   * tried, which is when the client pauses before trying again.
    */
   #count = 0;
   /** The timer that starts the next attempt after the pause. */
@@ -125,7 +131,8 @@ export class ServerAttempts {
     const { socket } = connections;
     if (!security.sasl || this.#loginsLeft === 0) proceed();
     else if (socket && this.server) {
-      // Stop the probes and the attempt's timeout: the server has responded, and the login has its own timeouts.
+      // The server has responded, so cancel the connection attempt's timeout and stop probing for other available
+      // servers. The login has its own timeouts.
       this.#endAttempt();
       this.#loginsLeft -= 1;
       this.#step = 'login';
@@ -133,7 +140,8 @@ export class ServerAttempts {
         sasl: security.sasl,
         server: this.server,
         responseTimeoutMs: attemptTimeoutMs,
-        // Time out before the server closes the idle connection, because that would look like a rejected login.
+        // Limit the time for computing a token to less than the session timeout. Otherwise the server would close the
+        // idle connection first, which would look like a rejected login.
         tokenTimeoutMs: sessionTimeoutMs * 0.75,
         send: (request) => socket.write(request),
         succeeded: () => {
@@ -150,10 +158,10 @@ export class ServerAttempts {
   }
 
   /**
-   * Limits the number of further SASL logins, once connections are needed only to close the session. Every connection
-   * attempt renews the session on the server, so a login that keeps failing would keep the session's ephemeral znodes
-   * alive forever. After the limit, connections skip the login. The server then either closes the session, or rejects
-   * the request and lets the session expire.
+   * Limits the number of further SASL logins. It is called when the client starts to close its session. Without a
+   * limit, a login that keeps failing would keep the session and its ephemeral znodes alive forever, because every
+   * connection attempt renews the session. Once the limit is reached, the client sends its close request without
+   * logging in. The server then either closes the session, or rejects the request and lets the session expire.
    */
   limitLogins(): void {
     this.#loginsLeft = MAX_LOGINS_TO_CLOSE;
@@ -186,8 +194,8 @@ export class ServerAttempts {
     this.#endAttempt();
     this.#endLogin();
     this.failed(HANG_UPS[this.#step]);
-    // Reset the count only after a stable connection, so that a server that accepts a session and drops it immediately
-    // is not retried in a tight loop.
+    // Reset the attempt count, which allows reconnecting without a pause, only if the connection has lasted for a
+    // while. Otherwise a server that accepts a session and drops it immediately would be retried in a tight loop.
     if (wasConnected && performance.now() - this.#connectedAtMs > this.#options.pauseMs) this.#count = 0;
   }
 
@@ -241,8 +249,8 @@ export class ServerAttempts {
       logger.warn(text, { ...this.server, attemptTimeoutMs });
       this.#giveUpAttempt();
     });
-    // Do not probe if the server is known to be available. If it still does not respond, it is just slow, and a new
-    // attempt would not be faster.
+    // Probe for an available server while this attempt is pending, unless its target is already known to be available.
+    // Such a server can only be slow, and replacing the attempt would not make it respond sooner.
     if (!isKnownToServe) this.#probeTimer = this.#scheduleProbes();
     const { signal } = (this.#routing = new AbortController());
     const route = await this.#routeTo(server, signal).catch((error: unknown) => ({ why: errorText(error) }));
@@ -251,7 +259,8 @@ export class ServerAttempts {
     this.#beginNext = undefined;
     if ('why' in route) {
       this.failed(route);
-      // Report a closed socket, so that node-zookeeper-client requests the next attempt.
+      // No socket could be created. Tell node-zookeeper-client that its socket has closed, because that makes it
+      // request the next connection attempt.
       this.#options.connections.onSocketClosed();
     } else this.#connect(route);
   }
@@ -302,9 +311,10 @@ export class ServerAttempts {
   }
 
   /**
-   * Probes all servers periodically. Probes that are still pending when the next ones start are aborted. With TLS, the
-   * interval doubles each time, because every probe costs the server a handshake, and probes at a fixed rate could keep
-   * an overloaded server from ever responding to the real attempt.
+   * Checks periodically which ZooKeeper servers are available, by sending each a probe request. Probes that are still
+   * pending when the next ones start are aborted. With TLS, the interval doubles each time, because every probe costs
+   * the server a handshake. At a fixed rate, the probes could keep an overloaded server from ever accepting the real
+   * connection.
    */
   #scheduleProbes(intervalMs = PROBE_INTERVAL_MS): ResponseTimer {
     return new ResponseTimer(intervalMs, () => {

@@ -21,7 +21,8 @@ export type AttemptStep = 'TLS handshake' | 'plain response' | 'encrypted respon
 export const CHECK_LOGIN = 'check the login for ZooKeeper in the file of java.security.auth.login.config';
 
 /**
- * Advice about `maxClientCnxns`. A server that has reached this limit closes new connections without reading from them.
+ * The advice for an error message if a ZooKeeper server may have reached its `maxClientCnxns` limit. Such a server
+ * closes new connections without reading from them.
  */
 const CONNECTION_LIMIT = 'if this host has many connections to it, raise its maxClientCnxns (60 by default)';
 
@@ -46,8 +47,9 @@ export const HANG_UPS: Readonly<Record<AttemptStep, ServerFailure>> = {
 };
 
 /**
- * After this many identical failures in a row, a `possible` refusal is treated as a real authentication failure,
- * because the network is no longer a likely cause.
+ * Some connection failures can mean either rejected credentials or a network problem (`refusal: 'possible'`). After
+ * this many identical failures in a row, the network is no longer a likely cause, and they count as an authentication
+ * failure.
  */
 const REFUSAL_THRESHOLD = 3;
 
@@ -97,8 +99,8 @@ export class ServerFailures {
   }
 
   /**
-   * True if authentication has failed at every server. A server counts if at least one of its addresses has refused the
-   * client, and all its other addresses have failed in some way.
+   * True if authentication has failed at every server. For a server with several IP addresses, this means that attempts
+   * at all its addresses have failed, and that at least one of them was an authentication failure.
    */
   get isRefusedByAll(): boolean {
     return [...this.#places.values()].every((places) => {
@@ -133,8 +135,8 @@ export class ServerFailures {
   }
 
   /**
-   * Records that the attempt at this address was still pending when the caller gave up. If the address already has a
-   * failure, that failure is kept because it is more informative.
+   * Records "no response yet" as the failure of an address whose connection attempt was still pending when the caller
+   * gave up. If an earlier failure is recorded for the address, that failure is kept, because it is more informative.
    */
   addUnfinished(address: Server): void {
     if (!this.#last.has(placeOf(address))) this.add(address, { why: 'no response yet' });

@@ -49,7 +49,8 @@ const STATE = { disconnected: 0, connected: 2, closed: -2, expired: -3, authenti
 const EMPTY = Buffer.alloc(0);
 
 /**
- * The longest pause after all servers have been tried. It is short enough to try each server more than once a second.
+ * The maximum pause before the client tries the list of servers again, after all of them have failed. It is short
+ * enough that each server is tried more than once a second.
  */
 const MAX_PAUSE_MS = 400;
 
@@ -70,8 +71,8 @@ const ACLS: Readonly<Record<ZnodeAccess, ACL[]>> = {
 const RECREATE_RESULTS = '2,1';
 
 /**
- * The error for a transaction response with unexpected results. It has the code for a lost connection (-4), because in
- * both cases it is unknown whether the transaction was applied.
+ * The error to report if the response to a transaction has unexpected results. It uses ZooKeeper's code for a lost
+ * connection (-4), because, as after a lost connection, it is unknown whether the transaction was applied.
  */
 const WRONG_RESULTS = { code: -4, message: 'the response does not fit the transaction' };
 
@@ -89,10 +90,10 @@ export interface ZookeeperClientOptions extends Network {
 }
 
 /**
- * Wraps a client of node-zookeeper-client, and adds what that package lacks: promises with deadlines, error codes, no
- * exceptions from socket handlers, timeouts for connection attempts, and a way to abandon the client. This class
- * handles connections and requests; `ZookeeperSession` decides whether the session is alive. No other file imports the
- * package.
+ * Wraps a client of node-zookeeper-client, and adds what that package lacks: promises with deadlines, error codes,
+ * socket handlers that never throw, timeouts for connection attempts, and a way to abandon the client. This class
+ * handles connections and requests; `ZookeeperSession` decides whether the session is alive. No other file imports
+ * node-zookeeper-client.
  */
 export class ZookeeperClient {
   readonly #client: Client;
@@ -106,8 +107,8 @@ export class ZookeeperClient {
   /** The watcher callback. One function is used for all watches, so that a path never gets a duplicate watcher. */
   readonly #watcher = (event: Event): void => this.#fired(event.path);
   /**
-   * The paths of watches that were discarded because there were too many to restore on a new connection. They are
-   * reported as fired after reconnecting, so that their owners read the znodes again.
+   * The paths of watches that were discarded because there were too many to restore on a new connection. After
+   * reconnecting, these watches are reported as fired, so that the code that set them reads the znodes again.
    */
   #droppedWatches: string[] = [];
   #connected = false;
@@ -149,7 +150,8 @@ export class ZookeeperClient {
       accepted: (timeoutMs, proceed) => this.#attempts.logIn(timeoutMs, proceed),
       frameRead: (error) => {
         this.#noteCloseResponse();
-        // Check every response here, because this error may also answer an internal request of node-zookeeper-client.
+        // Look for the "login required" error in every response. The server may send it in response to an internal
+        // request of node-zookeeper-client, whose result this class would not see otherwise.
         if (codeOfResponse(error) === 'LOGIN_REQUIRED') options.events.loginRequired();
       },
       watchesRefused: (paths) => {
@@ -308,8 +310,9 @@ export class ZookeeperClient {
 
   /**
    * Closes the session on the server, and then abandons the client. The promise never rejects, and resolves only when
-   * the session is closed or `giveUp` is called. The method first waits for a connection, because the request could not
-   * reach the server otherwise, and because closing before the first connection can crash node-zookeeper-client.
+   * the session is closed or `giveUp` is called. The method waits for a connection before it sends the close request.
+   * Without a connection, the request could not reach the server, and node-zookeeper-client can crash if it is closed
+   * before it has ever connected.
    */
   async closeSession(): Promise<void> {
     this.#attempts.limitLogins();
@@ -317,7 +320,8 @@ export class ZookeeperClient {
       if (!this.#connected) resetZxidAndWatches(this.#connections);
       if (!(await this.untilConnected())) break;
       if (await this.#closeOnce()) break;
-      // Reconnect explicitly, because node-zookeeper-client does not reconnect after an interrupted close.
+      // The connection was lost before the close request was answered. Reconnect explicitly, because
+      // node-zookeeper-client stops reconnecting once it has been told to close.
       this.#client.connect();
     }
     this.giveUp();
@@ -357,8 +361,8 @@ export class ZookeeperClient {
 
   #requestFailed(code: FailureCode): void {
     if (code === 'SESSION_EXPIRED') this.#options.events.expired();
-    // The server no longer accepts this connection for the session. Reconnect, because a new connection can resume the
-    // session.
+    // These errors mean that the server no longer accepts this connection for the session. Drop the connection, so that
+    // the client resumes the session on a new one.
     if (code === 'SESSION_MOVED' || code === 'CONNECTION_LOSS') this.dropConnection();
   }
 
@@ -376,8 +380,8 @@ export class ZookeeperClient {
   }
 
   /**
-   * Detects the response to the close-session request. Because that request is always the last, it has been answered
-   * when no request is queued or in flight.
+   * Records that the server has answered the close-session request, if it has. That request is always the last one, so
+   * it has been answered once no request is queued or in flight.
    */
   #noteCloseResponse(): void {
     const { packetQueue, pendingQueue } = this.#connections;
@@ -440,7 +444,8 @@ function statOf(stat: Stat): ZnodeStat {
     createdBy: stat.czxid.readBigInt64BE(),
     createdMs: Number(stat.ctime.readBigInt64BE()),
     updatedBy: stat.mzxid.readBigInt64BE(),
-    // `cversion` increases by 1 whenever a child is created or deleted, so each deleted child is counted twice.
+    // `cversion` counts all creations and deletions of children, and `numChildren` is creations minus deletions. Both
+    // totals follow from these two numbers.
     childrenEver: (stat.cversion + stat.numChildren) / 2,
     childrenDeleted: (stat.cversion - stat.numChildren) / 2,
     version: stat.version,

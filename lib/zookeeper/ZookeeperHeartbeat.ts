@@ -6,15 +6,21 @@ import { failureCode, type FailureCode } from './sessionTypes';
 import type { ZookeeperClient } from './ZookeeperClient';
 
 /**
- * The error codes that only the ensemble's leader can produce for a heartbeat. They prove that the leader has processed
- * the heartbeat, so they count as a successful heartbeat.
+ * The error codes that count as a successful heartbeat. Only the leader of the ZooKeeper ensemble can produce them, so
+ * they prove that the leader has processed the heartbeat.
  */
 const LEADER_RESPONSES: ReadonlySet<FailureCode | undefined> = new Set(['NO_NODE', 'NO_AUTH', 'BAD_VERSION']);
 
-/** The path for heartbeats that are sent as writes. The znode never exists, so the leader rejects the write. */
+/**
+ * The path for heartbeats that are sent as write requests, which is the fallback for ZooKeeper before 3.4. The znode
+ * never exists, so the write changes nothing, but its rejection proves that the ensemble's leader has seen it.
+ */
 const ABSENT_PATH = '/proof-of-life';
 
-/** A version that no znode ever reaches. It makes a heartbeat write fail even if somebody has created the znode. */
+/**
+ * The expected znode version in heartbeats that are sent as write requests. No znode ever reaches this version, so the
+ * write changes nothing even if somebody has created a znode at the heartbeat's path.
+ */
 const IMPOSSIBLE_VERSION = 2_147_483_647;
 
 /** The number of heartbeats per session timeout. A heartbeat times out when the next heartbeat is due. */
@@ -24,8 +30,8 @@ export interface HeartbeatOptions {
   readonly client: ZookeeperClient;
   readonly logger: Logger;
   /**
-   * Renews the lease, the period in which the session cannot expire. The ensemble's leader is known to have restarted
-   * the session timeout at the time `from` or later.
+   * Called to extend the session's lease, which is the period in which the session cannot expire. The new period starts
+   * at `from`: the ZooKeeper leader is known to have restarted the session timeout at that time or later.
    */
   readonly renew: (from: Moment) => void;
 }
@@ -34,20 +40,21 @@ export interface HeartbeatOptions {
  * Sends heartbeats that confirm with the ensemble's leader that the session is alive. If a heartbeat gets no response,
  * the connection is dropped, because a dead socket may look open forever.
  *
- * A response renews the lease (the period in which the session cannot expire). The renewal counts not from that
- * heartbeat, but from an earlier heartbeat, sent at least a quarter of the session timeout before. The reason is that a
- * request through a follower does not itself restart the session timeout on the leader. The follower reports session
- * activity separately, twice per tick, and may be cut off before it has reported the latest heartbeat. It must have
- * reported the earlier heartbeat, though: it sends reports and requests in order, and a quarter of the timeout is at
- * least half a tick, because servers grant no timeout below two ticks.
+ * A response renews the lease (the period in which the session cannot expire). The new lease does not start at the
+ * heartbeat that was just answered. It starts at an earlier heartbeat, which was sent at least a quarter of the session
+ * timeout before. The reason is that a request through a follower does not itself restart the session timeout on the
+ * leader. The follower reports session activity separately, twice per `tickTime`, and may lose its link to the leader
+ * before it has reported the latest heartbeat. The earlier heartbeat, however, has certainly been reported. Servers
+ * grant no timeout below two ticks, so at least half a tick lies between the two heartbeats, and the follower sends its
+ * reports and requests in order.
  *
  * A blocked event loop delays both timers and responses. So if a timer is likely to be late, the next heartbeat is sent
  * immediately. This lets each of the application's handlers block for a sixth of the timeout without losing the
  * session.
  *
- * A heartbeat is a transaction that only checks a znode. ZooKeeper before 3.4 ignores transactions, so until the first
- * response arrives, each failed heartbeat switches between a transaction and a write that must fail. The transaction is
- * preferred because the leader logs every failed write.
+ * A heartbeat is a transaction that only checks a znode. ZooKeeper before 3.4 ignores transactions, so the fallback is
+ * a write that is designed to be rejected. The two kinds alternate until one of them gets a response. The transaction
+ * is preferred because the leader logs every failed write.
  */
 export class ZookeeperHeartbeat {
   /** The path of the znode that each heartbeat checks. The znode need not exist. */
@@ -56,13 +63,13 @@ export class ZookeeperHeartbeat {
   /** The timer for the next heartbeat. */
   #timer: NodeJS.Timeout | undefined;
   /**
-   * A generation counter that `start` and `stop` increment. A response to a heartbeat from an older generation is
-   * stale, and does not schedule another heartbeat.
+   * A counter that `start` and `stop` increment. Each heartbeat remembers the value at which it was sent. If the value
+   * has changed when the response arrives, the response is ignored and no further heartbeat is scheduled.
    */
   #run = 0;
   /**
-   * The send times of the recent heartbeats that got a response, oldest first. A later response renews the session's
-   * lease from one of these times.
+   * The send times of the recent heartbeats that got a response, oldest first. When a later heartbeat is answered, one
+   * of these times becomes the start of the new lease, the period in which the session cannot expire.
    */
   #sent: Moment[] = [];
   #kind: 'transaction' | 'write' = 'transaction';
@@ -89,7 +96,8 @@ export class ZookeeperHeartbeat {
     const { client, logger } = this.#options;
     const sent = thisMoment();
     const intervalMs = client.timeoutMs / BEATS_PER_TIMEOUT;
-    // A heartbeat that is sent early may not extend the lease, so it must not postpone the next scheduled heartbeat.
+    // If this heartbeat is sent ahead of schedule, keep the scheduled time for the next one. An early heartbeat may
+    // follow the previous one too closely to extend the time for which the session is known to be alive.
     const nextMs = sent.ms < dueMs ? dueMs : sent.ms + intervalMs;
     void this.#send(new Deadline(intervalMs)).then((hasResponse) => {
       if (hasResponse) this.#isKindKnown = true;

@@ -27,8 +27,8 @@ import { ZookeeperHeartbeat } from './ZookeeperHeartbeat';
 export type { SessionOptions, WatchOption, Znode, ZnodeKind, ZnodeStat } from './sessionTypes';
 
 /**
- * The minimum time for trying every server once. It applies if the requested session timeout is shorter, because
- * servers then grant a longer timeout anyway.
+ * The time for trying every server once is based on the requested session timeout. If that timeout is shorter than this
+ * value, this value is used instead, because servers would grant a longer timeout anyway.
  */
 const MIN_ROUND_MS = 1_000;
 
@@ -36,7 +36,8 @@ const MIN_ROUND_MS = 1_000;
 const CLOSE_TIMEOUT_MS = 2_000;
 
 /**
- * How long a failed `open` may spend on closing the session that it has opened on the server, beyond its own timeout.
+ * If `open` fails after the server has already created the session, that session is closed again. This is the time
+ * limit for closing it, which comes on top of the timeout of `open`.
  */
 const ABANDON_TIMEOUT_MS = 500;
 
@@ -44,8 +45,8 @@ const ABANDON_TIMEOUT_MS = 500;
  * One ZooKeeper session, from its opening to its end. A new session needs a new object.
  *
  * The session counts as alive only while its lease is valid. The lease is the period in which the session cannot have
- * expired: it lasts for the session timeout, counted from the earliest time at which the ensemble's leader can have
- * last heard from the client. Responses from the leader renew the lease. If the lease expires, this class treats the
+ * expired: it lasts for the session timeout, counted from the last time at which the ensemble's leader is certain to
+ * have heard from the client. Responses from the leader renew the lease. If the lease expires, this class treats the
  * session as lost, even if a server later reports it as alive.
  *
  * A lost session may still be alive on the server, or be revived by a server restart, and its ephemeral znodes would
@@ -56,8 +57,9 @@ export class ZookeeperSession {
   /** The period in which the session cannot have expired. Check it before any action that requires a live session. */
   readonly lease = new SessionLease({
     over: () => this.#loseIfLeaseOver(),
-    // Reconnect, because a server that accepts the session on a new connection renews the lease from that moment. A
-    // heartbeat would renew the lease only from the time of an earlier heartbeat.
+    // The wall clock has jumped, so the session may have expired. Reconnect to find out: if a server accepts the
+    // session on a new connection, the session is safe for a full timeout from that moment. A heartbeat would not do,
+    // because its response vouches only for the time of an earlier heartbeat.
     clockJumped: () => {
       this.#options.logger.info(
         'the clock has changed: asking ZooKeeper whether the session is still alive',
@@ -69,8 +71,8 @@ export class ZookeeperSession {
     },
   });
   /**
-   * The number of connections that the session has had. If it has changed, watches may have missed changes that
-   * happened while the session was disconnected.
+   * The number of connections that the session has had. Callers compare it with an earlier value to detect a reconnect,
+   * because watches may miss changes that happen while the session is disconnected.
    */
   connection = 0;
   readonly #options: SessionOptions;
@@ -119,7 +121,8 @@ export class ZookeeperSession {
             new ConnectorError('NO_AUTH', 'ZooKeeper rejects the credentials in zookeeper.auth.'),
           ),
         loginRequired: () => this.#serverEnded(loginRequired(options)),
-        // Give up only if no session was opened yet. An existing session keeps reconnecting as long as it may be alive.
+        // All servers have rejected the client's certificate or login. Give up only if no session has been opened yet.
+        // An existing session keeps reconnecting for as long as it may be alive.
         refused: () => {
           if (this.#id === '') this.#enter('closed', refusal(this.#client.failures));
         },
@@ -140,8 +143,8 @@ export class ZookeeperSession {
   }
 
   /**
-   * Opens a session. On failure, nothing is left behind, except that after a failed login, the server keeps an empty
-   * session until it expires.
+   * Opens a session. If this fails, no socket, timer or session is left behind. The only exception is a failed SASL
+   * login, after which the server keeps an empty session until that session expires.
    *
    * @param last - the session that the new session replaces. On success, the old session has been closed on the server,
    * if possible. On failure, the old session is unaffected.
@@ -171,14 +174,14 @@ export class ZookeeperSession {
 
   get state(): SessionState {
     if (isFinal(this.#state)) return this.#state;
-    // Check the lease directly, because the timer that reports its expiry may be late.
+    // Check now whether the session may have expired, instead of relying on the expiry timer, which may fire late.
     if (this.#isLeaseOver()) return 'lost';
     return this.isValid ? this.#state : 'suspended';
   }
 
   /**
-   * The `performance.now()` time until which the session cannot expire, or 0 if its lease has ended. The lease can end
-   * earlier if the wall clock jumps forward.
+   * The `performance.now()` time until which the session cannot expire, or 0 once the session has ended. If the wall
+   * clock jumps forward, the session may count as expired before this time.
    */
   get validUntilMs(): number {
     return this.lease.validUntilMs;
@@ -205,15 +208,16 @@ export class ZookeeperSession {
   }
 
   /**
-   * Returns a znode with its data, or null if it does not exist. In that case, a requested watch fires on its creation.
+   * Returns a znode with its data, or null if it does not exist. If `watch` is true and the znode does not exist, the
+   * watch fires when the znode is created.
    */
   read(path: string, { watch = false }: WatchOption = {}): Promise<Znode | null> {
     return this.#requests.read(path, watch);
   }
 
   /**
-   * Returns the names of a znode's children in any order, or null if the znode does not exist. In that case, a
-   * requested watch fires on its creation.
+   * Returns the names of a znode's children in any order, or null if the znode does not exist. If `watch` is true and
+   * the znode does not exist, the watch fires when the znode is created.
    */
   children(path: string, { watch = false }: WatchOption = {}): Promise<string[] | null> {
     return this.#requests.children(path, watch);
@@ -251,7 +255,8 @@ export class ZookeeperSession {
 
   /**
    * Writes a znode's data if the znode has the given version, and otherwise returns `changed`. If a response is lost,
-   * the write is retried, so `changed` can also mean that the first attempt succeeded.
+   * the write is retried. The result can then be `changed` because this call's own first attempt has changed the
+   * version.
    */
   replace(path: string, data: Buffer, version: number): Promise<'written' | 'absent' | 'changed'> {
     return this.#requests.replace(path, data, version);
@@ -266,8 +271,8 @@ export class ZookeeperSession {
 
   /**
    * Deletes an ephemeral znode of this session and creates it again, in one transaction. Unlike a write, this fires the
-   * child watches on its parent, but other clients never see the znode missing. Returns `absent` if the znode does not
-   * exist or belongs to another session.
+   * child watches on the parent znode. Because it is a single transaction, other clients never see the znode missing.
+   * Returns `absent` if the znode does not exist or belongs to another session.
    */
   recreate(path: string, data: Buffer): Promise<'recreated' | 'absent'> {
     return this.#requests.recreate(path, data);
@@ -351,12 +356,13 @@ export class ZookeeperSession {
 
   #connected(sentAfter: Moment): void {
     if (isFinal(this.#state)) return;
-    // Do not resume a session whose lease has expired, even though the server has accepted it.
+    // If the session may have expired while it was disconnected, it counts as lost, even though the server has now
+    // accepted it again.
     if (this.#loseIfLeaseOver()) return;
     this.#id = this.#client.sessionId;
     this.connection += 1;
-    // A new connection renews the lease, because the server had to ask the ensemble's leader to open or resume the
-    // session, which restarts the session timeout.
+    // Extend the lease, the period in which the session cannot expire. To accept a new connection, the server must ask
+    // the ensemble's leader to open or resume the session, and that restarts the session timeout.
     this.lease.extend(sentAfter, this.timeoutMs);
     this.#enter('connected');
   }
@@ -378,7 +384,8 @@ export class ZookeeperSession {
 
   #serverEnded(cause?: ConnectorError): void {
     const why = cause?.message.replace(/\.$/, '') ?? 'the server has ended it';
-    // During `open`, report the authentication error itself, because SESSION_LOST would make the caller retry.
+    // If authentication fails during `open`, report that error instead of SESSION_LOST. SESSION_LOST is retriable, and
+    // would make the caller try again in vain.
     this.#enter('lost', cause && !this.#isOpen ? cause : sessionLost(this.#id, why, cause));
     this.#client.giveUp();
   }
@@ -409,7 +416,10 @@ export class ZookeeperSession {
     }
   }
 
-  /** Lets the lease notice that the clock has jumped, which drops the connection, and then yields to the event loop. */
+  /**
+   * Checks whether the wall clock has jumped past the session's expiry time, in which case the connection is dropped.
+   * Then yields to the event loop, so that the disconnect can take effect.
+   */
   async #untilDropped(): Promise<void> {
     this.lease.check();
     await new Promise((resolve) => setImmediate(resolve));

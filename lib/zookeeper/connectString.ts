@@ -62,7 +62,8 @@ function parse(trimmed: string): ConnectString {
   const slash = trimmed.indexOf('/');
   const serverList = slash === -1 ? trimmed : trimmed.slice(0, slash);
   const path = slash === -1 ? '' : trimmed.slice(slash);
-  // Check for a chroot after each server first, because the other checks would report that mistake misleadingly.
+  // First check for the mistake of giving each server its own chroot, as in `h1/a,h2/a`. The later checks would reject
+  // such a string with a misleading message.
   if (path.includes(',')) refuseRepeatedChroot(serverList, path);
   const servers = serverList.split(',').map((server) => parseServer(server.trim()));
   return {

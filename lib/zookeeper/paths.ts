@@ -40,8 +40,8 @@ export class GroupPaths {
   /** The parent of the stored offsets, with one child per topic. */
   readonly offsets: string;
   /**
-   * The znode that holds the state of the group's migration between ZooKeeper and the group coordinator. It is also the
-   * parent of the migration's other znodes.
+   * The znode that holds the state of the group's migration from ZooKeeper to the group coordinator, or back. All other
+   * znodes of the migration are its children.
    */
   readonly migration: string;
   /**

@@ -6,9 +6,10 @@ import { checkConnectResponse } from './responseLayout';
 import { openServerSocket } from './serverSocket';
 
 /**
- * The probe: a connect request that tries to resume a session that has never existed. Its fields are the length,
- * protocol version 0, last zxid 0, timeout 0, session id 1, and a password of 16 zero bytes. Any available server
- * rejects it locally, without contacting another server or storing anything.
+ * The request with which the client probes whether a ZooKeeper server is available. It is a connect request that tries
+ * to resume a session that has never existed. Its fields are the length, protocol version 0, last zxid 0, timeout 0,
+ * session id 1, and a password of 16 zero bytes. Any available server rejects it locally, without contacting another
+ * server or storing anything.
  */
 const PROBE = Buffer.alloc(48);
 PROBE.writeInt32BE(44, 0);

@@ -63,8 +63,8 @@ export function sessionLost(sessionId: string, why: string, cause?: ConnectorErr
 }
 
 export function whyExpired(timeoutMs: number, lease: SessionLease, { reasons }: ServerFailures): string {
-  // Count only event loop stalls of more than a sixth of the timeout. The heartbeat survives any number of shorter
-  // stalls.
+  // Find out whether a blocked event loop explains the expiry. Only stalls longer than a sixth of the session timeout
+  // count, because the heartbeats can keep a session alive through any number of shorter stalls.
   const busyMs = lease.blockedMs(timeoutMs / 6);
   const why = `it could not be renewed within its timeout of ${timeoutMs} ms`;
   if (busyMs < timeoutMs / 2) return why + reasons;
@@ -82,8 +82,8 @@ export function chrootMissing({ chroot }: SessionOptions): ConnectorError {
 }
 
 /**
- * Creates the error for a session that could not be opened. A timeout or a lost session is replaced with an error that
- * lists what happened at each server, which is more useful than the step that timed out.
+ * Creates the error for a session that could not be opened. If `error` reports only a timeout or a lost session, it is
+ * replaced with a more useful error that says why the attempt at each server has failed.
  */
 export function openError(
   error: unknown,

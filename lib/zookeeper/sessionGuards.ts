@@ -80,8 +80,8 @@ export interface SocketDataGuard {
   /** The requested session timeout. */
   readonly requestedTimeoutMs: number;
   /**
-   * Called when the server has accepted the session. node-zookeeper-client sees the server's response only when
-   * `proceed` is called, and sends nothing before that, so that a SASL login can run first.
+   * Called when the server has accepted the session. The server's response is withheld from node-zookeeper-client until
+   * `proceed` is called. The package sends nothing until then, so a SASL login can run first.
    *
    * @returns the receiver for all responses that arrive before `proceed` is called
    */
@@ -107,7 +107,8 @@ export interface SocketDataGuard {
  * Without this guard, the package carries a partial response over to the next connection, recurses for each response in
  * a chunk, trusts all length fields, and throws inside a socket handler, which crashes the process.
  *
- * @returns a function that discards any partial response and the login. Call it after each disconnect.
+ * @returns a function that discards any partial response, and stops passing responses to the SASL login. Call it after
+ * each disconnect.
  */
 export function guardSocketData(connections: ConnectionManager, guard: SocketDataGuard): () => void {
   const readFrame = connections.onSocketData.bind(connections);
@@ -156,7 +157,8 @@ export function guardSocketData(connections: ConnectionManager, guard: SocketDat
 }
 
 /**
- * Reports watch events of unknown types to `happened`, with only their path. node-zookeeper-client would throw on them.
+ * Intercepts watch events whose type node-zookeeper-client does not know, because it would throw on them. For such an
+ * event, the `happened` callback is called with the event's path instead.
  */
 export function guardWatchEvents(connections: ConnectionManager, happened: (path: string) => void): void {
   const watchers = connections.watcherManager;
@@ -235,11 +237,14 @@ function forgetWatches({ watcherManager }: ConnectionManager): void {
   watcherManager.childWatchers = {};
 }
 
-/** A granted session timeout up to this value is accepted without confirmation. It is ZooKeeper's default maximum. */
+/**
+ * The longest session timeout that the client accepts from a server without further checks. It is ZooKeeper's default
+ * maximum. If a server grants more than this and more than was requested, it must grant the same value a second time.
+ */
 const DEFAULT_MAX_TIMEOUT_MS = 60_000;
 /**
- * A granted session timeout above this value is rejected unless it was requested. No real server has such a high
- * minimum.
+ * If a server grants a session timeout that is longer than this and longer than requested, the response is taken to be
+ * corrupt. A server raises the requested timeout only to its own minimum, and no real minimum is this high.
  */
 const MAX_TIMEOUT_MS = 3_600_000;
 

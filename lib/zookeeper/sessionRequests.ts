@@ -163,8 +163,9 @@ export class SessionRequests {
         const node = await this.exists(path, false, deadline);
         if (node === null) return 'removed';
         if (version !== -1 && node.version !== version) return 'changed';
-        // Do not retry if the znode belongs to another session. That session may have created it after the first
-        // attempt deleted the original.
+        // The response to the delete was lost, and the znode exists. Do not repeat the delete if the znode belongs to
+        // another session. The first delete may have succeeded, and the other session may have created a new znode
+        // since.
         return node.ephemeralOwner === '0x0' || node.ephemeralOwner === client.sessionId
           ? 'repeat'
           : 'unknown';
@@ -182,7 +183,8 @@ export class SessionRequests {
       data,
       deadline,
       attempt: async () => {
-        // A transaction cannot check the owner of a znode, so check it just before, on the same connection.
+        // Only a znode of this session may be recreated. A ZooKeeper transaction cannot check the owner of a znode, so
+        // check the owner just before the transaction, on the same connection.
         const node = await client.exists(path, false, deadline);
         if (node?.ephemeralOwner !== client.sessionId)
           throw new ZookeeperFailure('NO_NODE', 'this session has no such node');

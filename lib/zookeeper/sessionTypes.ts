@@ -97,8 +97,8 @@ export interface ClientEvents {
   /** Called when a server has rejected a request because it requires clients to log in. */
   loginRequired(): void;
   /**
-   * Called when the last attempt at every server has failed because of a certificate or the login. The client keeps
-   * trying.
+   * Called when every server has failed its most recent connection attempt because a certificate or the login was
+   * rejected. The client keeps trying to connect.
    */
   refused(): void;
   watchFired(path: string): void;
