@@ -11,9 +11,9 @@ import { mayRejectKey } from './tlsAdvice';
 export type KeyContexts = readonly [SecureContext, ...SecureContext[]];
 
 /**
- * Chooses the TLS context, and with it the client key, for each new connection. Java picks one of several keys during
- * the handshake, based on the issuers that the server names. Node needs the key before the handshake, so this class
- * tries the keys in turn, and keeps using the key that is accepted.
+ * Chooses the TLS context, and with it the client key, for each new connection. A key store may contain several keys.
+ * Java picks one of them during the handshake, based on the issuers that the server names, but Node needs the key
+ * before the handshake. So this class tries one key after another, and keeps using the key that is accepted.
  */
 export class TlsContexts {
   readonly #renewed: () => KeyContexts | undefined;
@@ -45,10 +45,11 @@ export class TlsContexts {
     const moveOn = (): void => {
       if (this.#contexts === contexts && socket.bytesRead === 0) this.#use([next, ...others, used]);
     };
-    // Set by the 'keylog' event, which Node emits only after the server has taken part in the handshake.
+    // True once the server has taken part in the TLS handshake. The 'keylog' event is used to detect this, because Node
+    // emits it only after the server has responded.
     let hasResponded = false;
-    // Some servers reject a key by closing the connection. But keep a key that has been accepted before, because a
-    // network glitch must not change the client's identity.
+    // Some servers reject a client key by closing the connection, so switch to the next key in that case. Do not switch
+    // if the current key has been accepted before, because a network glitch must not change the client's identity.
     const onHangUp = (): void => {
       if (hasResponded && !this.#isAccepted) moveOn();
     };

@@ -61,7 +61,8 @@ export function tlsOptions(
     rejectUnauthorized: true,
     host,
     servername: serverName(host),
-    // Check against `host` explicitly. If no server name (SNI) is sent, Node would check the IP address instead.
+    // Verify the certificate against `host`, not against the name that Node passes in. If no server name (SNI) is sent,
+    // Node passes the IP address instead of the host name.
     checkServerIdentity: (_name, certificate) =>
       !checkHostName || (hasTrustStore && matchesPrivateWildcard(host, certificate))
         ? undefined

@@ -4,9 +4,9 @@ import type { PeerCertificate } from 'node:tls';
 const LABEL = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i;
 
 /**
- * Returns the server name to send in the TLS handshake (SNI), or an empty string to send none. Java servers abort the
- * handshake if the name is not a legal host name, for example because of an underscore or a trailing dot. Unlike the
- * Java client, this function also allows a name without any dot, because proxies may route by that name.
+ * Returns the server name to send in the TLS handshake (SNI), or an empty string to send none. Only a legal host name
+ * is sent, because Java servers abort the handshake if the name has, for example, an underscore or a trailing dot. A
+ * name without any dot is sent, although the Java client omits it, because proxies may route by that name.
  */
 export function serverName(host: string): string {
   const name = host.replace(/\.$/, '');
@@ -32,8 +32,8 @@ export function matchesPrivateWildcard(host: string, certificate: PeerCertificat
 }
 
 function dnsNamesOf({ subjectaltname = '', subject }: Partial<PeerCertificate>): string[] {
-  // Node puts quotes around a name with unusual characters. Match no name then, because the list cannot be split
-  // safely.
+  // Node lists the certificate's names in one comma-separated string, and quotes any name with unusual characters. A
+  // list with quotes cannot be split safely, so treat the certificate as having no names.
   if (subjectaltname.includes('"')) return [];
   const names = subjectaltname.split(', ').flatMap((name) => (name.startsWith('DNS:') ? name.slice(4) : []));
   return names.length > 0 ? names : [subject?.CN ?? []].flat();

@@ -17,9 +17,9 @@ const NOT_TLS = new Set([
 ]);
 
 /**
- * Matches the error codes that mean that the server has rejected the client's certificate or requires one. This
- * includes UNEXPECTED_MESSAGE, because Kafka 0.9 and 0.10 repeat their last handshake message, instead of sending an
- * alert, if the client has no certificate.
+ * Matches the error codes that mean that the server has rejected the client's certificate or requires one.
+ * UNEXPECTED_MESSAGE is included for Kafka 0.9 and 0.10. If the client has no certificate, they repeat their last
+ * handshake message instead of sending an alert.
  */
 const KEY_REJECTED = /ALERT_.*(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)|^ERR_SSL_UNEXPECTED_MESSAGE$/;
 
@@ -75,7 +75,8 @@ export function tlsAdvice(error: unknown, peer: keyof typeof WORDS = 'broker'): 
 }
 
 /**
- * Returns true if the error suggests that the server has rejected the client's certificate, so that another may work.
+ * Returns true if the error suggests that the server has rejected the client's certificate. In that case, it is worth
+ * trying another key from the key store.
  */
 export function mayRejectKey(error: unknown): boolean {
   const code = opensslCode(error);

@@ -11,8 +11,8 @@ interface Waiting {
  * Runs the npm package `kerberos` in a child process. The process ends when the last connection that used it closes.
  *
  * A child process is needed because the package takes its keytab and ticket cache only from environment variables, and
- * its calls cannot be cancelled. In the application's process, all clients would share one keytab, worker threads could
- * not set a keytab, and an unresponsive KDC would block the thread pool and delay the exit.
+ * its calls cannot be cancelled. If the package ran in the application's process, all clients would share one keytab,
+ * worker threads could not set a keytab, and an unresponsive KDC would block the thread pool and delay the exit.
  */
 export class KerberosProcess {
   readonly #child: ChildProcess;
@@ -130,7 +130,8 @@ type KerberosReply = { readonly id: number } & (
  *
  * - It runs one call at a time, so that parallel logins fetch a single ticket instead of one each.
  * - It ignores SIGINT and SIGTERM to the process group, because a graceful shutdown may still need to log in.
- * - It kills itself when the parent exits, because a normal exit would wait for an unresponsive KDC.
+ * - When the parent exits, it kills itself instead of exiting normally, because a normal exit could hang on a call to
+ *   an unresponsive KDC.
  */
 const KERBEROS_PROGRAM = `
 const load = require('node:module').createRequire(process.argv[1]);

@@ -18,9 +18,10 @@ const MAX_ITERATIONS = 1_000_000;
 export type ScramHash = 'sha256' | 'sha512';
 
 /**
- * SASL SCRAM (RFC 5802, RFC 7677): the password is never sent, and the broker must prove that it knows the password too.
- * User names and passwords are UTF-8 without SASLprep, as in Kafka's ScramFormatter.
- * This is our own code because the well-maintained implementations that we found are parts of database drivers.
+ * SASL SCRAM (RFC 5802, RFC 7677): the password is never sent, and the broker must prove that it knows the password
+ * too. User names and passwords are UTF-8 without SASLprep, as in Kafka's ScramFormatter. SCRAM is implemented here
+ * because the well-maintained implementations that we found are not available as separate packages, only inside
+ * database drivers.
  */
 export class ScramExchange implements SaslExchange {
   readonly #hash: ScramHash;
@@ -110,7 +111,10 @@ export class ScramExchange implements SaslExchange {
   }
 }
 
-/** Parses attributes such as `r=...,s=...,i=...` and ignores anything else. Throws for an error attribute. */
+/**
+ * Parses the attributes of a SCRAM message, such as `r=...,s=...,i=...`, and ignores any other text. Throws if the
+ * server has sent the error attribute `e`.
+ */
 function attributesOf(text: string): Map<string, string> {
   const parts = text.split(',').filter((part) => part[1] === '=');
   const attributes = new Map(parts.map((part) => [part.slice(0, 1), part.slice(2)] as const));

@@ -46,8 +46,8 @@ export function kerberosLogin(serviceName: string, credentials: KerberosCredenti
 }
 
 function environmentFor({ keytab, ticketCache }: KerberosCredentials): Record<string, string> {
-  // Use a private in-memory cache. With the user's default cache, the library would overwrite the user's tickets, or
-  // log in with them instead of the keytab.
+  // With a keytab, store the tickets in a private in-memory cache. If the Kerberos library used the user's default
+  // ticket cache, it would overwrite the user's own tickets, or log in with those tickets instead of the keytab.
   if (keytab !== undefined) return { KRB5_CLIENT_KTNAME: `FILE:${keytab}`, KRB5CCNAME: 'MEMORY:tickets' };
   return ticketCache === undefined ? {} : { KRB5CCNAME: ticketCache };
 }

@@ -62,8 +62,8 @@ function firstMessage({ token, extensions = {} }: OAuthToken): Buffer {
 }
 
 /**
- * A token is renewed after this fraction of its lifetime. It is lower than the fraction at which a connection
- * re-authenticates, so that re-authentication gets a new token.
+ * An OAuth token is renewed after this fraction of its lifetime. Connections re-authenticate slightly later, at 85% of
+ * their login's lifetime, so that they get the renewed token.
  */
 const RENEW_AT_FRACTION = 0.8;
 
@@ -113,8 +113,8 @@ class BearerTokens {
   }
 
   /**
-   * Waits for the new token, but falls back to the cached token if that is still valid and the renewal is slow. The new
-   * token is then cached for the next login when it arrives.
+   * Waits for the new token. If the renewal is slow and the cached token is still valid, returns the cached token
+   * instead. In that case, the renewal continues in the background, and its result is cached for the next login.
    */
   #renewedOrCached(renewal: Promise<OAuthToken>): Promise<OAuthToken> {
     const timeLeft = (this.#cached?.expiresAt ?? 0) - Date.now();

@@ -11,13 +11,13 @@ import type { OAuthToken } from './OAuthToken';
 import type { SaslLogin } from './SaslExchange';
 
 /**
- * The timeout for getting a token, including retries. It is shorter than the time that a login waits for a token, so
- * that the user sees this file's specific error instead of a general timeout.
+ * The timeout for getting a token from the OAuth server, including retries. The SASL login has its own, longer timeout.
+ * This one expires first, so that the user sees why the token request failed instead of a general login timeout.
  */
 const TIMEOUT_MS = 9000;
 /**
- * The maximum number of retries of a token request. Their backoffs add up to about 3 s, which is less than the admin
- * client's timeout for a broker.
+ * The maximum number of retries of a token request. The delays between the retries add up to about 3 s, so the retries
+ * end before the admin client gives up on connecting to a broker.
  */
 const MAX_RETRIES = 5;
 const BACKOFF = { firstMs: 100, maxMs: 2000 };

@@ -95,7 +95,8 @@ export class Pkcs12Protection {
     const oid = derivation.item(0).oid();
     if (oid !== PBKDF2) unsupported(`the key derivation ${oid}`);
     const parameters = derivation.item(1);
-    // Find the HMAC by its type, not its position: both it and the key length that precedes it are optional.
+    // Find the PBKDF2 parameter that names the HMAC algorithm. It has no fixed position, because an optional key length
+    // may precede it, so it is recognized by its ASN.1 type. If it is absent, the default is SHA-1.
     const hmac = parameters.items.slice(2).find(({ isConstructed }) => isConstructed);
     const hash = hmac ? hashWith(hmac.item(0).oid()) : SHA1;
     const iterations = this.#spend(parameters.item(1).integer());
@@ -113,8 +114,8 @@ export class Pkcs12Protection {
 }
 
 /**
- * Parses decrypted bytes, and returns undefined unless they are exactly one ASN.1 structure. This detects the one in
- * 256 wrong passwords that produce valid padding by chance.
+ * Parses decrypted bytes, and returns undefined unless they are exactly one ASN.1 structure. This is a second check for
+ * a wrong password. The padding check alone is not enough, because one in 256 wrong passwords passes it by chance.
  */
 function wholeElement(bytes: Buffer): Asn1 | undefined {
   try {

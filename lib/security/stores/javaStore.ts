@@ -18,8 +18,8 @@ export interface JavaStore {
 /** A private key in a key store. It stays encrypted until `open` is called, because it may have its own password. */
 export interface StoredKey {
   /**
-   * The key's certificate. Undefined if the file does not link them, so that it can be found only by decrypting the
-   * key.
+   * The key's certificate. Undefined if the file does not say which certificate belongs to the key. In that case, the
+   * matching certificate can be found only after the key has been decrypted.
    */
   readonly certificate: X509Certificate | undefined;
   open(password: string): Identity;

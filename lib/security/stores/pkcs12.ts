@@ -49,8 +49,8 @@ export function readPkcs12(content: Buffer, password: string | undefined): JavaS
     .filter(({ kind }) => kind === KEY_BAG || kind === ENCRYPTED_KEY_BAG)
     .map((bag) => storedKey(bag, certificateBags, protection));
   const entries = [...certificateBags.filter(({ isTrusted }) => isTrusted), ...keys];
-  // If the file has no keys and no certificates marked as trusted, trust all its certificates. OpenSSL does not set the
-  // mark, and such a file can only be meant as a trust store.
+  // If the file has no keys and no certificates marked as trusted, trust all its certificates. A file without keys can
+  // only be meant as a trust store, and OpenSSL does not write Java's "trusted" attribute.
   const trusted =
     entries.length === 0 ? certificates : entries.flatMap(({ certificate }) => certificate ?? []);
   return { certificates, trusted, keys, lacksMac: file.items[2] === undefined };
@@ -104,8 +104,8 @@ function storedKey(
       const plain =
         kind === KEY_BAG ? value : protection.decrypt(value.item(0), value.item(1).octets(), password);
       const key = readPrivateKey(plain.encoded);
-      // Search the certificates that are not marked as trusted first. They were stored as the key's chain, whereas a
-      // trusted entry may be an older certificate of the same issuer.
+      // When building the key's certificate chain, prefer the certificates that are not marked as trusted. Those were
+      // stored together with the key, whereas a trusted certificate may be an older one of the same issuer.
       const all = bags
         .toSorted((a, b) => Number(a.isTrusted) - Number(b.isTrusted))
         .map((bag) => bag.certificate);
