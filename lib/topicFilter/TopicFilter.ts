@@ -79,8 +79,9 @@ export class Blacklist extends TopicFilter {
 }
 
 /**
- * Returns true if the value is a Whitelist or Blacklist that does not override `isTopicAllowed`. With an override, this
- * member would select different topics than the other members compute from its regex.
+ * Returns true if the value is a Whitelist or Blacklist that does not override `isTopicAllowed`. Overrides are refused
+ * because the other members of the group see only the filter's regex, and would disagree with this member about which
+ * topics it consumes.
  */
 export function isTopicFilter(value: unknown): value is TopicFilter {
   if (typeof value !== 'object' || value === null || !(BRAND in value)) return false;

@@ -30,7 +30,7 @@ type Alternatives = string[][];
 export function equivalentRegex({ source, flags }: RegExp): string | null {
   const tokenizer = new RegExp(/[uv]/.test(flags) ? `${UNICODE_ESCAPE}|${TOKEN}` : TOKEN, 'gsu');
   const tokens = source.match(tokenizer) ?? [];
-  // Also give up on nested character classes, which the `v` flag allows.
+  // Give up if a token cannot be translated, or if it is a nested character class, which the `v` flag allows.
   if (tokens.some((token) => UNTRANSLATED.test(token) || (flags.includes('v') && /^\[.*\[/.test(token))))
     return null;
   const whole = translated(tokens, flags).map((atoms) => forWholeNames(atoms, flags.includes('y')));
@@ -83,7 +83,10 @@ function repeated(atom: string, quantifier: string): string {
   return max === '' ? `${required}${atom}*` : `${required}(${atom}?){${Number(max) - Number(min)}}`;
 }
 
-/** Returns a character class that lists every character allowed in topic names that the token matches. */
+/**
+ * Translates a regex token that matches one character into an explicit character class. The class lists those
+ * characters of legal topic names that the token matches.
+ */
 function asClass(token: string, flags: string): string {
   const one = new RegExp(token, flags.replace(/[gy]/g, ''));
   const matching = TOPIC_CHARACTERS.filter((character) => one.test(character));

@@ -38,7 +38,8 @@ const patterns = new Map<string, JavaPattern>();
  * @throws ConnectorError REGISTRATION_INVALID for a regex that Java rejects, or that cannot be evaluated as in Java
  */
 export function topicPattern(subscribed: string, path?: string): TopicPattern {
-  // Normalize the text again, because JVM members also do so when they read it from a registration.
+  // Normalize the regex (commas, spaces, quotes) even though the member that registered it should have done so. JVM
+  // members normalize every regex that they read from a registration, and the results must be identical.
   const text = filterText(subscribed);
   const pattern = withRegexErrors(subscribed, path, () => patternOf(text));
   return { test: (topic) => withRegexErrors(subscribed, path, () => pattern.matches(topic)) };
@@ -54,8 +55,9 @@ export function filterText(raw: string): string {
       .replaceAll(',', '|')
       .replaceAll(' ', '')
       .replace(/^["']+/, '')
-      // Remove trailing quotes. Java's `$` also matches before these three line terminators. The look-behind avoids
-      // quadratic time on a long run of quotes.
+      // Remove trailing quotes. The JVM client does this with Java's `$`, which also matches before a final U+0085,
+      // U+2028 or U+2029, so the look-ahead allows those characters. The look-behind avoids quadratic time on a long
+      // run of quotes.
       .replace(/(?<!["'])["']+(?=[\u0085\u2028\u2029]?$)/, '')
   );
 }

@@ -14,7 +14,10 @@ const MAX_UNTIMED_STEPS = 100_000;
 const LIMIT_MS = 500;
 const PERIOD_MS = 10_000;
 
-/** The allowance for the overhead of running one match with a timeout. It is subtracted from the measured CPU time. */
+/**
+ * The estimated CPU time for setting up the timeout of one regex match. It is subtracted from the measured time, so
+ * that it does not count towards the regex's CPU time limit.
+ */
 const TIMER_OVERHEAD_MS = 0.2;
 
 /** The maximum number of match results that are cached for one regex. */
@@ -25,7 +28,7 @@ export class JavaPattern {
   readonly #regexp: RegExp;
   /** Topic names up to this length are matched without a timeout, because the regex cannot be slow on them. */
   readonly #maxUntimedLength: number;
-  /** The cached match results, by topic name, for the names that have to be matched with a timeout. */
+  /** The cached match results, by topic name. Only names on which the regex might be slow are cached. */
   readonly #results = new Map<string, boolean>();
   /** The start of the current accounting period, and the CPU time that the regex has used since then. */
   #periodStart: MonotonicMs = 0;
@@ -68,8 +71,8 @@ export class JavaPattern {
       const isDone = finishesWithin(LIMIT_MS - this.#takenMs, match);
       this.#takenMs += Math.max(0, cpuTimeSince(before) - TIMER_OVERHEAD_MS);
       if (isDone) return isMatch;
-      // The timeout measures elapsed time, not CPU time. Try again if the regex has CPU time left because other
-      // processes were using the processor.
+      // The match has timed out, but the timeout measures elapsed time, whereas the regex's limit is CPU time. If other
+      // processes were using the processor, the regex has CPU time left, so try again.
     } while (this.#takenMs < 0.9 * LIMIT_MS);
     throw new UnsupportedRegex(
       `it takes longer than ${LIMIT_MS} ms to match, at the topic ${excerpt(topic)}`,
@@ -99,8 +102,8 @@ function cpuTimeSince({ clock, cpu }: Times): number {
 }
 
 /**
- * Returns a topic name length up to which the regex is certain to match within `MAX_UNTIMED_STEPS`, or 0 if none of the
- * lengths tried is safe.
+ * Returns a topic name length up to which matching the regex is certain to take at most `MAX_UNTIMED_STEPS` steps. Only
+ * a few fixed lengths are considered. Returns 0 if even the shortest of them may need more steps.
  */
 function maxUntimedLength(tree: RegexNode): number {
   const lengths = [MAX_TOPIC_LENGTH, 128, 64, 32, 16];

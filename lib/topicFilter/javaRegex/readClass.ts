@@ -86,7 +86,8 @@ class ClassReader {
     const reader = this.#reader;
     const start = reader.at;
     const { ignoreCase } = this.#flags;
-    // At the start of a range, Java reads `\v` as the vertical tab character instead of a class.
+    // Reject `\v-`. Java normally reads `\v` as the class of vertical white space, but at the start of a range it reads
+    // it as the single vertical tab character.
     if (reader.sees('\\v-')) reader.refuse('Java does not interpret this \\v as a class', start);
     const first = this.#readEnd();
     if (typeof first === 'string') return first;

@@ -60,7 +60,10 @@ class JavaScriptWriter {
     return `(?=(?<${name}>${this.write(node, true)}))\\k<${name}>`;
   }
 
-  /** Translates a possessive quantifier into an atomic group. As in Java, each single repetition is atomic too. */
+  /**
+   * Translates a possessive quantifier, such as `*+`, into an atomic group around the whole loop. If the repeated
+   * element is a group, that group is made atomic as well, because Java does not backtrack into a single repetition.
+   */
   #possessive(node: RepeatNode): string {
     const body: RegexNode = node.body.kind === 'group' ? { kind: 'atomic', body: node.body } : node.body;
     return this.#atomic({ ...node, body, mode: 'greedy' });
