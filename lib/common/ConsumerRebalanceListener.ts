@@ -25,12 +25,13 @@ export interface ConsumerRebalanceListener {
    * Called before this member releases its partitions. Fetching has stopped, and with `auto.commit.enable`, the offsets
    * have been committed. No other member owns the partitions yet, so `commitOffsets` can still commit offsets.
    *
-   * The callback runs in every rebalance that changes something. In a ZooKeeper group, a change to another topic counts
-   * only if it moves partitions of this member. The map is empty in the first rebalance and after a lost session. The
-   * callback is not called by `shutdown()`, or by a rebalance that `shutdown()` interrupts.
+   * The callback runs in every rebalance that changes something. In a ZooKeeper group, a change to a topic that this
+   * member does not consume counts only if it moves partitions of this member. `owned` is empty in the first rebalance
+   * and after a lost session. The callback is not called by `shutdown()`, or by a rebalance that `shutdown()`
+   * interrupts.
    *
-   * @param owned - the member's partitions, by topic. A connector without a group gets only the partitions being
-   * released.
+   * @param owned - the member's partitions, by topic. For a connector without a group, the map has only the partitions
+   * that are being released.
    */
   beforeReleasingPartitions?(owned: ReadonlyMap<string, ReadonlySet<number>>): void | Promise<void>;
   /**

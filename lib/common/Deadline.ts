@@ -7,7 +7,7 @@ import { untilAborted } from './signals';
  * signal's abort reason must be an Error.
  *
  * While `run`, `during`, `watch` or `retry` is in progress, the time is measured by a `ResponseTimer`, so most of the
- * time in which the event loop is blocked does not count. At other times, the deadline follows the monotonic clock.
+ * time in which the event loop is blocked does not count. Outside these calls, all elapsed time counts.
  */
 export class Deadline {
   readonly limitMs: number;
@@ -68,8 +68,9 @@ export class Deadline {
   }
 
   /**
-   * Runs `work` without enforcing the deadline, for work that checks the deadline itself. Meanwhile, the remaining time
-   * is measured by a `ResponseTimer`, which discounts a blocked event loop.
+   * Runs `work` without interrupting it when the deadline expires. This is for work that checks the remaining time
+   * itself. While the work runs, most of the time in which the event loop is blocked does not count towards the
+   * deadline.
    */
   async during<T>(work: () => Promise<T>): Promise<T> {
     const endWait = this.watch(() => undefined);
@@ -82,7 +83,7 @@ export class Deadline {
 
   /**
    * Runs `work` and returns its result. If the deadline expires first, this method aborts the signal that it passed to
-   * `work` and rejects immediately with the error from `late`, even if `work` ignores the signal.
+   * `work` and rejects immediately with the error that the `late` callback returns, even if `work` ignores the signal.
    */
   async run<T>(
     work: (signal: AbortSignal) => Promise<T>,

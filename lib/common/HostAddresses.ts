@@ -10,8 +10,9 @@ import { untilAborted } from './signals';
 /** How long to wait for a DNS lookup before falling back to the cached addresses of the host. */
 const BRIEF_WAIT_MS = 200;
 /**
- * How long cached addresses stay usable while DNS lookups fail or hang. The time counts from the first unsuccessful
- * lookup, not from the last successful one, because a client with stable connections may make no lookup for days.
+ * How long a host's cached IP addresses stay usable while its DNS lookups fail or hang. The time counts from the first
+ * unsuccessful lookup. Counting from the last successful lookup would expire the cache too soon, because a client with
+ * stable connections may make no lookup for days.
  */
 const EXPIRY_MS = 10 * 60_000;
 

@@ -2,9 +2,9 @@ import { ConnectorError } from './errors';
 import type { Logger } from './logger';
 
 /**
- * Suppresses repeated warnings and errors of an operation that runs repeatedly. Each run, from `beginRound` to
- * `endRound`, is called a round. A problem is logged only the first time it occurs. Once a round succeeds without that
- * problem, it counts as resolved, and is logged again if it recurs.
+ * Keeps an operation that runs again and again from logging the same warning or error every time. Each run, from
+ * `beginRound` to `endRound`, is called a round. A problem is logged only the first time it occurs. The problem counts
+ * as resolved once a round succeeds without it, and is logged again if it recurs after that.
  */
 export class LogDeduplicator {
   /** The problems that have been logged and are not resolved yet. */

@@ -1,14 +1,15 @@
 import { MAX_INT, type MonotonicMs } from './delay';
 
 /**
- * The number of steps into which a timeout is divided. One stall of the event loop uses up at most one step. With more
- * steps, a request could survive more consecutive stalls, but a dead connection would take longer to detect.
+ * A `ResponseTimer` divides its timeout into this many steps, and runs one timer per step. However long the event loop
+ * is blocked, a single stall uses up at most one step. With more steps, a request could survive more consecutive
+ * stalls, but a dead connection would take longer to detect.
  */
 const STEPS = 8;
 
 /**
- * A timer for timeouts on a server's response. It discounts the time in which this process could not have read the
- * response, because its event loop was blocked or the process was suspended.
+ * A timer for timeouts on a server's response. It mostly ignores time in which the event loop was blocked or the
+ * process was suspended, because the response could not have been read during that time.
  *
  * The timeout is divided into steps, and a step whose timer fires late counts only with its planned length. So one
  * stall uses up at most one step, and the timeout still expires if the event loop is blocked again and again.
@@ -44,8 +45,8 @@ export class ResponseTimer {
     this.#stepEndMs = performance.now() + ms;
     this.#timer = setTimeout(() => {
       if (this.#restMs > 0) this.#step();
-      // Wait for one more poll phase. Node runs timers before it reads sockets, so the response may already have
-      // arrived.
+      // The time is up, but let the event loop read its sockets once more before reporting the timeout. Node runs
+      // timers before it reads sockets, so the response may have arrived without having been read.
       else this.#expiryImmediate = setImmediate(this.#onOver);
     }, Math.ceil(ms));
   }

@@ -2,14 +2,15 @@ import type { MonotonicMs } from './delay';
 import type { Lease, Moment } from './lease';
 
 /**
- * The wall clock counts as having jumped only if it says that the lease has expired while the monotonic clock leaves at
- * least this much time. Smaller differences between the clocks are normal.
+ * The minimum disagreement between the two clocks that counts as a jump of the wall clock. A jump is reported if the
+ * session may have expired according to the wall clock, while the monotonic clock still leaves at least this much time.
+ * Smaller differences between the clocks are normal.
  */
 const MIN_JUMP_MS = 50;
 
 /**
- * How many times per session timeout the lease's timer fires. The frequent ticks reveal whether the event loop is
- * blocked.
+ * How many times per session timeout a timer checks whether the session may have expired. The timer fires this often so
+ * that its delays reveal when the event loop is blocked.
  */
 const CHECKS_PER_TIMEOUT = 16;
 
@@ -18,7 +19,7 @@ export interface SessionLeaseEvents {
   over(): void;
   /**
    * Called when the lease has expired by the wall clock but not by the monotonic clock, which means that the system
-   * time was changed or the machine was suspended. It is called at most once between two renewals.
+   * time was changed or the machine was suspended. It is not called again until the lease has been renewed.
    */
   clockJumped(): void;
 }
@@ -34,8 +35,8 @@ export class SessionLease implements Lease {
   /** The `Date.now()` time at which the lease expires. It is 0 before the first renewal and after `end`. */
   endsAtMs = 0;
   /**
-   * The time from which the lease was last renewed, which is when the renewing request was sent. Null before any
-   * renewal.
+   * The time at which the request that last confirmed the session was sent. The lease lasts for one session timeout
+   * from this time. Null until the session is first confirmed.
    */
   renewedAtMs: MonotonicMs | null = null;
   readonly #events: SessionLeaseEvents;
@@ -62,8 +63,8 @@ export class SessionLease implements Lease {
   }
 
   /**
-   * Returns how long the event loop has been blocked since the last renewal, counting only stalls of at least `minMs`.
-   * A long stall explains an expired lease, because no response can be read during it.
+   * Returns how long the event loop has been blocked since the session was last confirmed, counting only stalls of at
+   * least `minMs`. A long stall can explain a lost session, because no heartbeat response can be read during it.
    */
   blockedMs(minMs: number): number {
     return this.#blocks.totalMs(minMs);
@@ -75,9 +76,9 @@ export class SessionLease implements Lease {
   }
 
   /**
-   * If the lease has expired, waits until it is either renewed or ended, which takes at most one iteration of the event
-   * loop. Otherwise resolves immediately. A renewal is still possible because after the event loop was blocked, the
-   * response that renews the lease may be waiting in the socket.
+   * Waits until it is clear whether the session is lost. After the event loop was blocked, the lease may have expired
+   * while the response that renews it is waiting unread in the socket. In that case, this method waits until the lease
+   * is renewed or ended, which takes at most one iteration of the event loop. Otherwise it resolves immediately.
    */
   async untilDecided(): Promise<void> {
     if (this.#isUndecided) await new Promise<void>((resolve) => this.#undecided.push(resolve));
@@ -135,7 +136,8 @@ export class SessionLease implements Lease {
         this.#watch(stepMs);
         return;
       }
-      // Wait for one more poll phase, because a response that is already in the socket may renew the lease.
+      // Before reporting the expiry, let the event loop read its sockets once more. A response that confirms the
+      // session may have arrived without having been read.
       setImmediate(() => {
         if (this.#isUndecided) this.#events.over();
       });
@@ -144,8 +146,8 @@ export class SessionLease implements Lease {
 }
 
 /**
- * Measures how long the event loop was blocked, as opposed to just busy. The owner calls `note` from a periodic timer.
- * A busy event loop still runs that timer on time, so only a blocked loop produces long periods between two calls.
+ * Measures how long the event loop was blocked, as opposed to just busy. `note` must be called from a periodic timer. A
+ * busy event loop runs that timer on time, so a long period between two calls means that the loop was blocked.
  */
 class EventLoopBlocks {
   /** For each period between two calls of `note`, how long the event loop was active. */

@@ -29,7 +29,8 @@ export function messageLine(message: string, fields: object = {}): string {
   const more = details.length === 0 ? '' : ` (${details.join(', ')})`;
   const why = error === undefined || error === null ? '' : errorText(error);
   const code = ConnectorError.is(error) ? ` [${error.code}]` : '';
-  // Do not repeat the error's text. Some messages already include it, for the sake of loggers that ignore the fields.
+  // Append the error's text only if the message does not contain it yet. Some messages include that text, so that it is
+  // visible even with a logger that ignores the fields.
   const text = why === '' || message.includes(why) ? '' : `: ${why}`;
   const line = `${message}${more}${text}${code}`;
   return line.replace(/\s*\n\s*/g, ' ');

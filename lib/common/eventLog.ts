@@ -4,8 +4,8 @@ import type { Events } from './events';
 import type { Logger } from './logger';
 
 /**
- * The minimum interval between two log entries about failed fetches from the same broker. `StalledPartitions` logs its
- * own warning if partitions cannot be read.
+ * The minimum interval between two log entries about failed fetches from the same broker. Lasting problems are not
+ * hidden by this limit, because `StalledPartitions` logs a separate warning about partitions that cannot be read.
  */
 const FETCH_FAILURE_LOG_MS = 10_000;
 
@@ -27,12 +27,13 @@ export function logEvents(events: Events, logger: Logger, membership: () => keyo
   const writtenMs = new Map<string | null, number>();
   events.on('rebalance:finished', ({ changed, added, removed, kept, ...fields }) => {
     const message = changed ? 'rebalance finished' : 'rebalance finished, nothing changed';
-    // A periodic check that changes nothing is logged only at the level `debug`.
+    // If a rebalance was only the periodic check of the assignment and has changed nothing, log it at the level
+    // `debug`.
     const level = changed || fields.trigger !== 'interval' ? 'info' : 'debug';
     logger[level](message, { ...fields, added: added.length, removed: removed.length, kept: kept.length });
   });
-  // This is not a warning, because messages are still delivered until the session may have expired, which leaves time
-  // for a server to restart.
+  // Log a lost connection as `info`, not as a warning. Messages continue to be delivered until the session may have
+  // expired, and that is often long enough for a server to restart.
   events.on('session:suspended', (fields) => logger.info(`no connection to ${server()}`, fields));
   events.on('session:lost', ({ error }) => {
     logger.warn(AFTER_LOSS[membership()], { error });

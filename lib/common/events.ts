@@ -124,8 +124,8 @@ export interface ConnectorEvents {
     readonly offsets: readonly NextOffset[];
   };
   /**
-   * A position was set by `auto.offset.reset`, because no offset was stored or the stored offset is no longer in the
-   * log.
+   * The offset at which to read a partition was chosen by `auto.offset.reset`, because no offset was stored or the
+   * stored offset is no longer in the log.
    */
   'offset:reset': TopicPartition & {
     /** The offset that was out of range, or null if no offset was stored. */
@@ -185,8 +185,8 @@ export interface ConnectorEvents {
     readonly error: ConnectorError;
   };
   /**
-   * The member has learned the migration phase of its group, or that a migration step in either direction was
-   * cancelled. This event requires `group.membership=migrating`.
+   * The member has learned that its group's migration between ZooKeeper and the coordinator is in a new phase, or that
+   * a migration step was cancelled. This event is emitted only with `group.membership=migrating`.
    */
   'migration:changed': {
     /** The migration phase of the group. */
@@ -195,7 +195,7 @@ export interface ConnectorEvents {
     readonly calledOff: string | null;
   };
   /**
-   * The connector has closed. The only error that closes a connector is that another process uses the same
+   * The connector has closed. A connector closes with an error in only one case: if another process uses the same
    * `group.instance.id`.
    */
   'connector:closed': {

@@ -1,8 +1,9 @@
 import PQueue from 'p-queue';
 
 /**
- * The maximum number of requests in flight. It is high enough to hide the network latency, and low enough to avoid a
- * stack overflow in node-zookeeper-client, which recurses once per response.
+ * The maximum number of requests that `inParallel` has in flight. It is high enough to hide the network latency. A much
+ * higher number could overflow the stack, because node-zookeeper-client handles each buffered response in a nested
+ * call.
  */
 export const MAX_IN_FLIGHT = 200;
 

@@ -5,8 +5,9 @@ export interface Lease {
   /** The `Date.now()` time at which the lease expires. No message may be delivered after this time. */
   readonly endsAtMs: number;
   /**
-   * True if the lease has not expired by the monotonic clock either. Callers must check this once per iteration of the
-   * event loop, because comparing `endsAtMs` is not enough if the wall clock is set back.
+   * True if the lease has not expired by the wall clock or by the monotonic clock. Callers that compare `Date.now()`
+   * with `endsAtMs` must also check this property once per iteration of the event loop, because the wall clock may be
+   * set back.
    */
   readonly isValid: boolean;
   /** Calls `callback` when the lease is next renewed, which may never happen. */

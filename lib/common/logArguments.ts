@@ -12,7 +12,8 @@ export function logArguments(logger: object): (message: string, fields: object) 
     return (message, fields) => [forJson(fields), message];
   // winston gets a single object, because it drops a second argument if the message contains a placeholder such as %d.
   if (has('configure', 'query', 'startTimer')) return (message, fields) => [{ ...forJson(fields), message }];
-  // Escape % for a console, which would otherwise treat it as a placeholder and substitute the fields.
+  // If the logger is a console, escape each % in the message. The console would otherwise read it as a format
+  // placeholder, and replace it with the fields.
   if (has('dirxml', 'groupCollapsed')) return (message, fields) => [message.replaceAll('%', '%%'), fields];
   return (message, fields) => [message, fields];
 }

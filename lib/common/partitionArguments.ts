@@ -107,8 +107,9 @@ function problemOf(entry: unknown, wanted: string): string[] {
 }
 
 /**
- * Returns the problems of one entry passed to `pause` or `resume`. An entry means a whole topic only if `topic` is its
- * only field, because any other field may be a mistaken attempt to select some partitions.
+ * Validates one entry passed to `pause` or `resume`, and returns its problems. An entry stands for a whole topic only
+ * if `topic` is its only field. With other fields but no valid `partition`, it is rejected, because the caller may have
+ * meant to select only some partitions.
  */
 function pauseProblemOf(entry: unknown, wanted: string): string[] {
   const problems = problemOf(entry, wanted);

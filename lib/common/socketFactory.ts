@@ -35,8 +35,8 @@ export async function socketFrom(
   signal: AbortSignal,
 ): Promise<Socket> {
   try {
-    // Call the factory in a microtask, so that the 'error' listener below is added before the socket can fail in
-    // `process.nextTick`.
+    // Call the factory in a microtask. A socket may emit an error as early as in `process.nextTick`, and this ensures
+    // that the 'error' listener below is added before that.
     const socket = await Promise.resolve({ host, port, signal }).then(factory);
     if (!(socket instanceof Socket)) throw new TypeError('it must return a net.Socket, or a promise of one');
     socket.on('error', () => undefined);
@@ -45,7 +45,8 @@ export async function socketFrom(
     if (socket.connecting) await once(socket, 'connect', { signal });
     if (socket.destroyed) throw socket.errored ?? new Error('its socket is closed');
     socket.allowHalfOpen = false;
-    // Resume the socket, which a proxy client may have left paused. No data is lost, because servers never send first.
+    // Resume the socket, because a proxy client may have left it paused. It has no 'data' listener yet, but no data can
+    // be lost, because Kafka and ZooKeeper servers send nothing before the client does.
     return socket.setNoDelay().resume();
   } catch (cause) {
     throw new Error(`socketFactory failed: ${errorText(cause)}`, { cause });

@@ -10,7 +10,8 @@ export interface TopicPartition {
 
 /**
  * A position in a partition: the offset of the next message to read. This is also what Kafka stores as a committed
- * offset. The field is not named `offset`, so that a {@link Message} cannot be committed by mistake.
+ * offset. The field is deliberately not named `offset`. Otherwise a {@link Message} would fit this type, and committing
+ * it would store an offset that is too low by one.
  */
 export interface NextOffset extends TopicPartition {
   /** The offset of the next message to read. */
@@ -113,11 +114,13 @@ export interface LoopOptions {
   /** Aborting this signal ends the loop without an error. Calls that are already running are allowed to finish. */
   signal?: AbortSignal;
   /**
-   * With `'end'`, the loop ends when every partition of the stream has been read up to its end offset. That offset is
-   * taken when the loop starts, or when the partition is assigned. With `read_committed`, it is the last stable offset.
+   * With `'end'`, the loop ends when every partition of the stream has been read up to its end offset. The end offset
+   * is determined when the loop starts, or, for a partition that is assigned later, at that time. With
+   * `read_committed`, the end offset is the last stable offset.
    *
-   * With a list of offsets, such as the result of `GroupAdmin.listOffsets`, the loop ends in the same way, but a listed
-   * partition stops before its given offset if that comes earlier than its end.
+   * With a list of offsets, such as the result of `GroupAdmin.listOffsets`, each listed partition is read up to, but
+   * not including, its given offset, or up to its end offset if that is lower. Other partitions are read as with
+   * `'end'`.
    */
   until?: 'end' | readonly NextOffset[];
 }
@@ -139,7 +142,10 @@ export interface BatchOptions {
   maxWaitMs?: number;
 }
 
-/** The part of a handler's context with the abort signal, which the handler can pass on to its own requests. */
+/**
+ * The part of a message handler's context argument that holds the abort signal. The handler can pass this signal on to
+ * its own requests.
+ */
 export interface WorkContext {
   /**
    * Aborted when this member loses the partition. The result of the call is then ignored, and the message is delivered
@@ -164,18 +170,21 @@ export interface AttemptContext extends WorkContext {
 export type Work<Item, Context = WorkContext> = (item: Item, context: Context) => unknown;
 
 /**
- * The second argument of the function that `forEachBatch` calls. That argument also has the fields of `AttemptContext`.
+ * The second argument of the function that `forEachBatch` calls. At run time, the object also has the fields of
+ * `AttemptContext`.
  */
 export interface BatchContext extends WorkContext {
   /**
-   * Aborted when a rebalance, a shutdown or an abort of the loop's `signal` is waiting for this call to finish.
-   * `markProcessed` still works then, so the function can record its progress and return early from a long batch.
+   * Aborted to ask the handler to finish soon, because a rebalance or a shutdown is waiting for it, or because the
+   * loop's `signal` was aborted. The handler can then record its progress with `markProcessed`, and return without
+   * finishing a long batch.
    */
   readonly draining: AbortSignal;
   /**
-   * Immediately counts this message and all earlier messages of its batch as processed. Once the handler has called
-   * this function, the messages after the last marked message do not count as processed, and are delivered again. The
-   * function has no effect after a seek, after the partition was lost, or after the handler has finished.
+   * Immediately counts this message and all earlier messages of its batch as processed. If the handler calls this
+   * function at all, it must mark everything that it has processed: the messages after the last one passed to this
+   * function are delivered again. The function has no effect after a seek, after the partition was lost, or after the
+   * handler has finished.
    *
    * @throws ConnectorError CONFIG_INVALID if the message does not belong to this batch
    */
@@ -190,7 +199,7 @@ export type BatchWork<K = Buffer, V = Buffer, Context = BatchContext> = (
   context: Context,
 ) => unknown;
 
-/** The third argument of `onFailure`. That argument also has the fields of `AttemptContext`. */
+/** The third argument of `onFailure`. At run time, the object also has the fields of `AttemptContext`. */
 export interface FailureContext<Raw = Message> extends WorkContext {
   /** The message or batch with undecoded keys and values, for example to send to a dead-letter topic. */
   readonly raw: Raw;
@@ -207,9 +216,10 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    */
   order?: 'partition' | 'key' | 'none';
   /**
-   * Limits how far processing can run ahead of a slow message. A partition pauses when this many messages after its
-   * oldest unfinished message are either finished or waiting for an earlier message with the same key. Default: 1,000.
-   * `forEachBatch` counts batches instead of messages, with a default of 100.
+   * Limits how far processing can run ahead of a slow message. The limit counts the messages of a partition that come
+   * after its oldest unfinished message, and that are either finished or waiting for an earlier message with the same
+   * key. At the limit, the partition pauses. Default: 1,000. `forEachBatch` counts batches instead of messages, with a
+   * default of 100.
    */
   maxAhead?: number;
   /**
