@@ -19,8 +19,8 @@ import type { RecordedOperation } from './zookeeper/database/OperationLog';
 import { ZookeeperEnsemble } from './zookeeper/ZookeeperEnsemble';
 
 /**
- * The only broker default that differs from Kafka's. It saves tests the time for which a new group waits for more
- * members.
+ * The only broker property whose default differs from Kafka's. A new group normally waits for more members before its
+ * first rebalance. Setting that delay to 0 makes tests faster.
  */
 const FOR_TESTS: EmbeddedBrokerProperties = { 'group.initial.rebalance.delay.ms': '0' };
 
@@ -30,7 +30,10 @@ export class ClusterServers {
   readonly #options: ResolvedClusterOptions;
   readonly #zookeeper: ZookeeperEnsemble;
   readonly #kafka: EmbeddedKafka;
-  /** By broker id, the properties that were passed to `startBroker`. They replace those in the cluster's options. */
+  /**
+   * The properties that were passed to `startBroker`, keyed by broker id. For that broker, they replace the cluster's
+   * `brokerProperties` option.
+   */
   readonly #changedProperties = new Map<number, EmbeddedBrokerProperties>();
   /** The brokers that are currently starting, by id. The value is the properties passed to `startBroker`, if any. */
   readonly #starting = new Map<number, EmbeddedBrokerProperties | undefined>();
@@ -87,7 +90,7 @@ export class ClusterServers {
     return this.#zookeeper;
   }
 
-  // The following three getters still work after `stop`.
+  // Unlike the `kafka` and `zookeeper` getters, the following three getters do not throw after `stop`.
 
   get brokerAddresses(): readonly EmbeddedBrokerAddress[] {
     return this.#kafka.brokers;
@@ -107,7 +110,10 @@ export class ClusterServers {
     await this.#kafka.start();
   }
 
-  /** Stops all servers. Waits for pending starts and stops first, so that no server starts afterwards. */
+  /**
+   * Stops all servers. If a single server is being started or stopped, it first waits for that to finish, so that no
+   * server can come up after the cluster has stopped.
+   */
   stop(): Promise<void> {
     this.#stopped ??= this.#end();
     return this.#stopped;
@@ -191,7 +197,10 @@ export class ClusterServers {
     }
   }
 
-  /** Creates the chroot znode. Brokers since Kafka 0.8.2 create it too, but a cluster may have no brokers. */
+  /**
+   * Creates the chroot znode. Brokers since Kafka 0.8.2 would create it at startup, but it must exist even in a cluster
+   * without brokers.
+   */
   #makeChroot(): void {
     const session = this.#zookeeper.openSession('');
     if (this.#options.chroot !== '') session.mkdirp(this.#options.chroot);
@@ -199,8 +208,9 @@ export class ClusterServers {
   }
 
   /**
-   * Returns the properties with which a broker starts. The application's `brokerProperties` callback may be slow, so
-   * the promise rejects if the cluster is stopped in the meantime, and the broker does not start.
+   * Returns the properties with which a broker starts. They may come from the application's `brokerProperties`
+   * callback, which can be slow. If the cluster is stopped before the callback finishes, the promise rejects, so that
+   * the broker does not start.
    */
   #propertiesOf(broker: EmbeddedBrokerAddress): Promise<EmbeddedBrokerProperties> {
     const given = this.#starting.get(broker.id) ?? this.#changedProperties.get(broker.id);

@@ -23,8 +23,11 @@ export type EmbeddedBrokerProperties = Readonly<Record<string, string>>;
 export interface EmbeddedClusterOptions {
   /**
    * The Kafka release whose protocol, znodes and message format the brokers imitate: 0.8.2.2, 0.9.0.1, 0.10.2.2, 1.1.1,
-   * 3.9.1 or 4.0.0. The ZooKeeper servers imitate 3.4.6, or 3.8.4 with Kafka 3.9 and later. Kafka 4 brokers do not
-   * register in ZooKeeper, so with '4', groups that ZooKeeper coordinates also need bootstrap.servers. Default '3.9'.
+   * 3.9.1 or 4.0.0. Default '3.9'.
+   *
+   * The ZooKeeper servers imitate 3.4.6, or 3.8.4 with Kafka 3.9 and later. Kafka 4 brokers do not register in
+   * ZooKeeper. With '4', a consumer that joins its group through ZooKeeper therefore needs bootstrap.servers to find
+   * the brokers.
    */
   readonly kafka?: Generation;
   /** Number of brokers. Their ids start at 1. With 0, the cluster consists of ZooKeeper only. Default 1. */

@@ -33,8 +33,9 @@ const PART_BYTES = 5;
 const PRODUCE_VERSIONS = { 0: 0, 1: 2, 2: 7 } as const;
 
 /**
- * Appends messages to the logs of a topic's partitions. All batches are validated first, so that nothing is written if
- * one is rejected (see `lateRefusal` for the exception).
+ * Appends messages to the logs of a topic's partitions. All batches are validated first, so normally nothing is written
+ * if one is rejected. A partial write is possible only if the log recompresses a batch and finds it too large (see
+ * `lateRefusal`).
  * @throws RangeError for an unknown partition, and for messages that are too large or whose timestamp is too far in the
  *   future
  */
@@ -157,9 +158,9 @@ function refusalOfSize(
 }
 
 /**
- * Returns the error message for a batch that passed the up-front checks but was rejected by the log. This can happen
- * with message formats 0 and 1, where the log recompresses a batch with new offsets and checks its size only
- * afterwards.
+ * Returns the error message for a batch that the log rejected, although `produceInto` had validated it. This can happen
+ * with message formats 0 and 1: the log recompresses such a batch with new offsets, and the result may exceed the size
+ * limit.
  */
 function lateRefusal(
   topic: string,

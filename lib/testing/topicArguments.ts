@@ -84,8 +84,8 @@ export function assignmentOf(options: EmbeddedTopicOptions, brokers: number): re
 }
 
 /**
- * Assigns replicas round-robin to the partitions `from` up to, but excluding, `to`. Partition p is led by broker (p %
- * brokers) + 1, and its other replicas are on the following brokers.
+ * Assigns replicas round-robin to the partitions numbered from `from` (inclusive) to `to` (exclusive). Partition p is
+ * led by broker `(p % brokers) + 1`, and its other replicas are on the following brokers.
  */
 export function assignRoundRobin(from: number, to: number, brokers: number, replicas: number): number[][] {
   return Array.from({ length: to - from }, (_, index) =>

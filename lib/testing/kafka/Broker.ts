@@ -22,9 +22,12 @@ export interface BrokerContext extends Omit<RespondingBroker, 'id' | 'fetchSessi
   readonly openSession: () => LocalSession;
   /** Returns the server.properties settings of a broker. It is called each time the broker starts. */
   readonly propertiesOf: (broker: LiveBroker) => Promise<Readonly<Record<string, string>>>;
-  /** Called when the /controller znode is deleted, which means that a new controller may have to be elected. */
+  /** Called when the /controller znode is deleted, so that the cluster can elect a new controller if it needs one. */
   readonly controllerMayBeGone: () => void;
-  /** Makes the controller process all pending changes, such as an expired broker session, synchronously. */
+  /**
+   * Makes the controller process all pending znode changes before this call returns. An example is the deletion of a
+   * broker's registration after its ZooKeeper session has expired.
+   */
   readonly settle: () => void;
 }
 
@@ -177,7 +180,8 @@ export class Broker {
     const cancelled = new Promise<never>((_, reject) => {
       this.#cancelStart = () => reject(this.#stoppedMeanwhile());
     });
-    // Avoid an unhandled rejection: `cancelled` is awaited only while the properties are being read.
+    // `cancelled` is awaited only while the broker's properties are being read. If it rejects at any other time, this
+    // empty handler prevents an unhandled rejection.
     cancelled.catch(() => undefined);
     this.#listener = listener;
     try {

@@ -39,8 +39,8 @@ export class BrokerConversation implements Conversation {
     try {
       await this.#respond(frame);
     } catch (error) {
-      // A RangeError means that the request is malformed, not that there is a bug. Real brokers close the connection in
-      // that case too.
+      // A RangeError means that the request is malformed, and any other error is a bug in the embedded broker. Close
+      // the connection in both cases, which is what real brokers do with a malformed request.
       if (!(error instanceof RangeError)) this.#broker.onInternalError(error);
       this.#hangUp();
     }
@@ -78,8 +78,8 @@ export class BrokerConversation implements Conversation {
   }
 
   /**
-   * Parses a request. Returns null if the request needs no handler, because it is ignored, has already received an
-   * error response, or has caused the connection to be closed.
+   * Parses a request. Returns null if nothing is left to do: this method has then ignored the request, sent an error
+   * response, or closed the connection.
    */
   #read(frame: Buffer): { readonly header: RequestHeader; readonly request: unknown } | null {
     const { generation } = this.#broker.cluster;

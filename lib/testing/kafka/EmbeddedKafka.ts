@@ -123,8 +123,8 @@ export class EmbeddedKafka implements KafkaState {
   }
 
   /**
-   * Starts a stopped broker, which still has its data. If the start fails, the broker keeps its previous port and
-   * properties.
+   * Starts a stopped broker. The broker's data is kept across the restart. If the start fails, the broker keeps its
+   * previous port and properties.
    * @param port - defaults to the previous port
    * @throws Error if the broker is already running or starting, if it is stopped during the start, or if the cluster
    *   has been stopped
@@ -291,9 +291,10 @@ export class EmbeddedKafka implements KafkaState {
 }
 
 /**
- * Returns the ZooKeeper ensemble in which the brokers store registrations, topics and leaders. Real Kafka 4 stores this
- * metadata in a KRaft log instead. To imitate that, it gets a private ensemble that never listens on a port, so that
- * neither clients nor the ZooKeeper methods of EmbeddedCluster can reach the metadata.
+ * Returns the ZooKeeper ensemble in which the embedded brokers store their registrations, topics and partition leaders.
+ * Real Kafka 4 keeps this metadata in a KRaft log, where ZooKeeper clients cannot see it. For Kafka 4, the result is
+ * therefore a separate ensemble that never listens on a port. Neither clients nor the ZooKeeper methods of
+ * EmbeddedCluster can reach that ensemble.
  */
 function metadataStoreOf({ generation, zookeeper, network }: EmbeddedKafkaOptions): ZookeeperEnsemble {
   return generation === '4' ? new ZookeeperEnsemble({ network, release: '3.8' }) : zookeeper;

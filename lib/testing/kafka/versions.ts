@@ -42,10 +42,12 @@ function keysOf(...apis: readonly { readonly key: number }[]): ReadonlySet<numbe
 }
 
 /**
- * Returns the API versions that a Kafka release supports, by API key, for the requests that embedded brokers implement.
- * From 0.10.2 on, these are the ranges in the release's ApiVersions response. Kafka 0.8 and 0.9 have no ApiVersions
- * request, so their ranges cover the versions that differ in behavior. For example, OffsetFetch versions 0 and 1 have
- * the same layout, but read offsets from different stores.
+ * Returns the versions of each API that embedded brokers support when they imitate a Kafka release, keyed by API key.
+ * From 0.10.2 on, these are the ranges in the real release's ApiVersions response.
+ *
+ * Kafka 0.8 and 0.9 have no ApiVersions request. For them, a version is listed if the real broker gives it a behavior
+ * of its own. For example, OffsetFetch versions 0 and 1 have the same layout, but both are listed because they read
+ * offsets from different stores.
  */
 export function versionsOf(generation: Generation): ReadonlyMap<number, VersionRange> {
   return VERSIONS.get(generation) ?? new Map<number, VersionRange>();
@@ -74,9 +76,11 @@ export function readingOf(
 }
 
 /**
- * Returns how a Kafka release treats a request that cannot be parsed or is shorter than a header. Kafka 0.9 logs the
- * request and keeps the connection, and all other releases close the connection. Independently of this function, every
- * release closes the connection if the length prefix is negative or exceeds socket.request.max.bytes.
+ * Returns how a Kafka release treats a request that cannot be parsed or is shorter than a header. Kafka 0.9 ignores the
+ * request and keeps the connection open, and all other releases close the connection.
+ *
+ * This function does not cover a length prefix that is negative or exceeds socket.request.max.bytes. Every release
+ * closes the connection in that case.
  */
 export function onUnreadable(generation: Generation): 'close' | 'silent' {
   return generation === '0.9' ? 'silent' : 'close';

@@ -18,7 +18,10 @@ export class DelayLine {
   /** True while actions are being run. It prevents re-entrant runs when an action calls back into this queue. */
   #isRunning = false;
 
-  /** The total size in bytes of the queued actions. */
+  /**
+   * The total memory that the queued actions hold, which is the sum of the `bytes` arguments that were passed to
+   * `push`.
+   */
   get waitingBytes(): number {
     return this.#waitingBytes;
   }

@@ -75,7 +75,8 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * Delays each request or response on the matching connections until the fault is healed. Their order is preserved.
+   * Delays each request or response on the matching connections, without changing their order. The delay applies until
+   * you call `heal` on the returned fault.
    * @param range - the delay in milliseconds, at most 2,147,483,647 (the limit of setTimeout)
    * @throws TypeError for invalid arguments, Error if the cluster has been stopped
    */
@@ -86,8 +87,8 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * Silently holds back all requests or responses on the matching connections, and delivers them when the fault is
-   * healed. The connections stay open, and new connections are still accepted.
+   * Silently holds back all requests or responses on the matching connections. They are delivered when you call `heal`
+   * on the returned fault. The connections stay open, and new connections are accepted as usual.
    * @throws TypeError for invalid arguments, Error if the cluster has been stopped
    */
   blackHole(filter: ConnectionFilter = {}, direction: Direction = 'both'): NetworkFault {
@@ -106,10 +107,10 @@ export class EmbeddedNetwork {
   }
 
   /**
-   * Truncates the next response on a matching connection: the server sends only the first `afterBytes` bytes, counting
+   * Cuts off the next response on a matching connection. The server sends only the first `afterBytes` bytes, counting
    * the length prefix, and then resets the connection. A shorter response is sent in full before the reset. If more
    * than about 100 KB are sent, the reset may discard some of those bytes.
-   * @param times - how many responses to truncate, default 1
+   * @param times - how many responses to cut off, default 1
    * @throws TypeError for invalid arguments, Error if the cluster has been stopped
    */
   cutNextAnswer(afterBytes: number, filter: ConnectionFilter = {}, times = 1): CountedFault {

@@ -25,13 +25,16 @@ export interface ConnectionFacts {
 
 /** A network fault, which stays in effect until it is healed or disposed. */
 export interface NetworkFault extends Disposable {
-  /** Removes the fault. Any requests or responses that a black hole held back are delivered now. */
+  /**
+   * Removes the fault. If it was created by `blackHole`, the requests and responses that it held back are delivered
+   * now.
+   */
   heal(): void;
 }
 
 /** A network fault that is triggered a limited number of times. */
 export interface CountedFault extends NetworkFault {
-  /** How many of the requested occurrences have not happened yet. Healing the fault does not reset this number. */
+  /** How many more times the fault is due to be triggered. Removing the fault with `heal` does not set this to 0. */
   readonly timesLeft: number;
 }
 

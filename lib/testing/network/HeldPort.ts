@@ -4,9 +4,9 @@ import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
 import { resetSocket } from './resetSocket';
 
 /**
- * Reserves the port of a stopped server by keeping open a connection that the server made to itself. Clients are
- * refused, but the operating system does not assign the port to a program that asks for any free port. A program can
- * still bind the port explicitly.
+ * Keeps the port of a stopped server reserved. Before the server stops, a connection is made to it from this process
+ * and left open. While that connection exists, the operating system does not give the port to a program that asks for
+ * any free port. Clients that try to connect are refused, and a program can still bind the port by its number.
  */
 export class HeldPort {
   readonly #ends: readonly Socket[];

@@ -116,7 +116,8 @@ export class Listener {
     if (keepsPort) this.#heldPort = await HeldPort.of(server).catch(() => null);
     const closed = once(server, 'close');
     server.close();
-    // Do not wait for 'close' while the port is reserved, because the reserving connection delays that event.
+    // A server emits 'close' only when all its connections have ended. The connection that reserves the port stays
+    // open, so wait for the event only if the port is not reserved.
     if (this.#heldPort === null) await closed;
   }
 

@@ -44,7 +44,8 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
   #client: string | null = null;
   #isOpen = true;
   /**
-   * True once the connection is closing or a response has been truncated. No new requests or responses are accepted.
+   * True once the connection is closing, or a `cutNextAnswer` fault has cut off a response. From then on, no new
+   * requests or responses are accepted.
    */
   #isOver = false;
   #isFirst = true;
@@ -140,7 +141,8 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
    */
   #applyBackpressure(): void {
     if (!this.#isOpen) return;
-    // Resuming the queue can run requests synchronously and change the state, so do it before the checks below.
+    // Pause or resume the request queue first. Resuming it can run requests synchronously, which changes the byte
+    // counts that decide below whether to pause the socket.
     this.#requests.hold(!this.#isOver && (this.#isInBlackHole || this.#mustWait));
     const waitingBytes = this.#requests.waitingBytes + this.#splitter.pendingBytes;
     if (this.#requests.isBlocked && waitingBytes > MAX_WAITING_BYTES) this.#socket.pause();
@@ -203,8 +205,9 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
   }
 
   #clientHasEnded(): void {
-    // The client has closed its end. Requests that only a network fault is delaying are still delivered before the
-    // connection closes. Requests that are waiting for a busy server are dropped, as real servers do.
+    // The client has closed its end. If the server is not ready for another request, close now and drop the queued
+    // requests, as real servers do. Otherwise the queued requests are held up only by an injected network fault, so
+    // deliver them before closing.
     if (this.#mustWait && !this.#isInBlackHole) this.end();
     else this.#requests.push(0, 0, () => this.end());
   }

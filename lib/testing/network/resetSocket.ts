@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 
 /**
- * Resets a connection immediately. A socket that is still connecting or already shutting down is destroyed instead.
- * Node cannot reset a socket that is shutting down: it would stay open and keep the process from exiting.
+ * Resets a connection immediately. A socket that is still connecting or already shutting down is destroyed instead. If
+ * Node tried to reset a socket that is shutting down, the socket would stay open and keep the process from exiting.
  */
 export function resetSocket(socket: Socket): void {
   if (socket.destroyed) return;

@@ -4,7 +4,10 @@ import { excerpt } from '../../common/excerpt';
 import { shownValue } from '../../common/shownValue';
 import { didYouMean } from '../../common/unknownNames';
 
-/** The most errors to list in one exception. A `produce` call could otherwise report a million invalid messages. */
+/**
+ * The maximum number of invalid arguments to list in one TypeError. Without a limit, a `produce` call could list a
+ * million invalid messages.
+ */
 const MAX_REPORTED = 20;
 
 /** Collects the validation errors for the arguments of a method call, so that they can be reported together. */

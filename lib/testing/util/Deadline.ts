@@ -4,7 +4,10 @@ import { clearImmediate, clearTimeout, setImmediate, setTimeout } from 'node:tim
 /** A restartable timeout. */
 export class Deadline {
   #timer: NodeJS.Timeout | undefined;
-  /** The setImmediate handle that is pending after the timer has fired and before the callback runs. */
+  /**
+   * When the timer fires, the callback is deferred with setImmediate so that pending I/O runs first. This is the handle
+   * of that setImmediate call.
+   */
   #check: NodeJS.Immediate | undefined;
 
   /** True from `start` until `stop`, even after the timeout has fired. */
@@ -16,7 +19,8 @@ export class Deadline {
   start(ms: number, passed: () => void): void {
     this.stop();
     this.#timer = setTimeout(() => {
-      // Let pending I/O run first, because a request that arrived while the process was busy may restart this timeout.
+      // Let pending I/O run before the callback. A request such as a heartbeat may have arrived while the process was
+      // busy, and handling it would restart this timeout.
       this.#check = setImmediate(passed);
     }, ms);
   }

@@ -1,7 +1,9 @@
 /**
- * A set of strings that iterates in the same order as Java's HashSet. Real ZooKeeper servers list children and delete a
- * session's ephemeral znodes in that order. Java turns a bucket with more than eight entries into a tree. That is not
- * imitated, because it happens only with specially chosen names.
+ * A set of strings that iterates in the same order as Java's HashSet. Real ZooKeeper servers use that order when they
+ * list a znode's children, and when they delete a session's ephemeral znodes.
+ *
+ * The order can differ from Java's if more than eight strings fall into one hash bucket, because Java then turns the
+ * bucket into a tree. That happens only with specially chosen names.
  */
 export class HashOrder {
   readonly #hashOf: (text: string) => number;

@@ -1,6 +1,6 @@
 /** A handle for an error that `failNextRequest` or `failNextOperation` has scheduled for upcoming requests. */
 export interface PlannedFailure extends Disposable {
-  /** How many of the scheduled failures have not happened yet. Cancelling does not reset this number. */
+  /** How many of the scheduled failures have not happened yet. Calling `cancel` does not set this to 0. */
   readonly timesLeft: number;
   /** Cancels the failures that have not happened yet. */
   cancel(): void;

@@ -98,7 +98,8 @@ export class ZookeeperEnsemble {
     try {
       await this.#server(number).start();
     } finally {
-      // Run the election even if the start failed, because the server counted towards the quorum while it was starting.
+      // Re-run the leader election even if the start failed. A server counts as running while it is starting, so an
+      // election in the meantime may have relied on this server.
       this.#elect();
     }
   }

@@ -9,8 +9,8 @@ type Metadata = Pick<KafkaState, 'controllerId' | 'liveBrokers' | 'topics'>;
 const NO_CONTROLLER = -1;
 
 /**
- * One broker's view of the cluster. It passes the live cluster state through, unless a test has frozen or cleared the
- * broker's metadata.
+ * One broker's view of the cluster. Normally this is the live cluster state. A test can replace it with a snapshot
+ * (`freeze`) or with empty metadata (`clear`).
  */
 export class BrokerView implements KafkaState {
   readonly #cluster: KafkaState;
@@ -59,7 +59,8 @@ export class BrokerView implements KafkaState {
    */
   autoCreate(topic: string): number {
     if (this.#own === null) return this.#cluster.autoCreate(topic);
-    // Before 3.9, a broker looks up the live brokers in ZooKeeper, so it finds them even if its own metadata has none.
+    // The error code depends on whether this broker can find live brokers to host the topic. Before Kafka 3.9, it
+    // always can, because it looks them up in ZooKeeper rather than in its own metadata.
     return creationResult(this.generation, this.liveBrokers.length > 0 || !isSince(this.generation, '3.9'));
   }
 

@@ -18,13 +18,16 @@ export interface WantedPartition extends NamedPartition {
 /** The parts of a partition's fetch result that a fetch session compares to decide whether anything has changed. */
 export interface PartitionOutcome {
   /**
-   * The high watermark, or -1 if the fetch failed. Because the value changes when the error clears, the next response
-   * then includes the partition again.
+   * The high watermark, or -1 if fetching the partition failed. An incremental response includes a partition whenever
+   * this value has changed, so the -1 ensures that the client is told when the partition has recovered.
    */
   readonly highWatermark: number;
   readonly logStartOffset: number;
   readonly hasRecords: boolean;
-  /** True if the result is an error, a redirect to a preferred read replica, or a diverging epoch. */
+  /**
+   * True if the broker did not read the partition, and instead returned an error, a redirect to a preferred read
+   * replica, or a diverging leader epoch.
+   */
   readonly isRefused: boolean;
 }
 
@@ -74,8 +77,9 @@ export class FetchSession {
   }
 
   /**
-   * Applies an incremental Fetch request to the session. Once a topic id has been resolved to a name, the session keeps
-   * that name, even if the topic is deleted.
+   * Updates the session's partitions from an incremental Fetch request, and increments the session epoch. If a
+   * partition is identified by topic id, the session looks up the topic's name until it finds one. It then keeps that
+   * name, even if the topic is deleted.
    */
   advance(
     changed: readonly WantedPartition[],

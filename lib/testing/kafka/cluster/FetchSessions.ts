@@ -42,8 +42,9 @@ export class FetchSessions {
   }
 
   /**
-   * Evicts a session to make room for a new session with `size` partitions. An idle session is preferred, then an old
-   * session with fewer partitions. Returns false if no session can be evicted.
+   * Evicts a session to make room for a new session with `size` partitions. The first choice is a session that has been
+   * idle for longer than MIN_LIFETIME_MS. The second choice is a session that has been in use for longer than that and
+   * has fewer than `size` partitions. Returns false if there is neither.
    */
   #evictFor(size: number): boolean {
     const sessions = [...this.#sessions.values()].sort((a, b) => a.size - b.size);

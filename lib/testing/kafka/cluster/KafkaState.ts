@@ -18,7 +18,7 @@ export interface PartitionState {
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
-  /** The partition's log. All replicas share this object, so they never diverge. */
+  /** The partition's log. All replicas share this one object, so they always have the same messages. */
   readonly log: PartitionLog;
   /** The time of the last append to the log, or of its creation, in milliseconds since 1970. */
   readonly lastWriteMs: number;
@@ -53,10 +53,11 @@ export interface KafkaState {
   /** Returns the value of a broker property such as "message.max.bytes", or the release's default if it is not set. */
   property(name: string): string;
   /**
-   * Creates a topic as a broker with auto.create.topics.enable does, and returns the error code for the response. The
-   * topic gets num.partitions partitions (__consumer_offsets gets offsets.topic.num.partitions), and their leaders are
-   * elected shortly afterwards. The code is LEADER_NOT_AVAILABLE on success, and otherwise says why the topic was not
-   * created. Kafka 4 returns UNKNOWN_TOPIC_OR_PARTITION in both cases.
+   * Creates a topic as a broker with auto.create.topics.enable does. The topic gets num.partitions partitions, or
+   * offsets.topic.num.partitions if it is __consumer_offsets. Their leaders are elected shortly afterwards.
+   *
+   * Returns the error code for the response. The code is LEADER_NOT_AVAILABLE if the topic was created, and otherwise
+   * says why it was not. Kafka 4 returns UNKNOWN_TOPIC_OR_PARTITION in both cases.
    */
   autoCreate(topic: string): number;
   /** Returns an unused producer id from the block of 1000 ids that the broker has reserved. */

@@ -97,7 +97,8 @@ export function isInternal(name: string): boolean {
 
 /** Returns the error code with which a broker responds to a request that triggers the auto-creation of a topic. */
 export function creationResult(generation: Generation, hasEnoughBrokers: boolean): number {
-  // Kafka 4 brokers respond before the controller has decided whether to create the topic.
+  // Kafka 4 brokers respond before the controller has decided whether to create the topic, so they always report the
+  // topic as unknown.
   if (generation === '4') return UNKNOWN_TOPIC_OR_PARTITION;
   if (hasEnoughBrokers) return LEADER_NOT_AVAILABLE;
   return isSince(generation, '0.10.2') ? INVALID_REPLICATION_FACTOR : UNKNOWN_SERVER_ERROR;

@@ -51,7 +51,7 @@ export class Controller {
   readonly #epoch: number;
   readonly #unsubscribe: () => void;
   #registered: ReadonlyMap<number, Registered> = new Map();
-  /** Topics whose znodes have changed since the last `catchUp`. */
+  /** The topics whose znodes have changed, and whose changes `catchUp` has not processed yet. */
   readonly #changedTopics = new Set<string>();
   #areBrokersChanged = true;
   #isAdminChanged = true;
@@ -147,7 +147,10 @@ export class Controller {
     }
   }
 
-  /** Records what a znode change affects, for the next `catchUp`. Returns false if the controller can ignore it. */
+  /**
+   * Marks the part of the cluster that a znode change affects (brokers, a topic or admin requests), so that `catchUp`
+   * will process it. Returns false if the znode does not concern the controller.
+   */
   #isRelevant({ path }: TreeChange): boolean {
     const [, root, kind, name, ...below] = path.split('/');
     if (root === 'brokers' && kind === 'ids') this.#areBrokersChanged = true;
@@ -164,8 +167,8 @@ export class Controller {
     const before = this.#registered;
     const now = this.#readBrokers();
     const stayed = new Map([...now].filter(([id, { czxid }]) => (before.get(id)?.czxid ?? czxid) === czxid));
-    // A broker that has re-registered must lose its leaderships even if it was away only briefly, so first run the
-    // elections without such brokers.
+    // A broker whose registration znode was recreated has been down, however briefly, and must stop leading its
+    // partitions. Elect the partition leaders once without such brokers, and then again with all registered brokers.
     if (stayed.size < now.size) this.#setRegistered(stayed);
     this.#setRegistered(now);
     this.#deletions.finish(new Set(now.keys()));

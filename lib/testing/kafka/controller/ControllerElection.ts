@@ -49,8 +49,8 @@ export class ControllerElection {
   }
 
   /**
-   * Schedules `settle` in a microtask. It is deferred because the znode change that ZooKeeper is currently reporting
-   * may be followed by more changes.
+   * Calls `settle` in a microtask, to elect a controller if necessary and to process the pending znode changes. The
+   * call is deferred because ZooKeeper may be in the middle of reporting a series of changes.
    */
   settleSoon(): void {
     if (this.#isSettlingSoon) return;

@@ -80,7 +80,7 @@ export class TopicAdmin {
   #write(name: string, assignment: Assignment, config: Readonly<Record<string, string>>): void {
     const { zookeeper, generation } = this.#cluster;
     const path = `/config/topics/${name}`;
-    // A deleted topic of the same name may have left its configuration behind.
+    // The topic's config znode may already exist, left behind by a deleted topic of the same name.
     if (zookeeper.get(path) === null) zookeeper.create(path, writeConfigNode(config));
     else zookeeper.set(path, writeConfigNode(config));
     const topicId = uniqueId();
@@ -104,8 +104,9 @@ export class TopicAdmin {
 
 /**
  * Assigns replicas to partitions as Kafka does for auto-created topics. Leaders are assigned round-robin, starting at a
- * random broker. After each pass through the broker list, the followers are shifted one position further from their
- * leader.
+ * random broker. A partition's followers are the brokers at a certain distance from its leader in the list. That
+ * distance grows by one each time the round-robin wraps around, so that a leader does not always get the same
+ * followers.
  * @param brokers - the broker ids; there must be at least `replicas` of them
  */
 export function assignReplicas(

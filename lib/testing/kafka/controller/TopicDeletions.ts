@@ -32,16 +32,16 @@ export class TopicDeletions {
     const keepsRequests = ['0.8', '0.9'].includes(this.#cluster.generation);
     for (const name of this.#session.children(REQUESTS) ?? []) {
       if (isEnabled && this.#session.get(`${TOPICS}/${name}`) !== null) this.#begin(name);
-      // If topic deletion is disabled, Kafka 0.8 and 0.9 leave all deletion requests in ZooKeeper, even for unknown
-      // topics. In all other cases, a request that cannot be executed is removed.
+      // This deletion request cannot be executed, because topic deletion is disabled or the topic is unknown. Remove
+      // the request, except that Kafka 0.8 and 0.9 leave all requests in ZooKeeper while deletion is disabled.
       else if (isEnabled || !keepsRequests) this.#removeRecursive(`${REQUESTS}/${name}`);
     }
     this.finish(live);
   }
 
   /**
-   * Deletes a topic and its znodes immediately, even if a broker with a replica is stopped, so that a later controller
-   * cannot find the topic again.
+   * Deletes a topic and its znodes immediately, even if a broker with a replica is stopped. If the znodes were left
+   * behind, a later controller would read them and bring the topic back.
    */
   force(name: string): void {
     this.#begin(name);

@@ -19,8 +19,8 @@ export function firstLeadership({ replicas }: Partition, live: ReadonlySet<numbe
 }
 
 /**
- * Removes dead brokers from the in-sync replicas, and elects a new leader if the leader is dead. Returns `before`
- * itself if nothing changes.
+ * Removes dead brokers from the in-sync replicas, and elects a new leader if the leader is dead. If nothing changes,
+ * returns the `before` argument itself rather than a copy.
  */
 export function withoutDead(
   { replicas }: Partition,
@@ -40,14 +40,14 @@ export function withoutDead(
   const [unclean] = liveReplicas;
   if (isUncleanAllowed && unclean !== undefined) return { leader: unclean, leaderEpoch, isr: [unclean] };
   if (leader === NO_LEADER) return before;
-  // No replica can lead. If unclean elections are disabled, keep the last in-sync replicas, so that one of them can
-  // become the leader when its broker comes back.
+  // No replica can become the leader. If unclean elections are disabled, keep the list of in-sync replicas, so that one
+  // of them can be elected when its broker comes back.
   return { leader: NO_LEADER, leaderEpoch, isr: isUncleanAllowed ? [] : isr };
 }
 
 /**
- * Adds all live replicas to the in-sync replicas, because an embedded replica is in sync as soon as its broker runs.
- * Returns `now` itself if nothing changes.
+ * Adds all live replicas to the in-sync replicas, because an embedded replica is in sync as soon as its broker runs. If
+ * there is nothing to add, returns the `now` argument itself rather than a copy.
  */
 export function withReturned(
   { replicas }: Partition,

@@ -54,7 +54,8 @@ export class GroupCoordinator {
 
   /**
    * Returns the error code with which a broker rejects SyncGroup, Heartbeat or LeaveGroup for a group, or null if it
-   * accepts them. In addition to the coordinator check of `refusal`, some releases reject an empty group id.
+   * accepts them. A broker rejects them if it is not the group's coordinator. Some Kafka releases also reject them if
+   * the group id is empty.
    */
   refusalOfMembers(groupId: string, brokerId: number): number | null {
     if (groupId === '' && this.traits.refusesEmptyId) return INVALID_GROUP_ID;
@@ -210,8 +211,9 @@ export class GroupCoordinator {
   }
 
   /**
-   * Watches a partition of __consumer_offsets, and moves its groups to the new coordinator as soon as its leader
-   * changes. Otherwise, pending requests would keep waiting on the previous coordinator.
+   * Watches a partition of __consumer_offsets. When another broker becomes its leader, the groups stored in that
+   * partition are moved to that broker immediately. Otherwise, their pending requests would keep waiting on the
+   * previous coordinator.
    */
   #watch(partition: PartitionState | undefined): void {
     if (partition === undefined || this.#watched.has(partition)) return;

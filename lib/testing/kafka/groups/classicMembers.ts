@@ -97,8 +97,8 @@ export function syncAsClassic(
   const isOtherType = protocolType !== null && protocolType !== group.protocolType;
   const isOtherName = protocolName !== null && protocolName !== member.classic?.protocols[0].name;
   if (isOtherType || isOtherName) return refusedSync(INCONSISTENT_GROUP_PROTOCOL);
-  // A member with an outdated epoch must rejoin. The exception is a member that is revoking partitions: it keeps its
-  // old epoch, and needs this response to learn which partitions to give up.
+  // A member whose epoch is behind the group epoch must rejoin, unless it is revoking partitions. A revoking member
+  // keeps its old epoch, and needs this SyncGroup response to learn which partitions to give up.
   if (member.epoch < group.epoch && member.state !== 'revoking') return refusedSync(askToJoin(group, member));
   member.deadlines.sync.stop();
   group.keepAlive(member);

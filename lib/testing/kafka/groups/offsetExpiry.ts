@@ -4,9 +4,11 @@ import type { ConsumerGroup } from './consumer/ConsumerGroup';
 import type { StoredOffset } from './OffsetStore';
 
 /**
- * Returns the time at which a committed offset expires if its group does not change, in milliseconds since 1970.
- * Returns Infinity if the offset cannot expire because the group is still using it.
- * @param group - undefined if the Kafka release forgets groups without members and has forgotten this one
+ * Returns the time at which a committed offset will expire, in milliseconds since 1970, assuming that its group does
+ * not change until then. Returns Infinity if a member of the group may be subscribed to the topic and the Kafka release
+ * keeps such offsets.
+ * @param group - the group, or undefined if it no longer exists. Old Kafka releases delete a group when its last member
+ *   leaves, but keep its offsets.
  * @param retentionMs - the brokers' offsets.retention.minutes setting, in milliseconds
  */
 export function expiryOf(
@@ -19,8 +21,8 @@ export function expiryOf(
   if (group?.type === 'consumer') return mayRead(group, topic) ? Infinity : byCommit;
   if (group?.traits.keepsOffsetsInUse !== true || group.protocolType === null) return byCommit;
   if (group.state !== 'Empty') return mayRead(group, topic) ? Infinity : byCommit;
-  // For an empty group, retention counts from the time its last member left, which is when the group was last stored.
-  // Later commits do not extend the retention.
+  // For an empty group, the retention period starts when the last member left. That time is the timestamp of the
+  // group's stored snapshot. Commits made after that time do not extend the retention.
   const emptySince = stored.retentionMs === undefined ? group.stored?.timestamp : undefined;
   return emptySince === undefined ? byCommit : emptySince + retentionMs;
 }

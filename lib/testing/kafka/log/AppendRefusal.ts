@@ -15,7 +15,7 @@ export class AppendRefusal extends Error {
 }
 
 /**
- * An error for which a real broker rejects the whole Produce request before it looks at the partition. The response
- * therefore has no log start offset.
+ * An error that a real broker raises while it validates the Produce request itself, before it looks up the partition's
+ * log. The response to such an error therefore has no log start offset.
  */
 export class RequestRefusal extends AppendRefusal {}

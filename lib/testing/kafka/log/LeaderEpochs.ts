@@ -45,9 +45,9 @@ export class LeaderEpochs {
   }
 
   /**
-   * Returns the end offset of a leader epoch. If the log does not have that epoch, the closest earlier epoch is used.
-   * An epoch older than all known epochs ends at the log start offset. Returns null for epoch -1 and for an epoch newer
-   * than the current epoch.
+   * Returns the end offset of a leader epoch. If the log does not have that epoch, returns the closest earlier epoch
+   * and its end offset. If the log has no earlier epoch either, the end offset is the log start offset. Returns null
+   * for epoch -1 and for an epoch newer than the current one.
    */
   endOf(leaderEpoch: number, logEndOffset: number): EpochEnd | null {
     if (leaderEpoch === this.last) return { leaderEpoch, endOffset: logEndOffset };

@@ -33,7 +33,10 @@ export interface AppendResult {
    * producer, it is the largest timestamp of the original batch.
    */
   readonly logAppendTimeMs: number;
-  /** The log start offset, or -1 for those errors whose response does not include it on a real broker. */
+  /**
+   * The log start offset. It is -1 after CORRUPT_MESSAGE, MESSAGE_TOO_LARGE and errors in the request itself, because
+   * real brokers do not report the log start offset with those errors.
+   */
   readonly logStartOffset: number;
 }
 
@@ -48,8 +51,8 @@ export interface ReadSize {
   /** The number of bytes to read, as stored in the log. Conversion to an older format can change the size. */
   readonly sizeBytes: number;
   /**
-   * True if even the first message or batch exceeds the size limit. From Fetch version 3 on, the response then has no
-   * data instead of a truncated message.
+   * True if the first message or batch alone exceeds the size limit. Fetch versions before 3 then return an incomplete
+   * message, and later versions return no data.
    */
   readonly isFirstCut: boolean;
 }
@@ -62,8 +65,8 @@ const NOTHING = Buffer.alloc(0);
 
 /**
  * The in-memory log of a partition. It consists of entries, each of which is a single message, a compressed message set
- * or a record batch. Entries are stored as a real broker of the imitated release stores them, so they are rewritten
- * only if that broker would rewrite them. All replicas share the log, so its end offset is also the high watermark.
+ * or a record batch. An entry is re-encoded on append only if a real broker of the imitated Kafka release would
+ * re-encode it. All replicas share the log, so its end offset is also the high watermark.
  */
 export class PartitionLog {
   readonly options: LogOptions;
@@ -103,8 +106,9 @@ export class PartitionLog {
 
   /**
    * Appends one partition's records from a Produce request. Either all records are appended or none.
-   * @throws RangeError where a real broker closes the connection: if `records` is null, and in Kafka 1.1 if the records
-   *   violate the rules of Produce version 3 and later
+   * @throws RangeError in the cases in which a real broker would close the connection. One case is that `records` is
+   *   null. The other is that Kafka 1.1 gets a Produce request of version 3 or later that does not contain exactly one
+   *   record batch for the partition.
    */
   append(records: Buffer | null, produceVersion: number): AppendResult {
     try {
@@ -118,8 +122,8 @@ export class PartitionLog {
 
   /**
    * Reads from the start of the message or batch that contains `offset`. Data in a newer format than `format` is
-   * converted down. As on a real broker, the last message or batch is truncated if it exceeds the size limit. Reading
-   * at the end offset returns no data, and an offset outside the log returns OFFSET_OUT_OF_RANGE.
+   * down-converted. As on a real broker, the data ends at the size limit, so the last message or batch may be
+   * incomplete. Reading at the end offset returns no data, and an offset outside the log returns OFFSET_OUT_OF_RANGE.
    */
   read(offset: number, limits: ReadLimits, format: MessageFormat): ReadResult {
     const { errorCode, sizeBytes, isFirstCut } = this.measure(offset, limits);
@@ -127,7 +131,8 @@ export class PartitionLog {
     const { generation, format: storedFormat } = this.options;
     try {
       const stored = this.#entries.read(offset, sizeBytes);
-      // As on a real broker, the log's configured format decides whether to convert, not the format of the stored data.
+      // Down-convert if the log's configured message format is newer than the client can read. As on a real broker, the
+      // format of the stored data plays no part in this decision.
       const needsOlder = storedFormat > format;
       const records = needsOlder ? convertedSet(stored, { generation, format, fromOffset: offset }) : stored;
       return { errorCode: NONE, records, isFirstCut };
@@ -177,8 +182,8 @@ export class PartitionLog {
   }
 
   /**
-   * Returns true if the log can be truncated at `offset`, which must be the log start offset or the end of a batch.
-   * Only at those offsets can the log of a lagging replica end.
+   * Returns true if the log can be truncated at `offset`. Replicas copy whole batches, so the offset must be the log
+   * start offset or directly follow a batch.
    */
   canEndAt(offset: number): boolean {
     return offset === this.#startOffset || (offset > this.#startOffset && this.#entries.endsBefore(offset));

@@ -46,7 +46,8 @@ export class StoredEntries {
   }
 
   /**
-   * Returns up to `maxBytes` bytes, starting with the entry that contains `offset`. The last entry may be truncated.
+   * Returns up to `maxBytes` bytes, starting with the entry that contains `offset`. The result may end in the middle of
+   * an entry.
    */
   read(offset: number, maxBytes: number): Buffer {
     const parts: Buffer[] = [];

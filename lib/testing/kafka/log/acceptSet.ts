@@ -32,10 +32,12 @@ interface Acceptance {
 }
 
 /**
- * Returns the entries that a broker of Kafka 0.10 or later stores for produced records. The entries must have passed
- * checkEntries(). Entries that already have the log's format only get new offsets and timestamps, provided that the
- * offsets inside a compressed entry start at 0. In all other cases, the messages are decoded and re-encoded together.
- * Throws an AppendRefusal for invalid records.
+ * Turns produced messages or record batches into the entries that a broker of Kafka 0.10 or later stores in its log.
+ * The input must have passed checkEntries(). Throws an AppendRefusal for invalid records.
+ *
+ * Input that is already in the log's message format normally only gets new offsets and timestamps. Any other input is
+ * decoded and re-encoded. So is compressed input that has format 0, consists of several entries, or has inner offsets
+ * that do not start at 0.
  */
 export function acceptSet(entries: readonly Buffer[], acceptance: Acceptance): Buffer[] {
   const { generation, format, maxMessageBytes } = acceptance;
@@ -48,8 +50,8 @@ export function acceptSet(entries: readonly Buffer[], acceptance: Acceptance): B
     const placed = placedSet(first, acceptance);
     if (placed !== null) return [placed];
     if (isSince(generation, '3.9') && format === 2) {
-      // A real broker would have to re-encode this batch. It fails, because it has skipped the keys and values while
-      // validating.
+      // The offsets in this compressed batch do not start at 0, so it would have to be re-encoded. A real broker fails
+      // to do that, because it skips the keys and values when it decodes a batch for validation.
       throw new AppendRefusal('UNKNOWN_SERVER_ERROR', 'a compressed batch whose offsets do not start at 0');
     }
   }
@@ -175,8 +177,8 @@ function checkTime(
 ): void {
   if (!isExactTime(timestampMs) || timestampMs > latestTimestampMs)
     throw new AppendRefusal('INVALID_TIMESTAMP', `invalid timestamp ${timestampMs}`);
-  // A producer must not set the LogAppendTime flag. From 3.9 on, Kafka checks the flag only if it does not validate the
-  // timestamp itself, that is, if the topic uses LogAppendTime or the message has no timestamp.
+  // Reject a message on which the producer has set the LogAppendTime flag. Kafka 3.9 and later check this flag only if
+  // the topic uses LogAppendTime or the message has no timestamp. Earlier releases always check it.
   const isSeen = !isSince(generation, '3.9') || appendTimeMs !== null || timestampMs === NO_TIMESTAMP;
   if (isAppendTime && isSeen)
     throw new AppendRefusal('INVALID_TIMESTAMP', 'only brokers may set append times');
@@ -193,9 +195,9 @@ interface OldAcceptance {
 }
 
 /**
- * Returns the entries that a broker before Kafka 0.10 stores for a produced message set. Uncompressed messages only get
- * new offsets. If any message is compressed, all messages are recompressed into one new message set, because the
- * offsets are part of the compressed data. The individual messages are not validated.
+ * Turns a produced message set into the entries that a broker before Kafka 0.10 stores in its log. Uncompressed
+ * messages only get new offsets. Compressed messages have their offsets inside the compressed data, so if any message
+ * is compressed, all messages are recompressed into one new message set. The individual messages are not validated.
  */
 export function acceptOldSet(entries: readonly Buffer[], acceptance: OldAcceptance): Buffer[] {
   const { generation, maxMessageBytes, nextOffset } = acceptance;

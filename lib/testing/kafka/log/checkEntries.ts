@@ -12,8 +12,11 @@ const ZSTD_SINCE = 7;
 
 /**
  * Splits one partition's records from a Produce request into messages or record batches. Throws an AppendRefusal for
- * invalid records, or a RequestRefusal if they invalidate the whole request. For Kafka 1.1 it throws a RangeError
- * instead, because that release detects the problem while parsing the request and closes the connection.
+ * malformed records. From Produce version 3 on, throws a RequestRefusal unless there is exactly one record batch that
+ * the version allows.
+ *
+ * For Kafka 1.1, both errors become a RangeError from Produce version 3 on. That release detects them while it parses
+ * the request, and closes the connection.
  */
 export function producedEntries(records: Buffer, generation: Generation, produceVersion: number): Buffer[] {
   if (produceVersion < ONE_BATCH_SINCE) return splitEntries(records);

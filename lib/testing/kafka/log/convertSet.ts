@@ -21,13 +21,18 @@ interface Conversion {
   readonly fromOffset: number;
 }
 
-/** The largest piece of padding that brokers since Kafka 2.0 write at a time to fill up a down-converted response. */
+/**
+ * The maximum size of one piece of padding. Brokers since Kafka 2.0 announce the size of a response before they
+ * down-convert its messages, and add padding if the converted messages are shorter.
+ */
 const MAX_FILLED_BYTES = 128 * 1024;
 
 /**
- * Down-converts data that was read from a log to a message format that the client can read. A truncated entry at the
- * end is dropped. If the data consists of nothing but a truncated entry, it is returned unchanged, except by Kafka 3.9,
- * which returns nothing. Throws an AppendRefusal for zstd, which the old formats do not support.
+ * Down-converts data that was read from a log to a message format that the client can read. Throws an AppendRefusal for
+ * zstd, which the old formats do not support.
+ *
+ * The fetch size limit may have cut the last message or batch short. Such an incomplete entry is not converted, but
+ * dropped. If it is the only entry, Kafka 3.9 returns nothing, and other releases return it unchanged.
  */
 export function convertedSet(set: Buffer, conversion: Conversion): Buffer {
   const { generation, format } = conversion;
@@ -67,9 +72,12 @@ function mergedEntries(entries: readonly Buffer[], format: MessageFormat): Buffe
 }
 
 /**
- * Down-converts entries as brokers since Kafka 2.0 do. These brokers convert while sending, so they must announce the
- * size beforehand: the size of the stored data, or of the first converted entry if that is larger. Converted data
- * beyond that size is cut off. If the converted data is shorter, it is padded with what looks like a truncated entry.
+ * Down-converts entries as brokers since Kafka 2.0 do. These brokers convert while they send, so they must announce the
+ * size of the result before they know it. They announce the size of the stored data, or the size of the first converted
+ * entry if that is larger.
+ *
+ * If the converted data is longer than announced, it is cut off. If it is shorter, it is padded with bytes that look
+ * like an incomplete entry, which clients ignore.
  */
 function filledSet(storedBytes: number, entries: readonly Buffer[], conversion: Conversion): Buffer {
   const parts: Buffer[] = [];
@@ -90,15 +98,19 @@ function filledSet(storedBytes: number, entries: readonly Buffer[], conversion: 
 }
 
 /**
- * Down-converts one entry. Returns null if the entry uses zstd and `mayEnd` is true, which means that the response
- * already has data and can simply end before this entry.
+ * Down-converts one message or record batch. A zstd batch cannot be converted: the result for it is null if `mayEnd` is
+ * true, and otherwise an AppendRefusal is thrown. `mayEnd` means that the response already has data, so it can end
+ * before this batch.
  */
 function convertedOrNone(entry: Buffer, conversion: Conversion, mayEnd: boolean): Buffer | null {
   if (mayEnd && codecOfEntry(entry) === ZSTD) return null;
   return Buffer.concat(convertedEntry(entry, conversion));
 }
 
-/** Returns padding that clients ignore: the start of an entry whose declared size exceeds the bytes that are left. */
+/**
+ * Returns padding for a Fetch response. The padding looks like the start of a message whose declared size exceeds
+ * `leftBytes`, so clients take it for an incomplete message and ignore it.
+ */
 function filler(leftBytes: number): Buffer {
   const entry = Buffer.alloc(Math.max(ENTRY_HEADER_BYTES, Math.min(leftBytes + 1, MAX_FILLED_BYTES)));
   writeInt64(entry, -1, 0);

@@ -65,7 +65,7 @@ export function viewOf(bytes: Buffer): DataView {
 const MIN_SIZE_BYTES = 14;
 
 /**
- * Splits a message set into its messages or record batches, without copying. A truncated entry at the end is omitted.
+ * Splits a message set into its messages or record batches, without copying. An incomplete entry at the end is omitted.
  * Throws an AppendRefusal if an entry has an invalid size.
  */
 export function splitEntries(set: Buffer): Buffer[] {

@@ -44,8 +44,8 @@ interface MessageToWrite {
 }
 
 /**
- * Decodes a message of format 0 or 1, taking its offset field as it is. Throws an AppendRefusal if the key or value
- * extends beyond the end of the message.
+ * Decodes a message of format 0 or 1. Its offset is returned as stored, so it may be relative if the message comes from
+ * a compressed message set. Throws an AppendRefusal if the key or value extends beyond the end of the message.
  */
 export function readMessage(entry: Buffer): MessageInEntry {
   const format = entry.readInt8(MAGIC_AT);
@@ -127,8 +127,8 @@ function setMessageCrc(entry: Buffer): void {
 }
 
 /**
- * Decompresses a wrapper message of format 0 or 1. Returns the inner messages with their absolute offsets and effective
- * timestamps. Throws an AppendRefusal for a message set that Kafka 0.10 and later reject.
+ * Decompresses a wrapper message of format 0 or 1. Returns the inner messages with the absolute offsets and the
+ * timestamps that a consumer would see. Throws an AppendRefusal for a message set that Kafka 0.10 and later reject.
  */
 export function innerMessages(wrapper: MessageInEntry): MessageInEntry[] {
   const entries = compressedEntries(wrapper);
@@ -161,8 +161,9 @@ export function compressedEntries({ codec, format, value }: MessageInEntry): Buf
 }
 
 /**
- * Returns the offset to add to the relative inner offsets of a compressed format 1 message set. The wrapper message
- * normally has the absolute offset of the last inner message, but some producers leave the wrapper's offset at 0.
+ * Returns the base offset of a compressed message set of format 1. Adding it to the relative offset of an inner message
+ * gives the absolute offset. It is derived from the wrapper message's offset, which is normally the absolute offset of
+ * the last inner message. Some producers leave the wrapper's offset at 0, and the base offset is then 0.
  */
 function baseOffset(wrapperOffset: number, lastInside: number): number {
   if (wrapperOffset === 0) return 0;

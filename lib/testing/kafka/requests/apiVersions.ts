@@ -48,8 +48,8 @@ function supportedVersions(versions: RequestContext['versions']): readonly Suppo
   const supported = [...versions].sort(([a], [b]) => a - b);
   return supported.map(([apiKey, { min, max }]) => ({
     apiKey,
-    // Kafka 4 advertises Produce from version 0 although it rejects the old versions, because librdkafka disables
-    // compression otherwise.
+    // Kafka 4 rejects the oldest Produce versions, but advertises them anyway. librdkafka would disable compression if
+    // Produce version 0 were not advertised.
     minVersion: apiKey === produce.key ? 0 : min,
     maxVersion: max,
   }));

@@ -27,7 +27,8 @@ const CONSUMER_MEMBER = 1;
 export const consumerGroupDescribeHandler = requestHandler(consumerGroupDescribe, {
   respond({ groupIds, includeAuthorizedOperations }, { groups, brokerId, cluster }) {
     if (!consumerSettings(cluster).isEnabled) return failed(groupIds, UNSUPPORTED_VERSION);
-    // Kafka 4.0.0 fails to encode its error response for an empty group id, so the whole request fails.
+    // If one group id is empty, Kafka 4.0.0 fails while it encodes the error for that group. As a result, all groups in
+    // the request get UNKNOWN_SERVER_ERROR.
     if (groupIds.includes('')) return failed(groupIds, UNKNOWN_SERVER_ERROR);
     return {
       groups: groupIds.map((groupId) => {

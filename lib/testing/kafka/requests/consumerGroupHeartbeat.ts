@@ -97,7 +97,8 @@ function refusalOfWishes(
     );
   }
   if (subscribedTopicRegex === null || subscribedTopicRegex === '') return null;
-  // Reject regular expressions, because JavaScript's syntax could silently match different topics than Kafka's RE2J.
+  // Reject subscriptions by regular expression. Kafka evaluates them with RE2J, and JavaScript's RegExp could silently
+  // match different topics.
   return new Refusal(
     INVALID_REGULAR_EXPRESSION,
     'Embedded brokers evaluate no regular expressions. Subscribe to topics by name.',
@@ -141,7 +142,8 @@ function heartbeat(
     new Set(subscribedTopicNames ?? member.topics),
     topicPartitions && partitionsIn(topicPartitions),
   );
-  // A full request, such as a join, sets all optional fields. Its response always includes the assignment.
+  // A heartbeat normally omits the fields that have not changed. A "full" heartbeat, such as a join, sets them all. The
+  // response includes the assignment if the heartbeat is full or the assignment has changed.
   const isFull = rebalanceTimeoutMs !== UNCHANGED && hasSubscription(body) && topicPartitions !== null;
   const hasNews = isFull || !areSame(before, member.assigned);
   const assignment = hasNews ? { topicPartitions: byTopicId(member.assigned) } : null;
@@ -159,8 +161,8 @@ function admit(group: ConsumerGroup, body: Request): ConsumerMember | Refusal {
     const member = group.get(memberId) ?? new ConsumerMember(memberId);
     return instanceId === null ? unlessFenced(member, body) : member;
   }
-  // A static member can be replaced only after it has announced that it is leaving. Classic members are exempt, because
-  // their protocol has no such announcement.
+  // Another member has the same instance id. It can be replaced only if it has sent a heartbeat that announces its
+  // leaving, or if it uses the classic protocol, which has no such announcement.
   if (predecessor.classic === null && predecessor.epoch !== STATIC_LEAVE_EPOCH) {
     return new Refusal(
       UNRELEASED_INSTANCE_ID,
@@ -172,9 +174,9 @@ function admit(group: ConsumerGroup, body: Request): ConsumerMember | Refusal {
 }
 
 /**
- * Returns the member if the request's member epoch is acceptable, and otherwise FENCED_MEMBER_EPOCH. The previous epoch
- * is accepted in case a response was lost, provided that the member reports only partitions that are still assigned to
- * it.
+ * Returns the member if the request has its current member epoch, and otherwise FENCED_MEMBER_EPOCH. The member's
+ * previous epoch is accepted as well, because the response with the new epoch may have been lost. In that case, all
+ * partitions that the request reports as owned must still be assigned to the member.
  */
 function unlessFenced(
   member: ConsumerMember,

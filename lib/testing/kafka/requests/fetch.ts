@@ -60,8 +60,8 @@ export const fetchHandler = requestHandler(fetch, {
   async respond(body, context) {
     const plan = planFetch(body, context);
     const { wanted } = plan;
-    // While the request waits for data, only measure the available bytes. Reading them would copy all the data after
-    // every append.
+    // To decide whether enough data has arrived, count the available bytes without reading them. The check runs after
+    // every append, and reading would copy all the data each time.
     const isEnough = (): boolean => hasEnough(wanted, body, context);
     if (body.maxWaitMs > 0 && !isEnough()) {
       const partitions = wanted.flatMap((one) => partitionOf(one, context) ?? []);
@@ -82,8 +82,8 @@ export const fetchHandler = requestHandler(fetch, {
   },
 
   /**
-   * Returns an injected error for all partitions of the fetch session, including those that an incremental request does
-   * not list. The session stays open.
+   * Builds the response for a failure that a test has injected. Every partition of the fetch session gets the error
+   * code, including partitions that an incremental request does not list. The session stays open.
    */
   failOnBroker(body, errorCode, context) {
     if (SESSION_ERRORS.includes(errorCode)) return { errorCode };
@@ -131,7 +131,8 @@ function planIncrementalFetch(session: FetchSession, context: RequestContext): F
   return {
     wanted: partitions,
     finish(responses) {
-      // While this request was waiting, a newer request for the same session arrived on another connection.
+      // If the session epoch has changed, a newer request for the same fetch session arrived on another connection
+      // while this request was waiting for data.
       if (session.epoch !== epoch) return { errorCode: INVALID_FETCH_SESSION_EPOCH, sessionId };
       const changed = [...responses].filter(([wanted, one]) => session.report(wanted, outcomeOf(one)));
       return { ...responseOf(new Map(changed), context), sessionId };

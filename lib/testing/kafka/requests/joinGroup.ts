@@ -128,8 +128,9 @@ function add(group: Group, id: string, body: JoinRequest): Result {
 function rejoin(group: Group, member: GroupMember, body: JoinRequest): Result {
   const isSame = member.hasSameProtocols(body.protocols);
   const isLeader = member.id === group.roster.leader;
-  // A repeated JoinGroup with unchanged protocols just gets the current generation again. The exception is the leader
-  // of a stable group, which rejoins to request a rebalance, for example because the topics have changed.
+  // If a member rejoins with unchanged protocols, it normally gets the current generation again, without a rebalance.
+  // That does not apply to the leader of a stable group: a leader rejoins in order to request a rebalance, for example
+  // because the topics have changed.
   const isRepeated =
     group.state === 'CompletingRebalance' ? isSame : group.state === 'Stable' && isSame && !isLeader;
   if (isRepeated) return joined(group, member.id);
@@ -156,8 +157,9 @@ function restart(group: Group, member: GroupMember, id: string, body: JoinReques
     group.store();
     const isLeader = id === roster.leader;
     if (body.canSkipAssignment) return { ...joined(group, id), skipAssignment: isLeader };
-    // This request version has no `skipAssignment`. Report the leader's old member id instead, so that a restarted
-    // leader does not consider itself the leader and does not compute an assignment.
+    // The restarted member must not compute a new assignment, but this JoinGroup version has no `skipAssignment` field
+    // to tell it so. Report the member id that the group leader had before the restart. If the restarted member is the
+    // leader, it does not recognize that id, and so acts as a follower.
     return { ...joined(group, id), leader: formerLeader ?? '', members: [] };
   }
   const result = member.awaitJoin();

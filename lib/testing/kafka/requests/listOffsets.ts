@@ -1,6 +1,6 @@
 /*
- * Handles ListOffsets, versions 0 to 10. Not implemented: transactions, tiered storage and quotas. Version 0 returns
- * segment boundaries, and treats each log as a single segment.
+ * Handles ListOffsets, versions 0 to 10. Version 0 returns the offsets at which log segments begin and end, and for
+ * that purpose each embedded log counts as a single segment. Not implemented: transactions, tiered storage and quotas.
  */
 import { LIST_OFFSETS } from '../../../kafka/protocol/listOffsets';
 import type { PartitionState } from '../cluster/KafkaState';
@@ -75,8 +75,8 @@ export const listOffsetsHandler = requestHandler(listOffsets, {
 });
 
 /**
- * Removes duplicate partitions from a request, so that each gets one result. Kafka 3.9 keeps the duplicates and returns
- * a result for each occurrence.
+ * Removes duplicate partitions from a request, so that each partition gets one result. For Kafka 3.9, the request is
+ * returned unchanged, because that release returns a result for each occurrence.
  */
 function withoutRepetitions(topics: Request['topics'], { generation }: RequestContext): Request['topics'] {
   if (generation === '3.9') return topics;

@@ -31,7 +31,10 @@ type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 const NO_LEADER = -1;
 /** First version whose requests have a field for topic ids. */
 const FIRST_WITH_TOPIC_ID = 10;
-/** The first version in which clients may actually look up topics by id. */
+/**
+ * The first Metadata version in which clients may look up topics by id. Versions 10 and 11 have a field for the id, but
+ * brokers reject requests that use it.
+ */
 const FIRST_BY_TOPIC_ID = 12;
 /*
  * The authorized operations on a topic and on the cluster, as bit masks. There is no authorizer, so all operations are

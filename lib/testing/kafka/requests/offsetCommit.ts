@@ -85,8 +85,9 @@ function commitInZookeeper({ groupId }: Request, context: RequestContext): Commi
 }
 
 /**
- * Commits offsets as Kafka 0.8 does. That release handles a commit as a Produce request to __consumer_offsets, so the
- * errors depend on who leads that partition, and the committed topics are not checked for existence.
+ * Commits offsets as Kafka 0.8 does. That release treats a commit as a Produce request to the group's partition of
+ * __consumer_offsets. The error code therefore depends on whether this broker is the leader of that partition, a
+ * follower, or neither. The broker does not check that the committed topics exist.
  */
 function commitAsMessages(body: Request, context: RequestContext): Commit {
   const { brokerId, cluster } = context;
@@ -94,8 +95,8 @@ function commitAsMessages(body: Request, context: RequestContext): Commit {
   const isReplica = partitionOfGroup?.replicas.includes(brokerId) === true;
   const isLeader = partitionOfGroup?.leader === brokerId;
   return (topic, partition) => {
-    // Kafka 0.8 stores the offset even if its metadata is too large. Such a commit gets an error, but OffsetFetch still
-    // returns it.
+    // Kafka 0.8 stores the offset before it checks the size of the commit's metadata. If the metadata is too large, the
+    // commit gets an error, but OffsetFetch returns the new offset anyway.
     if (isLeader) store(body, topic, partition, context);
     const refusal = refusalOfMetadata(partition, context);
     if (refusal !== null) return refusal;

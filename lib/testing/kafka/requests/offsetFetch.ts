@@ -98,8 +98,8 @@ function fetchGroup(groupId: string, wanted: WantedTopics, context: RequestConte
   const { header, generation, brokerId, groups } = context;
   const refusal = groups.refusal(groupId, brokerId);
   if (refusal !== null) {
-    // Version 1 has no top-level error code, so the error is reported for each partition. Kafka 3.9 and later return no
-    // partitions at all in that case.
+    // OffsetFetch version 1 has no top-level error code. Releases before Kafka 3.9 therefore report the error for each
+    // partition, whereas later releases return no partitions at all.
     const isInPartitions = header.version < FIRST_WITH_ERROR && !isSince(generation, '3.9');
     const topics = isInPartitions ? refusedTopics(wanted ?? [], refusal, context) : [];
     return { errorCode: refusal, topics };

@@ -99,8 +99,8 @@ const ALL_IN_SYNC = -1;
 const MAX_DELAY_MS = 0x7fff_ffff;
 const MIN_IN_SYNC = 'min.insync.replicas';
 /**
- * The message of the exception that closes the connection when a request with acks=0 fails. Such a request gets no
- * response, so closing the connection is the only way to tell the client.
+ * The message of the error that is thrown to close the connection when a Produce request with acks=0 fails. Such a
+ * request gets no response, so closing the connection is the only way to tell the client.
  */
 const UNREPORTABLE = 'an error that cannot be reported, because the client wants no response';
 
@@ -120,8 +120,8 @@ export const produceHandler = requestHandler(produce, {
     );
     if (isNull && context.generation === '0.9') return null;
     if (isNull && isSince(context.generation, '3.9')) {
-      // On null records, a real broker's request handler crashes and the connection hangs. Imitate that by never
-      // responding, which also blocks all later requests on the connection.
+      // If a partition's `records` field is null, a real broker's request handler crashes and the connection hangs.
+      // Imitate that by never responding, which also blocks all later requests on the connection.
       await elapsed(MAX_DELAY_MS, context.signal);
       return null;
     }

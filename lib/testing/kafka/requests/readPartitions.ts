@@ -224,8 +224,8 @@ function emptyResponse(
 }
 
 /**
- * Returns the newest message format that a client with this Fetch version can read. Data in an older format is returned
- * as it is.
+ * Returns the newest message format that a client with this Fetch version can read. Only messages in a newer format
+ * have to be converted for that client.
  */
 function formatOf(version: number): MessageFormat {
   return version < 2 ? 0 : version < 4 ? 1 : 2;

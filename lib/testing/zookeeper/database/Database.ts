@@ -83,7 +83,8 @@ export class Database {
     this.sessions.remove(session);
     const ephemerals = this.tree.ephemerals.get(session.id);
     this.tree.forgetOwner(session.id);
-    // ZooKeeper 3.8 iterates over a clone of the Java HashSet, which can delete the znodes in a different order.
+    // ZooKeeper 3.8 clones the Java HashSet of the session's ephemeral paths before it deletes those znodes. A clone
+    // can have a different iteration order, so clone the set here to delete them in the same order.
     const paths = this.release === '3.8' ? ephemerals?.clone() : ephemerals;
     for (const path of paths?.values() ?? []) this.#announce(this.tree.delete(path, zxid), zxid);
     for (const connection of [...session.connections]) {
@@ -128,8 +129,8 @@ export class Database {
       );
       this.#recordMulti(author, zxid, parts, code);
       const isMoved = code === 'SESSION_MOVED' && this.release === '3.8';
-      // These errors fail the whole request instead of being reported for one operation. SESSION_MOVED does so only in
-      // ZooKeeper 3.8, whereas 3.4 reports it as the result of an operation.
+      // Most errors are returned as the result of the operation that failed. These fail the whole multi request
+      // instead: an injected error, MARSHALLING_ERROR, and in ZooKeeper 3.8, SESSION_MOVED.
       if (refusal !== null || code === 'MARSHALLING_ERROR' || isMoved) throw error;
       return { failedAt: txns.length, code };
     }

@@ -19,7 +19,7 @@ export interface RecordedOperation extends RecordedPart {
   readonly atMs: number;
   /** The id of the session that requested the write, such as "0x15c0ffee". */
   readonly sessionId: string;
-  /** The ZooKeeper transaction id. Failed writes have a transaction id too. */
+  /** The ZooKeeper transaction id. Every write gets one, even if it fails. */
   readonly zxid: bigint;
   /**
    * The individual operations of a multi, or an empty list for any other write. A multi's own `path` is the path of its
@@ -57,7 +57,7 @@ export class OperationLog {
     for (const operation of [...this.#operations].reverse()) {
       size += sizeOf(operation);
       const isTooMuch = length - first >= MAX_OPERATIONS / 2 || size > MAX_SIZE / 2;
-      // The newest operation is always kept.
+      // Stop at the first operation that exceeds the limits, unless it is the newest operation, which is always kept.
       if (isTooMuch && first < length) break;
       this.#size = size;
       first -= 1;

@@ -28,7 +28,10 @@ export class JuteReader {
     return this.#bytes.readBigInt64BE(this.#take(8));
   }
 
-  /** Reads a byte array, or null. The bytes are copied, because a frame shares its memory with neighboring frames. */
+  /**
+   * Reads a byte array, or null. The bytes are copied, because the request's buffer shares its memory with other
+   * requests that arrived in the same chunk of data.
+   */
   bytesOrNull(): Buffer | null {
     const length = this.int32();
     if (length === -1) return null;
@@ -54,8 +57,8 @@ export class JuteReader {
     const length = this.int32();
     if (length === -1) return null;
     const items: T[] = [];
-    // The length needs no upper limit. Each item has at least one byte, so a bogus length fails at the end of the
-    // frame.
+    // A huge `length` cannot make this loop run for long. Each item takes at least one byte, so reading throws as soon
+    // as it reaches the end of the request.
     for (let index = 0; index < length; index += 1) items.push(item());
     return items;
   }

@@ -6,8 +6,8 @@ export class JuteWriter {
   #at = 0;
 
   /**
-   * The bytes written so far. This is a view of a buffer that later writes may replace, so modify it only after the
-   * last write.
+   * The bytes written so far. This is a view of the internal buffer, not a copy. A later write may replace that buffer,
+   * so change these bytes only after the last write.
    */
   get written(): Buffer {
     return this.#bytes.subarray(0, this.#at);

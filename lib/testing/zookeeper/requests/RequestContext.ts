@@ -11,8 +11,10 @@ import type { Watcher } from '../watches/WatchTable';
 import type { FailurePlan, OperationName } from './FailurePlan';
 
 /**
- * What to send after a handler has run: its response (`complete`), the partial response that it wrote together with
- * MARSHALLING_ERROR (`cutOff`), or nothing (`none`).
+ * Tells the server what to send after a request handler has run:
+ * - `complete`: the response that the handler wrote.
+ * - `cutOff`: the partial response that the handler wrote, with MARSHALLING_ERROR in the header.
+ * - `none`: no response.
  */
 export type Outcome = 'complete' | 'cutOff' | 'none';
 
@@ -64,8 +66,8 @@ export class RequestContext {
   }
 
   /**
-   * Parses a write request by calling `read`. If parsing fails, the request still uses up a zxid before the error is
-   * rethrown.
+   * Parses a write request by calling `read`. If parsing fails, this method allocates a zxid and then rethrows the
+   * error, because every write uses up a zxid, even a malformed one.
    */
   parseWrite<T>(read: () => T): T {
     try {

@@ -31,9 +31,9 @@ export function deleteRequest(path: string, version: number): WriteRequest {
 }
 
 /**
- * Returns the operation for a deleteContainer request, which always fails with BAD_ARGUMENTS. The request is meant for
- * the servers' own cleanup of empty containers. If a client sends it, a real server reads the path from a part of the
- * frame that is always zero, so the path is never valid.
+ * Returns the operation for a deleteContainer request, which always fails with BAD_ARGUMENTS. ZooKeeper servers use
+ * this request internally to delete empty container znodes. If a client sends it, a real server looks for the path in
+ * the wrong part of the request, finds only zero bytes, and rejects that path as invalid.
  */
 export function readDeleteContainer(): WriteRequest {
   return {

@@ -88,7 +88,8 @@ function writing(read: (request: JuteReader) => WriteRequest): Handler {
   return (request, context, response) => {
     const write = context.parseWrite(() => read(request));
     write.writeResult(context.write(write), response);
-    // Real servers send no response to a check outside of a multi, because they fail to encode it.
+    // A `check` operation, which verifies a znode's version, is meant to be part of a multi. If it is sent on its own,
+    // real servers fail to encode the response, and so send none.
     return write.type === 'check' ? 'none' : 'complete';
   };
 }

@@ -89,8 +89,8 @@ export function readWritePart(type: number, request: JuteReader, release: Zookee
 }
 
 /**
- * Parses a create operation in a multi as ZooKeeper 3.8 does. The flags determine the kind of znode, and the op code
- * matters only where the flags leave a choice.
+ * Parses a create operation in a multi as ZooKeeper 3.8 does. The znode is a container if either the flags or the op
+ * code say so. The response includes the znode's stat for a container and for the op code create2.
  */
 function readNewerCreate(type: number, request: JuteReader): WriteRequest {
   const args = readCreate(request);

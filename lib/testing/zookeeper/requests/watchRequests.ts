@@ -35,7 +35,8 @@ export const handleCheckWatches: Handler = (request, context) => {
   const { path, tables } = readWatch(request, context);
   if (path === null) throw new ZookeeperError('MARSHALLING_ERROR', 'no path');
   context.mayFail('checkWatches', path);
-  // Real servers fail on a path without a slash, because they try to look up its parents.
+  // Real servers look up the ancestors of the path to find recursive watches. That lookup fails if the path has no
+  // slash.
   if (path !== '' && !path.includes('/')) throw new ZookeeperError('MARSHALLING_ERROR', path);
   if (!tables.some((table) => table.contains(path, context.connection))) {
     throw new ZookeeperError('NO_WATCHER', path);

@@ -150,8 +150,8 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
       this.#sendHeader({ xid, zxid: NO_ZXID, error: ERROR_NUMBERS.UNIMPLEMENTED });
       this.close();
     } else if (context.hasMoved && this.#core.isLeader && !TRANSACTIONS.has(op)) {
-      // The session has moved to another server. Only the leader checks this for reads and closes the connection,
-      // whereas followers keep serving them.
+      // This is a read on a connection whose session has since moved to another server. The ensemble's leader closes
+      // such a connection. Followers do not check for this, and keep serving the reads.
       this.close();
     } else if (this.#handle(handler, { xid, op }, request, context)) {
       this.#note(op, xid, startMs);
@@ -219,7 +219,10 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
     this.lastOperation = { label, xid, zxid, atMs: Date.now(), latencyMs: Math.floor(latencyMs) };
   }
 
-  /** Removes this connection's watches and detaches it from its session. It runs whichever side ends the connection. */
+  /**
+   * Removes this connection's watches and detaches it from its session. It is called when either the client or the
+   * server ends the connection.
+   */
   #leave(): void {
     this.#isOver = true;
     this.#core.watches.removeAll(this);

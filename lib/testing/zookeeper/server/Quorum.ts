@@ -33,7 +33,8 @@ export class Quorum {
     const before = this.#leader;
     const hasMajority = running.length * 2 > this.size;
     const isKept = before !== null && hasMajority && running.includes(before);
-    // All servers have the same data, so ZooKeeper's tie-breaker applies: the highest server number wins.
+    // ZooKeeper elects the server with the newest data, and breaks ties by the highest server number. All embedded
+    // servers have the same data, so the highest number always wins.
     if (!isKept) this.#leader = hasMajority ? Math.max(...running) : null;
     this.#followers = this.#leader === null ? 0 : running.length - 1;
     return { hasLostLeader: before !== null && !isKept, hasNewLeader: this.#leader !== null && !isKept };

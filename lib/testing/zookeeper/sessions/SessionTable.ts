@@ -18,10 +18,16 @@ export class SessionTable {
   readonly #options: SessionTableOptions;
   readonly #sessions = new Map<bigint, Session>();
   #isPaused = true;
-  /** The expiry timer. It is set to the earliest session deadline that was known when the timer was started. */
+  /**
+   * The timer for the next expiry check. It is set for the earliest session deadline. That deadline may be extended in
+   * the meantime, so the timer can fire without any session having expired.
+   */
   #timer: NodeJS.Timeout | null = null;
   #timerDueMs = Infinity;
-  /** The setImmediate handle that is pending after the timer has fired and before the deadlines are checked. */
+  /**
+   * When the expiry timer fires, the check of the session deadlines is deferred with setImmediate so that pending I/O
+   * runs first. This is the handle of that setImmediate call.
+   */
   #check: NodeJS.Immediate | null = null;
 
   constructor(options: SessionTableOptions) {

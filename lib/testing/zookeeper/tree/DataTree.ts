@@ -61,7 +61,10 @@ export class DataTree {
     if (release === '3.8') this.#addInitial('/zookeeper/config', READ_ONLY).aversion = -1;
   }
 
-  /** The number of znodes as real servers report it. They count the root twice. */
+  /**
+   * The number of znodes as real servers report it. That is one more than the actual number, because real servers count
+   * the root twice.
+   */
   get countedNodes(): number {
     return this.#nodes.size + 1;
   }
@@ -96,8 +99,8 @@ export class DataTree {
   }
 
   /**
-   * Returns the number of descendants of a znode. For the path "", which also means the root, "/" counts as a
-   * descendant.
+   * Returns the number of descendants of a znode. The root can be written as "/" or as "". With "", the result is one
+   * higher, because the root itself is counted.
    */
   countBelow(path: string): number {
     const prefix = path === '/' ? path : `${path}/`;

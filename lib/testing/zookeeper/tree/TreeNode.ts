@@ -84,7 +84,8 @@ export class TreeNode {
       ctimeMs: this.ctimeMs,
       mtimeMs: this.mtimeMs,
       version: this.version,
-      // cversion counts both creations and deletions of children, so each deleted child counts twice.
+      // `cversion` counts the creations and deletions of children. The number of deletions is the number of children
+      // ever created minus the number that still exist.
       cversion: this.createdChildren * 2 - this.childCount,
       aversion: this.aversion,
       ephemeralOwner: this.owner === CONTAINER_OWNER ? 0n : this.owner,

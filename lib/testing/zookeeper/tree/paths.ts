@@ -48,8 +48,8 @@ function isValid(path: string, release: ZookeeperRelease): boolean {
 }
 
 /**
- * The characters that each release forbids in a path. ZooKeeper 3.4 treats the bounds of the forbidden ranges as
- * exclusive, so it allows the boundary characters, except for NUL.
+ * The characters that each ZooKeeper release forbids in a path. Both releases name the same character ranges, but 3.4
+ * allows the first and last character of each range. NUL is forbidden in both.
  */
 const FORBIDDEN: Readonly<Record<ZookeeperRelease, RegExp>> = {
   // eslint-disable-next-line no-control-regex -- the pattern is meant to match control characters

@@ -59,8 +59,8 @@ export class WatchTable {
   }
 
   /**
-   * Adds a watch. It replaces any watch that the watcher has on this path, even if a one-time watch thereby replaces a
-   * persistent watch.
+   * Adds a watch. A watcher can have only one watch per path in this table, so the new watch replaces any existing one.
+   * That is so even if the existing watch is persistent and the new one fires only once.
    */
   add(path: string, watcher: Watcher, mode: WatchMode): void {
     entryOf(this.#watchers, path, () => new Set()).add(watcher);
@@ -85,8 +85,9 @@ export class WatchTable {
   }
 
   /**
-   * Implements checkWatches. As on real servers, it returns true if any client watches the path, not just `watcher`.
-   * Otherwise it returns true only if the mode that is recorded for `watcher` on this path is recursive.
+   * Returns whether a checkWatches request finds a watch on the path. As on real servers, a watch of any client counts,
+   * not just a watch of `watcher`. The result is also true if `watcher` is recorded as having a recursive watch on this
+   * path.
    */
   contains(path: string, watcher: Watcher): boolean {
     if (this.#watchers.has(path)) return true;
@@ -94,8 +95,8 @@ export class WatchTable {
   }
 
   /**
-   * Sends an event to the watchers of a path, except those in `informed`, and removes the one-time watches. Returns all
-   * watchers whose watch was triggered.
+   * Triggers the watches on a path, and removes those that fire only once. Returns all watchers whose watch was
+   * triggered. Each of them is sent the event, except for those in `informed`, which have already received it.
    */
   trigger(
     type: EventType,

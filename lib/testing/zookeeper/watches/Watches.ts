@@ -41,8 +41,8 @@ export class Watches {
   }
 
   /**
-   * Restores a reconnected client's watches. If a watched znode changed while the client was away, the event is sent
-   * immediately instead.
+   * Restores the watches of a client that has reconnected. If a watched znode changed while the client was
+   * disconnected, its watch is not restored, and the client gets the watch event immediately.
    */
   restore(kept: KeptWatches, tree: DataTree, watcher: Watcher): void {
     for (const path of kept.data) {

@@ -25,12 +25,14 @@ export interface GroupOptions {
   /** Returns how long a new group waits for more members after the first member has joined, in milliseconds. */
   readonly initialDelayMs: () => number;
   /**
-   * The leader epoch of the group's partition of __consumer_offsets. The leader in this epoch coordinates the group.
+   * The leader epoch of the __consumer_offsets partition that stores this group. The broker that leads the partition in
+   * this epoch is the group's coordinator.
    */
   readonly leaderEpoch: number;
   /**
-   * Returns true if the group's partition of __consumer_offsets has a leader and is still in the group's `leaderEpoch`.
-   * While it returns false, member sessions do not expire.
+   * Returns true if the group's coordinator is still in charge: the __consumer_offsets partition that stores the group
+   * has a leader, and its leader epoch equals the group's `leaderEpoch`. While it returns false, member sessions do not
+   * expire.
    */
   readonly isServed: (group: Group) => boolean;
   /** The state to restore the group from, as stored by the previous coordinator. */
@@ -85,7 +87,8 @@ export class Group {
   }
 
   /**
-   * The last completed generation, from which a new coordinator would restore the group. Undefined if there is none.
+   * A snapshot of the group's last completed generation, or undefined if no generation has completed. If the
+   * coordinator changes, the new coordinator restores the group from this snapshot.
    */
   get stored(): StoredGroup | undefined {
     return this.#stored;
@@ -94,7 +97,8 @@ export class Group {
   /** Adds a new member and starts a rebalance. */
   add(member: GroupMember): void {
     if (this.roster.size === 0) this.#protocolType = member.protocolType;
-    // Each member that joins a new group after the first member extends the initial rebalance delay.
+    // A new group delays its first rebalance to wait for more members. Each member that joins during that delay extends
+    // it.
     if (this.#state === 'PreparingRebalance' && this.#generationId === 0) this.#joinWait.memberJoined();
     this.roster.add(member);
     const { newMemberTimeoutMs } = this.traits;

@@ -30,8 +30,8 @@ export interface JoinRequest extends MemberTraits {
   /** True if a member without an id gets MEMBER_ID_REQUIRED with a new id, and must then rejoin with that id. */
   readonly mustKnowMemberId: boolean;
   /**
-   * True if the request version supports `skipAssignment`. A static leader that restarts can then be told that it is
-   * still the leader, but must not compute a new assignment.
+   * True if the response to this JoinGroup version has the `skipAssignment` field. The field is for a static member
+   * that restarts while it is the group leader. It tells the member not to compute a new assignment.
    */
   readonly canSkipAssignment: boolean;
 }

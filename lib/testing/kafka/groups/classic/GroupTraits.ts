@@ -20,8 +20,8 @@ export interface GroupTraits {
   /** The generation id in a JoinGroup error response. */
   readonly refusedGeneration: number;
   /**
-   * True if the coordinator removes members that do not send SyncGroup in time after JoinGroup. Such a coordinator also
-   * responds to heartbeats without an error while it waits for SyncGroup.
+   * True if the coordinator has a timeout for SyncGroup, and removes members that do not send it in time after
+   * JoinGroup. While such a coordinator waits for SyncGroup, it responds to heartbeats without an error.
    */
   readonly awaitsSync: boolean;
   /** How long a new member may wait for its first JoinGroup response before it is removed, or null for no limit. */
@@ -37,7 +37,8 @@ export interface GroupTraits {
    */
   readonly checksFirstMember: boolean;
   /**
-   * True if an offset commit from an unknown member gets UNKNOWN_MEMBER_ID even while the group waits for SyncGroup.
+   * Decides which error an offset commit from an unknown member gets while the group waits for SyncGroup:
+   * UNKNOWN_MEMBER_ID if true, and REBALANCE_IN_PROGRESS if false.
    */
   readonly checksMemberFirst: boolean;
   /** True if DescribeGroups reports the members' previous assignments during a rebalance, rather than empty ones. */
@@ -82,8 +83,8 @@ const KAFKA_3_9: GroupTraits = {
 };
 
 /**
- * The coordinator behavior of each Kafka release. Kafka 0.8 reuses the entry of 0.9, although its coordinator only
- * stores offsets and has no group membership.
+ * The behavior of the group coordinator in each Kafka release. A Kafka 0.8 coordinator only stores offsets and does not
+ * manage members, so it simply reuses the entry of 0.9.
  */
 export const GROUP_TRAITS: Readonly<Record<Generation, GroupTraits>> = {
   '0.8': KAFKA_0_9,

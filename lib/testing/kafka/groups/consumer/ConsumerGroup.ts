@@ -13,15 +13,16 @@ export interface ConsumerGroupOptions {
   /** The leader epoch of the group's partition of __consumer_offsets. */
   readonly leaderEpoch: number;
   /**
-   * Returns true if the group's partition of __consumer_offsets has a leader and is still in the group's `leaderEpoch`.
-   * While it returns false, members are not removed on timeouts.
+   * Returns true if the group's coordinator is still in charge: the __consumer_offsets partition that stores the group
+   * has a leader, and its leader epoch equals the group's `leaderEpoch`. While it returns false, members are not
+   * removed on timeouts.
    */
   readonly isServed: (group: ConsumerGroup) => boolean;
   /** Replaces the group with a classic group, and makes all members rejoin. */
   readonly downgrade: (group: ConsumerGroup) => void;
   /**
-   * The initial group epoch. If a classic group is being converted, `epoch` and `members` are its generation id and its
-   * members. Otherwise they are 0 and an empty list.
+   * The initial group epoch. When a classic group is converted to a KIP-848 group, `epoch` is the classic group's
+   * generation id and `members` are its members. For a new group, `epoch` is 0 and `members` is empty.
    */
   readonly epoch: number;
   readonly members: readonly ConsumerMember[];
@@ -93,7 +94,8 @@ export class ConsumerGroup {
   }
 
   /**
-   * The partitions that are assigned to a member, or that a member has been told to revoke but has not released yet.
+   * All partitions that some member may be consuming: those that are assigned to a member, and those that a member has
+   * been told to give up but has not released yet.
    */
   get held(): Partitions {
     return new Set(this.members.flatMap(({ assigned, revoked }) => [...assigned, ...revoked]));
@@ -135,8 +137,8 @@ export class ConsumerGroup {
   }
 
   /**
-   * Gives a static member's state, including its current and target assignment, to the new member id with which that
-   * instance has rejoined.
+   * Changes the member id of a static member that has rejoined under a new id. The member keeps its current assignment
+   * and its target assignment.
    */
   handOver(member: ConsumerMember, successorId: string): void {
     member.stopDeadlines();
@@ -221,8 +223,9 @@ export class ConsumerGroup {
   }
 
   /**
-   * Starts the timeout within which a member must release its revoked partitions, or stops it if there are none.
-   * Classic members do not get this timeout, because they have a timeout for rejoining instead.
+   * Starts the timeout within which a member must release its revoked partitions, or stops the timeout if no partitions
+   * are revoked. Members that use the classic protocol do not get this timeout, because they have a timeout for
+   * rejoining instead.
    */
   #awaitRelease(member: ConsumerMember): void {
     if (member.revoked.size > 0 && member.classic === null) {

@@ -30,7 +30,10 @@ export class ConsumerMember {
   /** The member's JoinGroup settings if it uses the classic protocol, or null if it uses ConsumerGroupHeartbeat. */
   classic: ClassicTraits | null = null;
   epoch = 0;
-  /** The previous member epoch. It is still accepted, because the response with the new epoch may have been lost. */
+  /**
+   * The member epoch before the last change. The coordinator accepts heartbeats with this epoch, because the member may
+   * not have received the response with the new epoch.
+   */
   previousEpoch = -1;
   state: MemberState = 'stable';
   /** The target assignment: the partitions that the assignor has chosen for this member. */
@@ -72,7 +75,8 @@ export class ConsumerMember {
     const surplus = new Set([...this.assigned].filter((key) => !this.target.has(key)));
     this.previousEpoch = this.epoch;
     if (ownsAny(surplus)) {
-      // A member that has completed a revocation gets a new epoch, even if it must now revoke more partitions.
+      // The member owns partitions that are not in its target assignment, so it must revoke them. If it has just
+      // finished an earlier revocation, its member epoch is incremented first.
       if (this.state === 'revoking') this.epoch += 1;
       this.#enter('revoking', kept, surplus);
       return true;

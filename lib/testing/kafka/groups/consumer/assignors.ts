@@ -62,8 +62,9 @@ const uniform: Assignor = (members, topics) => {
 export const ASSIGNORS: Readonly<Record<AssignorName, Assignor>> = { uniform, range };
 
 /**
- * Distributes partitions when all members have the same subscription. Each member keeps its lowest previous partitions
- * up to its quota, and the remaining partitions go to members that are below their quota.
+ * Distributes partitions when all members have the same subscription. Each member has a quota, which is its even share
+ * of the partitions. A member keeps the partitions that it had before, lowest first, until it reaches its quota. The
+ * remaining partitions go to members that are below their quota.
  */
 function fillQuotas(shares: readonly Share<Subscriber>[], all: readonly string[]): void {
   const taken = new Set(shares.flatMap(({ member }) => [...member.target]));
@@ -79,8 +80,9 @@ function fillQuotas(shares: readonly Share<Subscriber>[], all: readonly string[]
 }
 
 /**
- * Distributes partitions when the members' subscriptions differ, by repeatedly moving a partition to the subscriber
- * with the fewest. The loop terminates because each move reduces the difference between two members.
+ * Distributes partitions when the members' subscriptions differ. It repeatedly moves a partition to the member that
+ * subscribes to the partition's topic and has the fewest partitions. The loop ends because each move brings the
+ * partition counts of two members closer together.
  */
 function balance(shares: readonly Share<Subscriber>[], topics: readonly SubscribedTopic[]): void {
   const places = topics.flatMap((topic) => {

@@ -19,8 +19,8 @@ type Cluster = Pick<KafkaState, 'topics' | 'property'>;
 
 /**
  * Converts the members of a classic group into members of a KIP-848 group, or returns the error that prevents the
- * upgrade. Pending JoinGroup and SyncGroup requests get REBALANCE_IN_PROGRESS, even if a member then turns out not to
- * be convertible.
+ * upgrade. Before the members are converted, their pending JoinGroup and SyncGroup requests get REBALANCE_IN_PROGRESS.
+ * That is not undone if the conversion of a member fails.
  */
 export function upgradedMembers(group: Group, cluster: Cluster): ConsumerMember[] | Refusal {
   const { canUpgrade, maxSize } = consumerSettings(cluster);
@@ -44,7 +44,8 @@ function upgraded(classic: GroupMember, group: Group, { topics }: Cluster): Cons
   if ((assignment.userData?.length ?? 0) > 0)
     return staysClassic(group, `the assignment of ${classic.id} has user data`);
   const [first, ...others] = classic.protocols;
-  // Real Kafka also returns UNKNOWN_SERVER_ERROR if the members have not agreed on a protocol yet.
+  // The upgrade fails if the classic members have not agreed on an assignment protocol yet. Real Kafka reports that as
+  // UNKNOWN_SERVER_ERROR.
   if (protocolName === null || first === undefined || !classic.supports(protocolName)) {
     return new Refusal(UNKNOWN_SERVER_ERROR);
   }
@@ -69,8 +70,8 @@ function staysClassic({ id }: Group, reason: string): Refusal {
 }
 
 /**
- * Converts a KIP-848 group into the stored form of a stable classic group. Each classic member is assigned its target
- * partitions, and all other members are omitted.
+ * Converts a KIP-848 group into a snapshot from which a stable classic group can be created. Members that use the
+ * classic protocol get their target assignment. Members that use the KIP-848 protocol are omitted.
  */
 export function downgraded(group: ConsumerGroup): StoredGroup {
   const { epoch, protocolType } = group;
