@@ -3,7 +3,8 @@ import type { Logger } from '../common/logger';
 import type { ResolvedConfig } from './configTable';
 
 /**
- * The objects that all components of a connector share. A shorter-lived component passes on a copy with its own signal.
+ * The objects that all components of a connector share. A component that can shut down before the connector does gives
+ * its subcomponents a copy of the context, with its own abort signal in `signal`.
  */
 export interface Context {
   readonly config: ResolvedConfig;

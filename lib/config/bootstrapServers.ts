@@ -16,7 +16,8 @@ export interface BootstrapServer {
  */
 export function parseBootstrapServers(text: string): BootstrapServer[] {
   if (text.trim() === '') refuse('it is empty');
-  // Check for credentials first, because the other error messages quote parts of the text.
+  // Reject a text that contains `user:password@` before any other check. The other checks quote parts of the text in
+  // their error messages, which would reveal the password.
   if (text.includes('@')) {
     refuse('it contains a user name before an "@" (hidden); put the login into sasl.jaas.config');
   }

@@ -10,7 +10,8 @@ const KAFKA_PACKAGE = 'org.apache.kafka.common.config.provider';
 const MAX_FILE_BYTES = 1 << 20;
 
 /**
- * Thrown if a placeholder cannot be resolved. Its message is the reason, written to follow a colon in a longer message.
+ * Thrown if a placeholder such as `${file:path:key}` in a setting cannot be resolved. The message gives only the
+ * reason. The code that catches the error puts the placeholder and the setting's name in front of it.
  */
 export class PlaceholderError extends Error {}
 
@@ -73,7 +74,8 @@ function matchesAll(pattern: string, text: string): boolean {
 function fileProvider(parameter: Parameter): ConfigProvider {
   const propertiesAt = oncePerFile((path) => {
     try {
-      // Java's FileConfigProvider reads its file as UTF-8, whereas the main properties file is ISO-8859-1.
+      // Parse the file as UTF-8, as Java's FileConfigProvider does. (Java reads a consumer's own properties file as
+      // ISO-8859-1.)
       return parsePropertiesText(textAt(path).replace(/^\ufeff/, '')).properties;
     } catch (error) {
       if (error instanceof PropertiesSyntaxError) fail(`the file cannot be used: ${error.message}`);
@@ -104,8 +106,8 @@ function allowedPath(given: string, parameter: Parameter): string {
 }
 
 /**
- * Caches the result of `read` for each path, so that settings from one file are consistent even if the file is being
- * replaced.
+ * Wraps `read` so that it reads each file only once. All settings that refer to a file then get their values from the
+ * same version of it, even if the file is replaced in the meantime.
  */
 function oncePerFile<T>(read: (path: string) => T): (path: string) => T {
   const contents = new Map<string, T>();

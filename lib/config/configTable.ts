@@ -40,14 +40,15 @@ export type ConfigKey = keyof Table;
 /** The validated value, or else the default, of every setting. */
 export type ResolvedConfig = { readonly [K in ConfigKey]: ValueOf<Table[K]> } & {
   /**
-   * The names of the settings that the user set explicitly. Some size limits grow automatically during a backlog, but
-   * only if the user did not set them.
+   * The names of the settings that the user set explicitly. The connector raises some fetch and queue sizes
+   * automatically when it has a backlog of messages, but never a size that the user has set.
    */
   readonly given: ReadonlySet<ConfigKey>;
 };
 
 /**
- * Setting definitions by name. The type is wider than that of `CONFIG_TABLE`, so that one loop can handle all of them.
+ * Setting definitions by name. `CONFIG_TABLE` has a specific type for each setting. This map uses the general `Setting`
+ * type instead, so that code can loop over all settings.
  */
 export type SettingsByName = ReadonlyMap<string, Setting>;
 
@@ -64,7 +65,7 @@ const DEFAULTS_WITHOUT_ID: ReadonlyMap<string, Setting['default']> = new Map<Con
 ]);
 
 /**
- * True if the setting has an effect for this kind of member.
+ * True if the setting has an effect in a connector whose `group.membership` is `kind`.
  *
  * @param kind - undefined if `group.membership` is invalid
  */
@@ -72,35 +73,41 @@ export function appliesTo(kind: MemberKind | undefined, { kinds }: Setting): boo
   return kinds?.some((one) => one === kind) ?? true;
 }
 
-/** Returns the definitions of all settings, with the validation rules and defaults for this kind of member. */
+/**
+ * Returns the definitions of all settings. Their validation rules and defaults depend on `kind`, which stands for the
+ * value of `group.membership`.
+ */
 export function settingsFor(kind: MemberKind | undefined, hasGroupId = true): SettingsByName {
   return new Map(
     Object.entries<Setting>(CONFIG_TABLE).map(([name, general]) => {
-      // A migrating member keeps the rules of a ZooKeeper group, except that `bootstrap.servers` is required.
+      // With `group.membership=migrating`, the rules for a ZooKeeper group apply. Only `bootstrap.servers` follows the
+      // rule for a coordinator group, where it is required.
       const isLikeJava = hasJavaRules(kind) || (kind === 'migrating' && name === 'bootstrap.servers');
       const setting = { ...general, ...(isLikeJava && general.inCoordinatorGroups) };
       const withoutId = hasNoGroup(kind) && !hasGroupId ? DEFAULTS_WITHOUT_ID.get(name) : undefined;
-      // The cast is safe, because each override has the same type as its setting.
+      // The cast is safe, because the values in `inCoordinatorGroups` and DEFAULTS_WITHOUT_ID have the same types as
+      // the fields that they replace.
       return [name, { ...setting, default: withoutId ?? setting.default } as Setting];
     }),
   );
 }
 
 /**
- * True if the client finds its cluster through ZooKeeper. If not, any `zookeeper.connect` that the user gave is
- * ignored.
+ * True if the client finds its cluster through ZooKeeper. With `group.membership=coordinator`, it is false even if the
+ * user has set `zookeeper.connect`, because that setting is then ignored.
  */
 export function usesZookeeper(config: ResolvedConfig): boolean {
   return config['zookeeper.connect'] !== '';
 }
 
 /**
- * True if the member rebalances cooperatively: it keeps reading the partitions that stay assigned to it. This function
- * does not consider KIP-848.
+ * True if the settings select cooperative rebalancing, in which the member keeps reading the partitions that stay
+ * assigned to it. The result does not apply to a member that uses the KIP-848 protocol, which is always cooperative.
  */
 export function isCooperative(config: ResolvedConfig): boolean {
   if (['zookeeper', 'migrating'].includes(config['group.membership']))
     return config['rebalance.protocol'] === 'cooperative';
-  // A member learns the group's strategy only after joining, so it must be eager if any strategy in its list is eager.
+  // A member must decide whether to give up its partitions before it joins, but learns only afterwards which assignment
+  // strategy the group has chosen. It can therefore be cooperative only if it offers no eager strategy.
   return config['partition.assignment.strategy'].every((name) => name === 'cooperative-sticky');
 }

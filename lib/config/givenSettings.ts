@@ -5,27 +5,30 @@ import { noEffectText } from './settingText';
 import type { Setting } from './settingTypes';
 import { readSettingValue } from './settingValue';
 
-/** The user's settings, split into those that apply to this kind of member and those that do not. */
+/**
+ * The user's settings, split into those that have an effect with the chosen `group.membership` and those that do not.
+ */
 export interface GivenSettings {
   /** The kind of member, or undefined if `group.membership` is invalid. */
   readonly kind: MemberKind | undefined;
-  /** The definitions of all settings, with the validation rules and defaults for this kind of member. */
+  /** The definitions of all settings, with the validation rules and defaults for the chosen `group.membership`. */
   readonly settings: SettingsByName;
   /** The user's values. Aliases are replaced by the names in `CONFIG_TABLE`. Unknown properties are included. */
   readonly given: ReadonlyMap<string, unknown>;
-  /** The user's values for settings that apply only to other kinds of member, and so have no effect. */
+  /** The user's values for settings that have no effect with the chosen `group.membership`. */
   readonly ignored: ReadonlyMap<string, unknown>;
   /**
-   * Returns the name of a setting to show in messages: the alias that the user wrote, or the usual name in this kind of
-   * group.
+   * Returns the name under which errors and warnings should mention a setting. If the user gave the setting, this is
+   * the name that the user wrote, which may be an alias. Otherwise it is the Scala connector's name if the connector
+   * uses ZooKeeper, and the Java consumer's name if it does not.
    */
   readonly nameOf: (name: string) => string;
   readonly warnings: readonly string[];
 }
 
 /**
- * Resolves the Java and librdkafka aliases of settings, and separates the settings that do not apply to this kind of
- * member.
+ * Replaces the Java and librdkafka aliases of settings with this package's names. Also sets aside the settings that
+ * have no effect with the chosen `group.membership`.
  */
 export function givenSettings(properties: ReadonlyMap<string, unknown>): GivenSettings {
   const kind = kindIn(properties);
@@ -71,8 +74,9 @@ function kindIn(properties: ReadonlyMap<string, unknown>): MemberKind | undefine
 }
 
 /**
- * True if the setting is needed but not set. Only then is its librdkafka alias accepted, because in a ZooKeeper group's
- * properties file, `metadata.broker.list` is meant for the Scala producer.
+ * True if the setting is needed but not set. A librdkafka alias is accepted only in that case, because the same name
+ * can have another purpose. For example, `metadata.broker.list` is librdkafka's name for `bootstrap.servers`, but in
+ * the properties file of a ZooKeeper group it is meant for the Scala producer.
  */
 function isMissing(name: string, setting: Setting, given: ReadonlyMap<string, unknown>): boolean {
   if (given.has(name)) return false;
@@ -86,8 +90,8 @@ function isBlank(value: unknown): boolean {
 }
 
 /**
- * Removes the settings that depend on a boolean setting that is false. Returns one warning for each such boolean
- * setting.
+ * Removes the settings of features that are turned off, such as the ZooKeeper TLS settings while
+ * `zookeeper.ssl.client.enable` is false. Returns one warning for each feature whose settings were removed.
  */
 function dropSwitchedOff(given: Map<string, unknown>): string[] {
   const settings = Object.entries<Setting>(CONFIG_TABLE);
@@ -103,7 +107,10 @@ function dropSwitchedOff(given: Map<string, unknown>): string[] {
   });
 }
 
-/** True if a setting was given under both of its names, with different values. */
+/**
+ * True if the user gave a setting under two names, such as `socket.timeout.ms` and its alias `request.timeout.ms`, with
+ * different values.
+ */
 function differ(
   setting: Setting,
   properties: ReadonlyMap<string, unknown>,

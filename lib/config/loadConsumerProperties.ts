@@ -19,14 +19,16 @@ const MISREAD_PREFIX = 'misread: ';
 
 /**
  * Reads the settings of a connector from a properties file of a JVM consumer, as java.util.Properties does. The file is
- * ISO-8859-1, with other characters written as `\uXXXX`, or UTF-8 if it starts with a byte order mark.
+ * read as ISO-8859-1, with other characters written as `\uXXXX`. If it starts with a UTF-8 byte order mark, it is read
+ * as UTF-8.
  *
- * All values remain strings, and unknown names are kept: the connector's constructor checks the values, and logs warnings
- * about unknown and repeated names. `console.log` shows the result without its passwords and keys.
+ * All values remain strings, and unknown names are kept. The connector's constructor checks the values, and logs
+ * warnings about unknown and repeated names. If you print the result with `console.log`, passwords and keys are hidden.
  *
- * Rejects with CONFIG_INVALID, naming the file and the line, if the file cannot be read, is larger than 1 MiB or is not a
- * properties file: if it is UTF-16, or contains a zero byte, a `\u` without four hexadecimal digits, or a line with nothing
- * but the backslash that continues it.
+ * Rejects with CONFIG_INVALID, naming the file and, where possible, the line, if:
+ * - the file cannot be read, is larger than 1 MiB, or is UTF-16;
+ * - it contains a zero byte, or a `\u` without four hexadecimal digits;
+ * - a line consists of nothing but a continuation backslash.
  */
 export async function loadConsumerProperties(file: string): Promise<ConnectorConfig> {
   // Check the type at runtime, because JavaScript callers can pass anything.
@@ -62,8 +64,9 @@ function withoutSecrets(settings: object, strays: ReadonlySet<string>): object {
 }
 
 /**
- * Attaches a note to a settings object, for the connector's constructor to read later. The note is stored as the
- * description of a symbol key, so it cannot collide with a setting, and it survives a `{ ...settings }` copy.
+ * Attaches a note, such as a warning about the properties file, to a settings object. The connector's constructor reads
+ * the note later. The text is stored in the description of a symbol key, which cannot collide with a setting and is
+ * preserved by a `{ ...settings }` copy.
  */
 function addNote(settings: object, prefix: string, text: string): void {
   Object.assign(settings, { [Symbol(prefix + text)]: undefined });
@@ -75,16 +78,16 @@ export function readingWarnings(settings: object): string[] {
 }
 
 /**
- * Returns the property names that {@link loadConsumerProperties} suspects of being secrets, such as a password on a
- * line of its own.
+ * Returns the property names that may really be secrets, as found by {@link loadConsumerProperties}. For example, a
+ * password on a line of its own is parsed as a property name.
  */
 export function strayNames(settings: object): ReadonlySet<string> {
   return new Set(notesOf(settings, STRAY_PREFIX));
 }
 
 /**
- * Returns advice for the values that {@link loadConsumerProperties} probably did not read as intended, keyed by
- * property name.
+ * Returns advice about values that {@link loadConsumerProperties} probably did not read as the user intended, such as a
+ * Windows path whose backslashes were taken for escapes. The map is keyed by property name.
  */
 export function misreadValues(settings: object): ReadonlyMap<string, string> {
   return new Map(notesOf(settings, MISREAD_PREFIX).map((note) => JSON.parse(note) as [string, string]));

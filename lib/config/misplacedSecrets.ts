@@ -20,8 +20,9 @@ const SECRET_NAME =
 const SECURITY_NAME = /(^|\.)(security|ssl|sasl)\./;
 
 /**
- * Matches the words that make up the values of security settings, including common invalid values. They are safe to
- * show.
+ * Matches the words that commonly appear in the values of security settings, such as "SASL" or "PKCS12". It includes
+ * words from common invalid values. A value that consists only of these words is not a password, so an error may show
+ * it.
  */
 const SECURITY_WORD =
   /^(\d?|256|512|(TLS|SSL)(v\d)?|SASL|PLAIN(TEXT)?|SCRAM|SHA\d{0,3}|GSSAPI|KERBEROS|OAUTH(BEARER)?|AWS|MSK|IAM|JKS|JCEKS|BCFKS|PKCS1[12]|P12|PEM|HTTPS?|LDAPS|NONE|TRUE|FALSE|YES|NO|ON|OFF)$/i;
@@ -33,8 +34,8 @@ const CLASS_NAME = /^([a-z]+\.){2,}[A-Z]\w+$/;
 const MIN_PASSWORD_LENGTH = 6;
 
 /**
- * True if a property looks secret, judging by its name or the syntax of its value. It also works for unknown
- * properties.
+ * True if a property looks secret, judging by its name or the syntax of its value. The property does not have to be one
+ * of this package's settings.
  */
 export function isSecretProperty(name: string, value: unknown): boolean {
   const text = wholeText(value);
@@ -54,9 +55,11 @@ export function mayBeSecret(name: string, setting: Setting, given: ReadonlyMap<s
   const value = given.get(name);
   const text = wholeText(value).trim();
   if (SECRET_SYNTAX.test(text) || hasLogin(text) || isPasswordIn(given, text)) return true;
-  // Security settings are the most likely to get a password by mistake, so show only values made of known terms.
+  // Users are most likely to put a password into a security setting by mistake. Treat such a value as a secret unless
+  // it consists only of well-known terms, such as "SASL_SSL".
   if (SECURITY_NAME.test(name)) return typeof value !== 'string' || !text.split(',').every(isSecurityTerm);
-  // Free-text values such as names and addresses are shown, because there is no way to tell them from a password.
+  // Do not treat free-text values such as names and addresses as secrets. They cannot be told from a password, so all
+  // of them would have to be hidden.
   if (typeof value !== 'string' || setting.type === 'string') return false;
   return (
     text.length >= MIN_PASSWORD_LENGTH &&
@@ -88,8 +91,8 @@ function resemblesValue(word: string, setting: Setting): boolean {
 }
 
 /**
- * True if the text looks like a file path rather than a secret, so that an error may show it. A slash is not enough,
- * because Base64 also contains slashes.
+ * True if the text looks like a file path rather than a secret, so that an error may show it. A text does not count as
+ * a path just because it contains a slash, since Base64 secrets contain slashes.
  */
 export function looksLikePath(text: string): boolean {
   if (SECRET_SYNTAX.test(text) || (text.includes('://') && hasLogin(text))) return false;
@@ -99,8 +102,9 @@ export function looksLikePath(text: string): boolean {
 }
 
 /**
- * True if a property's name may be a secret. A password or part of a key on a line of its own is parsed as a name
- * without a value. If the "=" is mistyped, the password becomes the end of the name.
+ * True if a property's name may contain a secret. That can happen in two ways. A password, or part of a key, on a line
+ * of its own is parsed as a name without a value. And if the "=" before a password is mistyped, the password is parsed
+ * as the end of the name.
  */
 export function looksStray(name: string, value: unknown): boolean {
   if (SECRET_SYNTAX.test(name) || /\.password.|\.auth.?digest/.test(name)) return true;

@@ -5,8 +5,8 @@ import { isSecretSetting, isSettingName } from './propertyNames';
 
 const PLACEHOLDER = /\$\{([^{}]+)\}/g;
 /**
- * The limit on the text that placeholders may insert into one value. It is enough for the largest key or trust store in
- * PEM.
+ * The maximum number of characters that `${provider:path:key}` placeholders may insert into one setting's value. It is
+ * enough for the largest key store or trust store in PEM format.
  */
 const MAX_INSERTED_CHARACTERS = 4 << 20;
 
@@ -16,8 +16,8 @@ export const PLACEHOLDER_ADVICE =
 /** The result of replacing the placeholders in one setting. */
 export interface PlaceholderOutcome {
   /**
-   * True if a provider supplied part of the value. The value is then treated as a possible secret, whichever setting it
-   * is.
+   * True if a config provider supplied part of the value. Providers often supply secrets, so errors do not show such a
+   * value, even if the setting is not normally secret.
    */
   readonly isReplaced: boolean;
   readonly problem?: string;
@@ -27,16 +27,16 @@ export interface PlaceholderOutcome {
 export interface ReplacedProperties {
   readonly properties: ReadonlyMap<string, unknown>;
   /**
-   * The outcome for each setting, keyed by the name that the user wrote. Outcomes of settings without effect are not
-   * reported.
+   * The result of replacing the placeholders in each setting, keyed by the name that the user wrote. If a setting turns
+   * out to have no effect, the caller does not report its problem or warning.
    */
   readonly outcomes: ReadonlyMap<string, PlaceholderOutcome>;
 }
 
 /**
- * Replaces `${provider:key}` and `${provider:path:key}` in the values of settings. Java leaves an unresolved
- * placeholder in the value. Here it is an error, because unrelated applications could otherwise join one group that is
- * named after the placeholder.
+ * Replaces `${provider:key}` and `${provider:path:key}` in the values of settings. If a provider cannot resolve a
+ * placeholder, that is an error, whereas Java leaves the placeholder in the value. With Java's behavior, unrelated
+ * applications that have the same placeholder in `group.id` would end up in the same group.
  */
 export function replacePlaceholders(given: ReadonlyMap<string, unknown>): ReplacedProperties {
   const providers = configProviders(given);
@@ -61,7 +61,8 @@ function replaced(
   value: string,
   providers: ReadonlyMap<string, ConfigProvider>,
 ): PlaceholderOutcome & { readonly text: string } {
-  // A password may contain text that only looks like a placeholder, so secrets are neither rejected for it nor quoted.
+  // A password may happen to contain text that looks like a placeholder. In a secret setting, a placeholder with an
+  // unknown provider is therefore kept as it is, and the warning does not quote it.
   const isSecret = isSecretSetting(name) || isSecretProperty(name, value);
   let inserted = 0;
   let kept: string | undefined;
@@ -81,7 +82,8 @@ function replaced(
       return found;
     } catch (error) {
       if (!(error instanceof PlaceholderError)) throw error;
-      // In a secret, show only the provider's name. The user may have put a default password after the variable's name.
+      // In a secret setting, the error shows only the provider's name. The rest of the placeholder may contain a
+      // password that the user meant as a default, as in `${env:PASSWORD:default}`.
       const shown = isSecret ? `\${${providerName}:…}` : placeholder;
       throw new PlaceholderError(`cannot replace ${excerpt(shown)}: ${error.message}`);
     }

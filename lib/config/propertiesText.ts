@@ -55,8 +55,8 @@ export function parsePropertiesText(text: string): PropertiesText {
   const misread = new Map<string, string>();
   let expectsSecret = false;
   for (const { key, value, rawLines, startingLineNumber } of parseOrThrow(text)) {
-    // Reject a line with only a continuation backslash, because our parser would differ from Java's: Java treats a "#"
-    // at the start of the next line as a comment.
+    // Reject a line that consists only of a continuation backslash, because our parser could read the next line
+    // differently from Java. If that line starts with "#", Java treats it as a comment.
     if (/^[ \t\f]*\\$/.test(rawLines[0] ?? '')) {
       throw new PropertiesSyntaxError(startingLineNumber, 'there is nothing before the "\\" at its end');
     }
@@ -82,8 +82,9 @@ export function parsePropertiesText(text: string): PropertiesText {
 }
 
 /**
- * True if the raw text has a backslash that was probably not meant as an escape: before an ordinary letter, or as `\t`,
- * `\n` and the like in a path.
+ * True if the raw text has a backslash that the parser takes for an escape, although the user probably meant it
+ * literally. That is assumed if the backslash precedes an ordinary letter. In a file path, it is also assumed for `\t`,
+ * `\n`, `\r` and `\f`.
  */
 function losesBackslash(name: string, rawText: string): boolean {
   const single = rawText.replaceAll('\\\\', '/');

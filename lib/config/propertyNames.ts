@@ -16,8 +16,8 @@ const SETTINGS_BY_NAME: ReadonlyMap<string, ConfigKey> = new Map(
 );
 
 /**
- * Finds the setting whose name is closest to a misspelled one. It never suggests librdkafka's aliases, because they are
- * accepted only in some cases.
+ * Finds the setting whose name is closest to a misspelled name. It never suggests a librdkafka alias, because such an
+ * alias is accepted only if the setting is needed and missing.
  */
 const nearestSetting = nameMatcher(
   Object.entries<Setting>(CONFIG_TABLE).flatMap(([name, { javaName }]) =>
@@ -147,7 +147,7 @@ export function isKnownName(name: string): boolean {
 /** The maximum number of warnings about property names. Any more would bury the other warnings. */
 export const MAX_WARNINGS = 100;
 
-/** Warnings about properties that have no effect. */
+/** Returns warnings about properties that are unknown or unsupported, and so have no effect. */
 export function unknownNameWarnings(
   names: readonly string[],
   { given, settings }: GivenSettings,

@@ -86,7 +86,8 @@ export function resolveConfig(
   const zookeeper = zookeeperSecurity(checked);
   const unknownValues = new Map(unknown.map((name) => [name, given.get(name)]));
   problems.push(...insecureIgnoredSettings(checked, unknownValues, security, zookeeper));
-  // If the `sasl` option was passed as a setting, report that first, because it may be the cause of the other problems.
+  // `sasl` is an option of the constructor, not a setting. If the user has put it among the settings, report that
+  // first, because it may be the cause of the other problems.
   if (problems.length > 0 && isLogin(given.get('sasl'))) problems.unshift(MISPLACED_LOGIN);
   if (problems.length > 0) throw configError(withFileAdvice(problems, misreadValues(input as object)));
   const givenKeys = new Set([...settings.keys()].filter((name) => given.has(name)));
@@ -98,14 +99,18 @@ export function resolveConfig(
   return { config, security, zookeeper, warnings: [...warnings, ...combinationWarnings(givenParts, config)] };
 }
 
-/** The settings with which a migrating member joins the coordinator's group. */
+/**
+ * Derives the settings with which a connector with `group.membership=migrating` joins the group at the coordinator.
+ * Settings that the user did not give get the defaults of a coordinator group.
+ */
 export function configAtCoordinator(config: ResolvedConfig): ResolvedConfig {
   const settings = settingsFor('coordinator');
   const kept = [...config.given].filter((name) => appliesTo('coordinator', CONFIG_TABLE[name]));
   const values: Values = new Map(kept.map((name) => [name, config[name]]));
   fillDefaults(settings, new Map(values), values);
-  // A ZooKeeper group can mix eager and cooperative members. All of them therefore offer cooperative-sticky, so that
-  // they have a strategy in common at the coordinator.
+  // A ZooKeeper group can mix eager and cooperative members, but the members of a coordinator group need an assignment
+  // strategy in common. Every migrating member therefore offers cooperative-sticky. An eager member lists its own
+  // strategy first.
   const eager = isCooperative(config) ? [] : config['partition.assignment.strategy'];
   return Object.freeze({
     ...config,
@@ -136,8 +141,9 @@ function readValues(
     }
     const { isReplaced = false, problem, warning } = outcomes.get(nameOf(name)) ?? {};
     const raw = given.get(name);
-    // Skip an unused security setting that is blank or has an unresolved placeholder. Templates often contain such
-    // lines, and leave them unfilled in environments that do not need them.
+    // Skip a TLS or SASL setting that `security.protocol` does not use, if it is blank or has an unresolved
+    // placeholder. Configuration templates often contain such lines, and leave them unfilled in environments that do
+    // not need them.
     const isUnfilled = problem !== undefined || (typeof raw === 'string' && raw.trim() === '');
     if (isUnfilled && unused.includes(name)) continue;
     if (warning !== undefined) warnings.push(warning);
@@ -177,8 +183,8 @@ function securityInput(
 }
 
 /**
- * Resolves the placeholders in passwords again, because a renewed key store may come with a new password in a
- * provider's file.
+ * Returns a copy of `values` in which the `${provider:…}` placeholders in passwords are resolved again. This is needed
+ * when a key store is reloaded, because the provider's file may now contain a new password for it.
  */
 function withCurrentPasswords(values: Values, original: ReadonlyMap<string, unknown>): Values {
   const { properties, outcomes } = replacePlaceholders(original);
@@ -190,8 +196,9 @@ function withCurrentPasswords(values: Values, original: ReadonlyMap<string, unkn
 }
 
 /**
- * Appends advice about misread values (encoding, backslashes) to the matching problems. The properties file's warnings
- * are not logged when the settings are invalid, so the error itself must carry the advice.
+ * Appends advice to the problem of each setting that was probably misread from a properties file, because of its
+ * encoding or its backslashes. The advice is normally logged as a warning, but no warnings are logged if the settings
+ * are invalid.
  */
 function withFileAdvice(problems: readonly string[], misread: ReadonlyMap<string, string>): string[] {
   return problems.map((problem) => {
@@ -210,8 +217,8 @@ function configError(problems: readonly string[]): ConnectorError {
 }
 
 /**
- * Returns the object's own properties. Undefined values count as not set, which is convenient with environment
- * variables.
+ * Returns the own properties of the settings object. Properties whose value is undefined are left out, so that a value
+ * taken from an unset environment variable counts as not set.
  */
 function givenProperties(input: unknown): Map<string, unknown> {
   try {
@@ -279,7 +286,8 @@ function fillDefaults(settings: SettingsByName, given: ReadonlyMap<string, unkno
     } else {
       const { from, dividedBy = 1, atLeast = 0, atMost = MAX_INT } = setting.default;
       const value = values.get(from);
-      // The setting that this default depends on is invalid, and that has already been reported.
+      // This default is derived from another setting. If that setting has no value, it is invalid and has already been
+      // reported.
       if (value === undefined) continue;
       const part = (whole: number): number =>
         Math.min(Math.max(Math.floor(whole / dividedBy), atLeast), atMost);
@@ -361,8 +369,8 @@ function violatedLimit(
 /** Warnings about settings that have no effect because of another one. */
 function combinationWarnings({ given, ignored }: GivenSettings, config: ResolvedConfig): readonly string[] {
   const membership = config['group.membership'];
-  // A connector without ZooKeeper does not warn about ZooKeeper settings, because many files still have them and they
-  // are harmless.
+  // Warn about settings that have no effect with this `group.membership`. A connector that does not use ZooKeeper stays
+  // silent about leftover ZooKeeper settings, because many properties files contain them and they are harmless.
   const unused = [...ignored.keys()].filter(
     (name) => usesZookeeper(config) || (membership === 'none' && ONLY_FOR_MEMBERS.includes(name)),
   );
@@ -407,7 +415,10 @@ function protocolWarnings(config: ResolvedConfig): string[] {
 
 const OFFSET_STORAGE = ['offsets.storage', 'dual.commit.enabled'] as const;
 
-/** True if the user gave an ignored setting a value that differs from the one in effect. */
+/**
+ * True if the user set `offsets.storage` or `dual.commit.enabled`, but the connector ignores the setting and uses a
+ * different value.
+ */
 function isOverridden(
   ignored: ReadonlyMap<string, unknown>,
   config: ResolvedConfig,

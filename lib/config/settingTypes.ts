@@ -3,7 +3,7 @@ import type { MemberKind } from './memberKinds';
 interface SettingBase {
   /** Markdown for the documentation: what the setting does, and when to change it. */
   readonly doc: string;
-  /** Where the setting is defined: a class of the JVM, or this package. */
+  /** Where the setting comes from: the JVM class that defines it, or this package if the JVM clients do not have it. */
   readonly source:
     | 'kafka.consumer.ConsumerConfig'
     | 'kafka.utils.ZKConfig'
@@ -22,13 +22,13 @@ interface SettingBase {
    */
   readonly librdkafkaName?: string;
   /**
-   * The kinds of member that the setting applies to. For other kinds, its value is ignored and not validated. Default:
-   * all kinds.
+   * The `group.membership` modes in which the setting has an effect. In other modes, its value is ignored and not
+   * validated. Default: all modes.
    */
   readonly kinds?: readonly MemberKind[];
   /**
-   * The name of a boolean setting that enables this one. While that setting is false, this one is ignored and not
-   * validated. A null value of this setting counts as not set.
+   * The name of a boolean setting that must be true for this setting to have an effect. Otherwise this setting is
+   * ignored and not validated. A setting that has a `needs` field also treats the value null as not set.
    */
   readonly needs?: string;
   /** If true, a blank string or null counts as not set. */
@@ -46,7 +46,10 @@ export interface DefaultFrom {
   readonly atMost?: number;
 }
 
-/** A literal default for a string setting. The wrapper distinguishes it from keywords such as `'none'`. */
+/**
+ * A literal default for a string setting. The text is wrapped in an object because plain strings in a `default` field
+ * are keywords, such as `'none'` and `'required'`.
+ */
 export interface DefaultText {
   readonly text: string;
 }
@@ -57,8 +60,8 @@ interface IntRules {
   /** The name of another setting whose value is the minimum for this one. */
   readonly notBelow?: string;
   /**
-   * If true, and the `notBelow` setting is greater than this one, it is lowered to this value instead of causing an
-   * error.
+   * Decides what happens if this setting is less than the setting named in `notBelow`. Normally that is an error. If
+   * this flag is true, the other setting is lowered to the value of this one instead.
    */
   readonly lowersOther?: true;
   /** The name of another setting whose value must be greater than this one. */
@@ -109,7 +112,8 @@ export interface StringSetting extends SettingBase, StringRules {
   /** True if the value is a secret. No message may show any part of it, so `problem` must not quote it. */
   readonly secret?: true;
   /**
-   * True to treat the value as a secret if it contains an "@", because some users write `user:password@` as in a URL.
+   * If true, the value is treated as a secret if it contains an "@". This is meant for server addresses, because some
+   * users put `user:password@` in front of the host, as in a URL.
    */
   readonly secretWithAt?: true;
   /** True if the value is a comma-separated list, which programs may also pass as an array of strings. */

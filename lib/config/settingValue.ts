@@ -16,16 +16,16 @@ interface ValidValue {
 export type ReadValue = ValidValue | { readonly problem: string };
 
 /**
- * A valid value, or the reason why the value is invalid. `why` is undefined if there is nothing to add to the list of
- * valid values.
+ * A valid value, or the reason why the value is invalid. The error message always lists the valid values, so `why` is
+ * undefined if no further explanation is needed.
  */
 type Checked = ValidValue | { readonly why: string | undefined };
 
 const INVALID: Checked = { why: undefined };
 
 /**
- * Validates one value, which can be typed or be text from a properties file. As in JVM connectors since 0.9,
- * surrounding spaces are trimmed. Secrets are not trimmed.
+ * Validates the value of one setting. The value can be a number, boolean or array, or it can be text from a properties
+ * file. As in JVM connectors since 0.9, surrounding spaces are trimmed. Secrets are not trimmed.
  */
 export function readSettingValue(
   setting: Setting,
@@ -93,7 +93,8 @@ function checkList(setting: ListSetting, given: unknown): Checked {
   if (first === -1 || (setting.isSingle && words.length > 1)) {
     return { why: unsupported.map((word) => hintAbout(setting, word)).find((hint) => hint !== undefined) };
   }
-  // An unsupported item causes no warning if it is a known value and is listed after a supported one.
+  // Collect the unsupported items to warn about: those that are listed before the first supported item, and those that
+  // are not recognized at all. A recognized item further down the list is only a fallback, so it is dropped silently.
   const preferred = new Set(words.slice(0, first));
   const dropped = unsupported.filter((word) => preferred.has(word) || hintAbout(setting, word) === undefined);
   const value = [...new Set(choices)].filter((choice) => choice !== undefined);
@@ -136,8 +137,9 @@ function checkString(setting: StringSetting, given: unknown): Checked {
 }
 
 function problemText(setting: Setting, raw: unknown, why: string | undefined, mayBeSecret: boolean): string {
-  // If the value may be a secret, drop a reason that quotes it. Only the validators of string settings quote their
-  // input, and those of known secrets never do.
+  // If the value may be a misplaced secret, leave `why` out of the message in case it quotes the value. Only string
+  // settings can produce such a `why`. Settings that are declared as secret never quote their value, so their `why` is
+  // safe to show.
   const revealsValue =
     mayBeSecret && setting.type === 'string' && !isSecret(setting, raw) && why?.includes('"');
   const reason = why === undefined || revealsValue ? '' : `: ${why}`;

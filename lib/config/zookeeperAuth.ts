@@ -2,8 +2,8 @@ import { refuseText } from '../common/parseProblem';
 import type { Credentials } from '../zookeeper/sessionTypes';
 
 /**
- * Parses `digest:user:password`. Error messages never quote the text, not even the scheme, because if the scheme is
- * missing, the first part is the user name.
+ * Parses `digest:user:password`. Error messages never quote any part of the text. Even the part before the first colon
+ * is unsafe to show, because it is the user name if the user forgot `digest:`.
  */
 export function parseZookeeperAuth(text: string): Credentials {
   const [scheme, user, ...password] = text.split(':');

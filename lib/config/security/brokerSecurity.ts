@@ -11,7 +11,8 @@ import { tlsSettings } from './tlsContext';
 
 const TLS_KEYS = keysOf(TLS_SETTINGS).filter((name) => name !== 'security.protocol');
 /**
- * The SASL settings that apply only to brokers. The JAAS file is excluded, because it may also be meant for ZooKeeper.
+ * The SASL settings that apply only to connections to brokers. The setting that names the JAAS file is not among them,
+ * because that file can also contain the login for ZooKeeper.
  */
 const SASL_KEYS = keysOf(SASL_SETTINGS).filter((name) => name !== JAAS_FILE);
 
@@ -30,7 +31,8 @@ export function unusedSettings(given: unknown): readonly string[] {
  */
 export function brokerSecurity(input: SecurityInput, logins: LoginOptions): BrokerSecurity {
   const protocol = input.valueOf('security.protocol');
-  // `security.protocol` is invalid, which has been reported. Skip the other checks, which depend on it.
+  // `protocol` is undefined if `security.protocol` is invalid, which has already been reported. Skip the remaining
+  // checks, because they depend on the protocol.
   if (protocol === undefined) return PLAINTEXT;
   const hasTls = protocol === 'SSL' || protocol === 'SASL_SSL';
   const hasSasl = protocol === 'SASL_PLAINTEXT' || protocol === 'SASL_SSL';

@@ -6,7 +6,10 @@ import { similarName } from '../propertyNames';
 import type { SecurityInput } from './securityInput';
 import type { ZookeeperSecurity } from './zookeeperSecurity';
 
-/** The situations in which ignoring a property can do harm, and what the harm is. */
+/**
+ * The ways in which a connection can be configured, each with the harm that results if a security property is ignored
+ * in that configuration. The texts are used in error messages.
+ */
 const CONSEQUENCES = {
   'brokers without TLS': 'connections to brokers would not be encrypted',
   'brokers with TLS': 'connections to brokers would be less secure than intended',
@@ -21,12 +24,18 @@ const CONSEQUENCES = {
 
 type Situation = keyof typeof CONSEQUENCES;
 
-/** An unsupported property that would make a connection more secure, so ignoring it is unsafe. */
+/**
+ * Describes a property that this client does not support, and that users set to make a connection more secure. Ignoring
+ * such a property would be unsafe, so it is reported as an error.
+ */
 interface InsecureSetting {
   readonly about: Situation;
   /** Matches values that are safe to ignore. Empty and false values are always safe. */
   readonly harmless?: RegExp | undefined;
-  /** For a property whose value is an object of Node's TLS options: the option names that make it unsafe to ignore. */
+  /**
+   * Set only for a property whose value is an object of Node's TLS options. The property is unsafe to ignore if the
+   * object contains one of these options.
+   */
   readonly options?: readonly string[];
   /** Supported settings with the same effect. If any of them is set, the property is safe to ignore. */
   readonly replacedBy?: readonly ConfigKey[];
@@ -73,8 +82,8 @@ const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
         'SASL_SSL or SASL_PLAINTEXT in security.protocol, and a login such as sasl.mechanism, sasl.username and sasl.password',
     },
   ],
-  // `security.protocol` itself is supported. The next two rules catch it when it has a prefix, as in
-  // `consumer.security.protocol`.
+  // The next two rules are for `security.protocol` with a prefix, as in `consumer.security.protocol`. This client
+  // supports the setting only without a prefix.
   [
     /^security\.protocol$/,
     {
@@ -123,7 +132,8 @@ const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
       expected: 'the trusted certificates in zookeeper.ssl.truststore.location',
     },
   ],
-  // Unlike `ssl.protocol` for brokers, this property also determines ZooKeeper's default for the enabled TLS versions.
+  // In ZooKeeper's Java client, `zookeeper.ssl.protocol` determines which TLS versions are enabled by default. Ignoring
+  // it could therefore allow an older version than the user intended.
   [
     /^zookeeper\.ssl\.protocol$/,
     {
@@ -136,8 +146,9 @@ const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
 ];
 
 /**
- * This package's security settings, for which a misspelled name is an error. Required settings need no entry here,
- * because they are reported as missing anyway.
+ * This package's security settings. An unknown property that looks like a misspelling of one of them causes an error
+ * rather than a warning. Required settings are not listed, because misspelling one already causes an error about the
+ * missing setting.
  */
 const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: RegExp])[] = [
   ['security.protocol', 'brokers without TLS', /^(SASL_)?PLAINTEXT$/i],
@@ -153,8 +164,8 @@ const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: Reg
   ['java.security.auth.login.config', 'brokers with SASL'],
   ['java.security.auth.login.config', 'zookeeper without SASL'],
   ['zookeeper.sasl.clientconfig', 'zookeeper without SASL'],
-  // Require a value that starts with "digest:", because harmless names such as zookeeper.path also resemble
-  // zookeeper.auth.
+  // Treat a property as a misspelling of zookeeper.auth only if its value starts with "digest:". Harmless properties
+  // such as zookeeper.path have a similar name.
   ['zookeeper.auth', 'zookeeper without SASL', /^(?!digest:)/i],
   ['zookeeper.set.acl', 'zookeeper'],
   ['zookeeper.ssl.client.enable', 'zookeeper without TLS'],
@@ -165,8 +176,8 @@ const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: Reg
 ];
 
 /**
- * Problems with unknown properties that must not be ignored, because a connection would be less secure than intended.
- * Other unknown properties only cause a warning.
+ * Returns an error message for each unknown property that is unsafe to ignore, because a connection would be less
+ * secure than the user intended. Other unknown properties only cause a warning.
  */
 export function insecureIgnoredSettings(
   input: SecurityInput,

@@ -49,8 +49,9 @@ export function brokerEntry(input: SecurityInput, mechanism: keyof typeof MODULE
 }
 
 /**
- * Suggests the `sasl.mechanism` that matches the entry's login module, if the user set none. In that case the module is
- * more likely to be right than the default mechanism.
+ * For a JAAS entry whose login module does not match the SASL mechanism, suggests the `sasl.mechanism` that would
+ * match. There is a suggestion only if the user has not set `sasl.mechanism`, because the default mechanism is then the
+ * likely mistake.
  */
 function expectedInstead(input: SecurityInput, entry: JaasEntry | undefined): string | undefined {
   const fitting = Object.entries(MODULES).filter(([, module]) => module === entry?.module);

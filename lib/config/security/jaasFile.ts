@@ -17,8 +17,8 @@ export type JaasKey = typeof JAAS_FILE | 'sasl.jaas.config';
 const MAX_BYTES = 1024 * 1024;
 
 /**
- * Java replaces `${name}` in the values of a JAAS file with a system property. These are the properties that can be
- * emulated in Node.
+ * The Java system properties that can be emulated in Node. As in Java, `${name}` in a value of a JAAS file is replaced
+ * with the system property of that name.
  */
 const SYSTEM_PROPERTIES: ReadonlyMap<string, () => string> = new Map([
   ['user.home', homedir],
@@ -44,8 +44,8 @@ export function jaasSection(
   try {
     return (parseJaasFile(textAt(path)).get(section) ?? []).map(expanded);
   } catch (error) {
-    // Show neither the path nor the system's error message, because the "path" may be a login that was meant for
-    // sasl.jaas.config.
+    // Show neither the path nor the system's error message, which quotes the path. The user may have put a JAAS entry
+    // with a password into this setting instead of into sasl.jaas.config.
     const wrong = ConnectorError.is(error)
       ? error.context.faults?.[0]
       : `cannot read the file (${String(errorCode(error))})`;

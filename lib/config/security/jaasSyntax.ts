@@ -8,7 +8,10 @@ export interface JaasEntry {
   readonly repeated: ReadonlySet<string>;
 }
 
-/** The JAAS control flags. The Kafka clients accept all of them, and with a single login module they are equivalent. */
+/**
+ * The control flags that can follow the login module in a JAAS entry. The Kafka clients accept all of them. The flags
+ * differ only in how several login modules are combined, so with a single module, the choice has no effect.
+ */
 const CONTROL_FLAGS = ['REQUIRED', 'REQUISITE', 'SUFFICIENT', 'OPTIONAL'];
 
 /** Reads exactly one `<module> <flag> <name>=<value> … ;` as the Kafka clients do. */
@@ -70,8 +73,8 @@ function readEntry(tokens: JaasTokens, where = (): string => ''): JaasEntry {
 }
 
 /**
- * Throws a JAAS syntax error. `reason` must not quote the input, because after a misplaced quote or space, any part of
- * it may belong to a password.
+ * Throws a JAAS syntax error. `reason` must not quote the input. If a quotation mark or a space is misplaced, any token
+ * of the input may be part of a password.
  */
 function refuse(reason: string): never {
   refuseText('a JAAS login', reason);
@@ -129,8 +132,8 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Matches an unquoted word: any characters except spaces, quotes, "/", ";", "=" and U+0081 to U+009F. Java's tokenizer
- * assigns no class to U+0081 to U+009F, so each of those is a token by itself.
+ * Matches an unquoted word: any characters except spaces, quotes, "/", ";", "=" and U+0081 to U+009F. The last range is
+ * excluded because Java's tokenizer treats each of those characters as a separate token.
  */
 const WORD = /[!#-&(-.0-:<>-\u0080\u00a0-\uffff]+/y;
 /** Matches an unquoted word in a JAAS file. It is the same as `WORD`, except that braces also end a word. */
@@ -138,8 +141,8 @@ const WORD_IN_FILE = /[!#-&(-.0-:<>-z|~-\u0080\u00a0-\uffff]+/y;
 /** Matches white space. As in Java, control characters count as white space. */
 const BLANKS = /[^!-\uffff]+/y;
 /**
- * Matches a comment. As in Java's tokenizer, a single slash also starts a line comment, and a line break directly after
- * that slash does not end it.
+ * Matches a block comment or a line comment. As in Java's tokenizer, a single slash is enough to start a line comment.
+ * If a line feed directly follows that slash, the comment extends to the end of the next line.
  */
 const COMMENT = /\/\*[^]*?(?:\*\/|$)|\/[^]?[^\n\r]*/y;
 /** Matches a quoted string. If the closing quote is missing, the string ends at the end of the line or of the input. */

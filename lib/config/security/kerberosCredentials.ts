@@ -32,8 +32,9 @@ export function kerberosCredentials(
 }
 
 /**
- * Warns that a login from a ticket cache will expire. There is no warning if `KRB5_CLIENT_KTNAME` names a usable
- * keytab, because the Kerberos library then renews the ticket.
+ * Warns that the Kerberos ticket cannot be renewed without a keytab, so that new connections will fail once the ticket
+ * has expired. There is no warning if the environment variable `KRB5_CLIENT_KTNAME` names a usable keytab, because the
+ * Kerberos library then renews the ticket.
  */
 export function warnNoRenewal({ warnings }: SecurityInput, problemInEntry?: string): void {
   const fallback = process.env[KEYTAB_VARIABLE]?.replace(FILE_PREFIX, '');

@@ -81,7 +81,8 @@ function javaKeyPairs(input: SecurityInput, file: StoreFile): KeyPair[] {
   }
   const first = openKey(input, file, store, stored);
   if (!first) return [];
-  // Silently skip additional keys that cannot be opened. A key with a different password is not meant for this client.
+  // Open the store's other keys, which serve as fallbacks if a server rejects the first key. Silently skip those that
+  // cannot be opened, because a key with a different password is not meant for this client.
   const more = spare.flatMap(
     (key) => openKey({ ...input, problems: [], warnings: [] }, file, store, key) ?? [],
   );
@@ -113,8 +114,8 @@ function openKey(
   const name = 'ssl.key.password';
   const keyPassword = input.valueOf(name);
   const own = passwordVariants(keyPassword);
-  // For PKCS12, also try the store's password. keytool ignores -keypass for that format, so `ssl.key.password` often
-  // holds a password that was never applied to the key.
+  // If the key's own password is missing, try the store's password. For PKCS12, do so in any case: keytool ignores its
+  // -keypass option for that format, so the key is often not encrypted with `ssl.key.password`.
   const mayShare = keyPassword === undefined || file.kind === 'PKCS12';
   const shared = mayShare ? passwordVariants(input.valueOf('ssl.keystore.password') ?? '') : [];
   const opened = tryPasswords(input, file, new Set([...own, ...shared]), (password) => ({
@@ -254,7 +255,10 @@ const OUTDATED_CIPHER =
   '; if it is encrypted with DES, RC2 or RC4, which Node no longer has, convert it with ' +
   '"openssl pkcs8 -topk8 -v2 aes256 -provider legacy -provider default -in old.pem -out new.pem"';
 
-/** Decrypts a private key. It tries the exact password first, and then the password trimmed as Java trims it. */
+/**
+ * Decrypts a private key. It tries the exact password first. If that fails, it tries the password without surrounding
+ * white space, which is what the Java clients use.
+ */
 function decryptedKey({ text: key }: PemBlock, password: string): KeyObject {
   try {
     return createPrivateKey({ key, passphrase: password });

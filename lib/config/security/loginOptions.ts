@@ -12,8 +12,8 @@ export interface LoginOptions {
 const MECHANISM_NAME = /^[\w-]{1,100}$/;
 
 /**
- * Validates the `sasl` option. The message does not show its value, because other clients take a user name and password
- * in an option of this name.
+ * Validates the constructor's `sasl` option, and returns the error messages. They never show the option's value. Other
+ * Kafka clients take a user name and password in an option called `sasl`, so a user may have passed a password.
  */
 export function loginProblems(sasl: unknown): string[] {
   if (sasl === undefined) return [];

@@ -20,8 +20,8 @@ const EXTENSION = 'extension_';
 const MAX_TOKEN_BYTES = 1 << 20;
 
 /**
- * Maps options of the OAuth login module to the equivalent settings of newer Java clients. The settings take
- * precedence.
+ * Maps options of the OAuth login module in a JAAS entry to the equivalent settings of newer Java clients. If both an
+ * option and its setting are given, the setting is used.
  */
 const CREDENTIALS = {
   clientId: 'sasl.oauthbearer.client.credentials.client.id',

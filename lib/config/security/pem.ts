@@ -18,7 +18,10 @@ export interface PemBlock {
 /** An incomplete PEM block: a BEGIN line without its END line, or the reverse. */
 export interface PemFragment {
   readonly isComplete: false;
-  /** The label, which may be truncated. Never show it, because it may contain part of a key. */
+  /**
+   * The label on the BEGIN or END line, such as `CERTIFICATE`. It may be incomplete. Never show it, because on a
+   * damaged line it may run into the data of a private key.
+   */
   readonly label: string;
   /** A description of what is missing, for error messages. */
   readonly wrong: string;
@@ -102,8 +105,8 @@ export function opensslReason(error: unknown): string {
 }
 
 /**
- * True if the part is a certificate. For a fragment, the start of the label is enough, because its line may be
- * truncated.
+ * True if the PEM block or fragment is a certificate. The label of a fragment may be cut short, so for a fragment, any
+ * prefix of "CERTIFICATE" counts.
  */
 function isCertificate({ isComplete, label }: PemPart): boolean {
   return label.endsWith('CERTIFICATE') || (!isComplete && 'CERTIFICATE'.startsWith(label));
@@ -117,8 +120,8 @@ function whatIsMissing(hasEscapes: boolean, hasBegin: boolean): string {
 }
 
 function linesOf(whole: string, label: string, body: string): string {
-  // Do not rewrap keys in the older encrypted format, because the line breaks after their header lines could not be
-  // restored.
+  // A colon means that the block is a key in the older encrypted format, which has header lines such as "Proc-Type:
+  // 4,ENCRYPTED". Leave it unchanged, because rewrapping would remove the line breaks after those headers.
   if (body.includes(':')) return `${whole}\n`;
   const lines = body.replace(/\s+/g, '').match(LINE_LENGTH) ?? [];
   return [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ''].join('\n');

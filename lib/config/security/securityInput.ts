@@ -3,8 +3,8 @@ import type { MemberKind } from '../memberKinds';
 import { noEffectText } from '../settingText';
 
 /**
- * The input for validating the security settings: access to the individually validated values, and lists that collect
- * problems and warnings.
+ * What the functions that validate TLS and SASL settings work with. It gives access to the settings, each of which has
+ * already been validated on its own. It also holds the lists to which the functions add problems and warnings.
  */
 export interface SecurityInput {
   /** The kind of member, or undefined if `group.membership` is invalid. */
@@ -26,11 +26,13 @@ export interface SecurityInput {
   /** Returns a copy with empty lists of problems and warnings, for reloading the key and trust stores. */
   again(): SecurityInput;
   /**
-   * True if a store may be read from a pipe. It is false on reload, because a pipe that was already read would block
-   * the process.
+   * True if a key store or trust store may be read from a pipe. It is false when the stores are reloaded, because
+   * reading a pipe a second time would block the process.
    */
   readonly mayOpenPipes: boolean;
-  /** Logs a warning after the settings have been accepted. */
+  /**
+   * Logs a warning that arises while the connector is running, for example when a changed key store cannot be reloaded.
+   */
   readonly warnLater: (warning: string) => void;
   readonly problems: string[];
   readonly warnings: string[];
@@ -59,8 +61,9 @@ export function isRefused(input: SecurityInput, name: ConfigKey): boolean {
 }
 
 /**
- * Returns a view that maps each `ssl.*` name to its `zookeeper.ssl.*` setting, so that the brokers' TLS code also works
- * for ZooKeeper. Settings without a ZooKeeper equivalent appear as not set.
+ * Returns a view of `input` in which asking for an `ssl.*` setting gives the corresponding `zookeeper.ssl.*` setting.
+ * This lets the code that sets up TLS for brokers do the same for ZooKeeper. Settings without a ZooKeeper equivalent
+ * appear as not set.
  */
 export function zookeeperTlsInput(input: SecurityInput): SecurityInput {
   // ZooKeeper has no separate key password. Its client opens the key with the password of the key store.

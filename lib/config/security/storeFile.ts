@@ -61,7 +61,8 @@ export function readStoreFile(input: SecurityInput, role: StoreFile['role']): St
     if (typeof kind === 'string') return { role, path, content, kind };
     addFileProblem(input, { role, path }, kind.wrong);
   } catch (error) {
-    // If the location may be a secret, also hide the system's error message, which quotes it.
+    // If the location does not look like a path, it may be a misplaced secret. In that case, show neither the location
+    // nor the system's error message, which quotes it.
     const wrong = looksLikePath(location)
       ? `cannot read ${path}: ${readProblem(error)}`
       : `got ${hiddenValue(location)}, which is not the path of a readable file`;

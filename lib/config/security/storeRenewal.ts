@@ -7,8 +7,9 @@ import type { ConfigKey, ResolvedConfig } from '../configTable';
 import type { SecurityInput } from './securityInput';
 
 /**
- * How long to wait before retrying a failed reload when the files have not changed. The cause may lie elsewhere, such
- * as a password that is updated a moment after the store.
+ * How long to wait before retrying a failed reload of the key store and trust store, if their files have not changed
+ * since. A retry can succeed with the same files, for example if a store's password is updated a moment after the store
+ * itself.
  */
 const RETRY_AFTER_MS = 5000;
 
@@ -42,7 +43,8 @@ export class StoreRenewal {
 
   /** Loads the stores for the first time. Returns undefined if a problem was reported. */
   first(): KeyContexts | undefined {
-    // Record the files' version before reading them, so that a change during the read triggers a reload.
+    // Record the size and modification time of the files before reading them, so that a change during the read triggers
+    // a reload later.
     this.#version = this.#currentVersion();
     const loaded = this.#load(this.#input);
     this.#validUntil = loaded?.validUntil ?? Infinity;

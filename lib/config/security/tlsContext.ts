@@ -64,8 +64,8 @@ function alsoTrust(context: SecureContext, certificates: readonly string[]): voi
 }
 
 function trustOnly(trusted: readonly string[]): SecureContextOptions {
-  // As in Java, each certificate is trusted directly, even an intermediate one. Node before 20.18 ignores this option and
-  // requires the root certificate.
+  // `allowPartialTrustChain` makes an intermediate CA certificate sufficient for trust, as it is in Java. Node before
+  // 20.18 ignores this option and requires the root certificate.
   return { ca: [...trusted], allowPartialTrustChain: true };
 }
 
@@ -99,8 +99,9 @@ function secureContext(
 }
 
 /**
- * Returns Node's options for the TLS versions and cipher suites. As in Java, a version that none of the listed suites
- * supports is disabled. Otherwise Node would add its default TLS 1.3 suites.
+ * Returns Node's options for the TLS versions and cipher suites. As in Java, a TLS version is disabled if
+ * `ssl.cipher.suites` lists no suite for it. If TLS 1.3 stayed enabled in that case, Node would use its default TLS 1.3
+ * suites.
  */
 function versionsAndCiphers(input: SecurityInput): SecureContextOptions | undefined {
   const versionsText = input.valueOf('ssl.enabled.protocols');

@@ -4,7 +4,10 @@ import { excerpt } from '../../common/excerpt';
 import { refuseText } from '../../common/parseProblem';
 
 const VERSIONS: readonly SecureVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'];
-/** Obsolete SSL versions. They are accepted and ignored, because Java still accepts these names too. */
+/**
+ * Obsolete SSL versions. Java accepts these names in `ssl.enabled.protocols`, so this client accepts them, but never
+ * enables them.
+ */
 const SSL_VERSIONS = ['SSLv2Hello', 'SSLv3'];
 /** A pseudo cipher suite that signals secure renegotiation. OpenSSL sends it automatically, so it is ignored. */
 const RENEGOTIATION_SIGNAL = 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV';
@@ -25,8 +28,8 @@ export function parseTlsVersions(text: string): readonly SecureVersion[] {
   if (last < VERSIONS.indexOf('TLSv1.2')) {
     refuse(`Node no longer connects with ${[...new Set(names)].join(' or ')}; add TLSv1.2 or TLSv1.3`);
   }
-  // Unlike Java, Node accepts only a minimum and a maximum version. If the list has a gap, the versions below it are
-  // dropped.
+  // Unlike Java, Node accepts only a minimum and a maximum TLS version. If the list skips a version, drop the versions
+  // that are older than the skipped one.
   const gap = VERSIONS.findLastIndex((version, index) => index < last && !names.includes(version));
   return VERSIONS.slice(gap + 1, last + 1);
 }

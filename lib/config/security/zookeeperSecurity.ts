@@ -101,8 +101,8 @@ function loginOf(input: SecurityInput, entries: readonly JaasEntry[]): SaslLogin
 }
 
 /**
- * Checks that a client without a SASL login has another identity (`zookeeper.auth` or a client certificate) if
- * `zookeeper.set.acl` is true. The ACLs need an identity as their owner.
+ * Checks that `zookeeper.set.acl` can work for a client that has no SASL login. The ACLs grant write access to the
+ * client's identity, so the client must have one, from either `zookeeper.auth` or a client certificate.
  */
 function checkOtherIdentity(input: SecurityInput): void {
   if (!input.valueOf('zookeeper.set.acl') || isRefused(input, 'zookeeper.ssl.client.enable')) return;

@@ -132,9 +132,9 @@ function nameProblem(text: string, options: { readonly mayBeEmpty: boolean }): s
 }
 
 /**
- * Returns what is wrong with a `consumer.id`, or undefined if it is valid. The JVM allows any text. The id becomes part
- * of a znode's name, so this rejects only characters that ZooKeeper forbids, and surrounding spaces, which make
- * different ids look the same.
+ * Returns what is wrong with a `consumer.id`, or undefined if it is valid. JVM consumers allow any text, so this
+ * function rejects as little as possible. It rejects characters that ZooKeeper forbids, because the id becomes part of
+ * a znode's name. It also rejects surrounding spaces, because they make different ids look the same.
  */
 function idProblem(text: string): string | undefined {
   if (text === '') return 'it is empty, which would give all members the same name';

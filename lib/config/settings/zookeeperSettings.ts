@@ -12,7 +12,8 @@ export const ZOOKEEPER_SETTINGS = {
     default: 'required',
     secretWithAt: true,
     expected: 'host1:port1,host2:port2/chroot',
-    // Also reject a trailing "# comment", because ZooKeeper would treat it as part of the chroot.
+    // In a properties file, a trailing "# comment" is part of the value. Reject it, because it would become part of the
+    // chroot.
     problem: (text) =>
       problemOf(parseConnectString)(text) ??
       (/\s#/.test(text) ? 'its chroot contains a "#" after a space' : undefined),
