@@ -15,15 +15,21 @@ interface Sighting {
   readonly since: Date;
 }
 
-/** Looks at the state of a connector, and reports the symptoms that have lasted too long. */
+/**
+ * Implements `connector.health()`. It regularly checks the connector for symptoms, such as a lost session or a stuck
+ * stream, and reports a symptom as a problem once it has lasted too long.
+ */
 export class HealthCheck {
   readonly #context: Context;
   readonly #source: Monitored;
-  /** The symptoms that the last sample found, keyed by code and subject. */
+  /**
+   * The symptoms that the last call of `sample` found, each with the time at which it began. The key consists of the
+   * symptom's `code` and `subject`.
+   */
   #sightings = new Map<string, Sighting>();
   /**
-   * The errors that ended the session, closed the connector, and failed the last rebalance attempt. Null if there is
-   * none.
+   * The error that ended the member's session, or null if there is none. The next two fields likewise hold the error
+   * that closed the connector and the error of the last rebalance attempt.
    */
   #sessionError: ConnectorError | null = null;
   #closeError: ConnectorError | null = null;
@@ -32,7 +38,10 @@ export class HealthCheck {
   #assigned: readonly TopicPartition[] = [];
   #rebalances = 0;
   #isRebalancing = false;
-  /** The partitions that are assigned to other members, but that no live member has claimed. */
+  /**
+   * The partitions that are assigned to other members of a ZooKeeper group, but that no live member has registered
+   * itself as the owner of.
+   */
   #unowned: readonly TopicPartition[] = [];
   #hasUnusedZookeeper = false;
 
@@ -59,7 +68,8 @@ export class HealthCheck {
   }
 
   /**
-   * Collects the current symptoms. It keeps the start time of those that continue, and forgets those that have ended.
+   * Checks which symptoms the connector has right now. A symptom that the previous call also found keeps its start
+   * time. A symptom that has disappeared is forgotten.
    */
   sample(): void {
     const nowMs = performance.now();
@@ -80,8 +90,8 @@ export class HealthCheck {
   }
 
   /**
-   * Checks for partitions without an owner. It never rejects, because an unreachable ZooKeeper is reported as a session
-   * problem.
+   * Looks up in ZooKeeper which of the group's partitions have no owner. Errors are ignored, so it never rejects. If
+   * ZooKeeper is unreachable, the health check reports that separately, as a lost session.
    */
   async refreshOwners(): Promise<void> {
     this.#unowned =
@@ -167,8 +177,9 @@ export class HealthCheck {
         };
         return;
       case 'suspended': {
-        // If all streams have exceeded max.poll.interval.ms, the member has left the group on purpose. The missing
-        // session is a problem only once a stream asks for messages again and the member tries to rejoin.
+        // If all streams have exceeded max.poll.interval.ms, the member has left the group on purpose, and so has no
+        // session. Report that as a problem only once the application asks a stream for a message again, which makes
+        // the member try to rejoin.
         const hasLeft = consumption.streams.areAllLeftOut;
         if (hasLeft && ![...consumption.streams].some(({ isWaiting }) => isWaiting)) break;
         const server =
@@ -230,8 +241,9 @@ function* absenceSymptoms(membership: ReturnType<Monitored['membership']>): Gene
 }
 
 /**
- * Reports missing topics, with the advice to check the chroot. A member with a topic filter has no named topics that
- * could be missing, so it gets a general symptom.
+ * Yields the symptoms for a `zookeeper.connect` path that no broker has ever used. Each missing topic is reported with
+ * the advice to check the chroot. If no missing topic can be named, as with a topic filter, a single symptom says that
+ * there are no topics.
  */
 function* chrootSymptoms(membership: ReturnType<Monitored['membership']>): Generator<Symptom> {
   const why = `no broker has ever used the ZooKeeper path of zookeeper.connect, which has no ${BROKER_TOPICS_PATH}`;

@@ -16,8 +16,8 @@ export interface Reading {
 }
 
 /**
- * Records measurements, and provides their lifetime totals as well as rates, average and maximum for the last 30
- * seconds.
+ * Collects statistics on a series of measurements. `count` and `sum` cover all measurements so far. The rates, the
+ * average and the maximum cover a window of 30 seconds.
  */
 export class Meter {
   count = 0;
@@ -44,8 +44,8 @@ export class Meter {
   }
 
   /**
-   * Returns the current statistics. `avg` and `max` keep their values until the next measurement, because commits and
-   * rebalances may be minutes apart.
+   * Returns the current statistics. The rates cover the last 30 seconds. `avg` and `max` cover the 30 seconds up to the
+   * latest measurement, so that they do not drop to 0 between rare events such as commits and rebalances.
    */
   read(): Reading {
     const age = this.#ageSeconds();

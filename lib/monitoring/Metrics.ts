@@ -6,8 +6,8 @@ import type { ConnectorMetrics } from './metricTable';
 import type { Monitored } from './Monitored';
 
 /**
- * Collects the metrics of a connector. The cost per message is two additions. Everything else is measured per request
- * or on demand.
+ * Collects the metrics of a connector. The only work per message is to increase a message counter and a byte counter.
+ * Everything else is measured once per request, or when the metrics are read.
  */
 export class Metrics {
   readonly #context: Context;
@@ -60,8 +60,9 @@ export class Metrics {
   }
 
   /**
-   * Looks up the end offsets of partitions that are not being fetched. End offsets normally come with fetch responses,
-   * so the lag would otherwise freeze just when a stream has stopped. It never rejects.
+   * Looks up the end offsets of partitions that are not being fetched, for example because they are paused or their
+   * queue is full. End offsets normally arrive in fetch responses. Without this lookup, the reported lag of such a
+   * partition would stop growing. It never rejects.
    */
   async refreshEnds(): Promise<void> {
     const { config, signal } = this.#context;

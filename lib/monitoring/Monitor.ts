@@ -10,8 +10,9 @@ const SAMPLE_MS = 1_000;
 const REFRESH_MS = 5_000;
 
 /**
- * Keeps metrics and health up to date. The lookups of end offsets and owners start only after the application first
- * calls `metrics()` or `health()`, because they send regular requests.
+ * Runs the periodic tasks that keep a connector's metrics and health up to date. Two tasks send requests to servers,
+ * and so run only if their results are wanted. End offsets are looked up once the application has called `metrics()`,
+ * and partition owners once it has called `health()`.
  */
 export class Monitor {
   readonly #context: Context;

@@ -15,6 +15,9 @@ export interface Monitored {
   > | null;
   readonly cluster: () => Pick<Cluster, 'hasUnusedZookeeper'> | null;
   readonly state: () => ConnectorState;
-  /** Returns when the running `beforeStartingFetchers` callback started, or null if it is not running. */
+  /**
+   * Returns the time at which the current call of the rebalance listener's `beforeStartingFetchers` began, or null if
+   * no such call is in progress.
+   */
   readonly listenerSinceMs: () => MonotonicMs | null;
 }

@@ -13,8 +13,8 @@ const SLOW_HANDLER_ADVICE =
   'Check that a loop reads the stream, and process its messages faster or raise max.poll.interval.ms. It gets partitions again when it asks for a message.';
 
 /**
- * Reports partitions that cannot be fetched. They are grouped by cause, because one failed broker stalls many
- * partitions.
+ * Yields symptoms for the partitions that cannot be fetched. Partitions with the same kind of problem on the same
+ * broker share one symptom, because one failed broker affects many partitions.
  */
 export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
   for (const [subject, alike] of groupBy(
@@ -67,9 +67,10 @@ export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generato
 }
 
 /**
- * Reports streams that have work to do. A symptom's `subject` changes whenever the application makes progress, which
- * restarts its timer, so only a stuck stream becomes a problem. Paused streams and streams without messages are not
- * reported.
+ * Detects stuck streams. It yields a symptom for every stream that has messages to process and is not paused.
+ *
+ * A symptom becomes a health problem only if it lasts for some time with the same `subject`. The subject used here
+ * changes whenever the application makes progress, so only a stuck stream is reported as a problem.
  */
 export function* streamSymptoms(
   streams: Iterable<ConnectorStream>,
@@ -93,7 +94,8 @@ export function* streamSymptoms(
       yield { code, subject, partitions: [at], message: `${name} has not finished processing ${subject}` };
     }
     const partitions = waiting.get(queue) ?? [];
-    // Check `inProgress` as well, because a rebalance empties the queue while a message may still be being processed.
+    // A stream has work if it has queued messages or the application is processing a message. Both must be checked,
+    // because a rebalance can empty the queue while a message is being processed.
     const hasWork = stream.inProgress !== null || partitions.length > 0;
     if (oldestTasks.length > 0 || isPaused || isWaiting || !hasWork) continue;
     yield { code, subject: `${name} ${pollCount}`, partitions, message: `${name} ${what}` };

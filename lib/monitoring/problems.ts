@@ -49,11 +49,11 @@ export interface Health {
 /** A condition that holds right now, and that is reported as a health problem if it lasts longer than its threshold. */
 export interface Symptom extends Pick<HealthProblem, 'code' | 'message'> {
   /**
-   * Distinguishes symptoms with the same code. When the subject changes, the symptom counts as new and its timer
-   * restarts.
+   * Identifies what the symptom is about, such as a stream or a broker, to distinguish symptoms with the same code. A
+   * symptom with a different subject counts as a new symptom, whose duration starts at 0.
    */
   readonly subject?: string;
-  /** When the symptom began. Default: when it was first sampled. */
+  /** When the symptom began. Default: when the health check first noticed it. */
   readonly sinceMs?: MonotonicMs;
   readonly partitions?: readonly TopicPartition[];
   /** If set, `thresholdMs` and `advice` override the defaults that `PROBLEMS` has for the code. */
@@ -62,8 +62,9 @@ export interface Symptom extends Pick<HealthProblem, 'code' | 'message'> {
 }
 
 /**
- * For each problem code: how long the symptom is tolerated (as during an election or a rebalance), and the advice to
- * give once it lasts longer.
+ * The threshold and advice for each problem code. A symptom is reported as a problem only once it has lasted for
+ * `thresholdMs`, because short disruptions are normal during a leader election or a rebalance. `advice` tells the user
+ * what to do about the problem.
  */
 export const PROBLEMS: Readonly<
   Record<HealthProblemCode, { readonly thresholdMs: number; readonly advice: string }>
