@@ -24,15 +24,15 @@ export interface ConnectorOptions {
    */
   readonly codecs?: Partial<Codecs>;
   /**
-   * A SASL login for the brokers, which replaces `sasl.jaas.config`: either `oauthBearer(getToken)` or a mechanism of
-   * your own. `security.protocol` must be `SASL_SSL` or `SASL_PLAINTEXT`. An exception from the login is reported as
-   * BROKER_ERROR.
+   * A SASL login for the brokers, which replaces `sasl.jaas.config`. Pass either `oauthBearer(getToken)` or a mechanism
+   * of your own. `security.protocol` must be `SASL_SSL` or `SASL_PLAINTEXT`. If your login code throws, the error is
+   * reported as BROKER_ERROR.
    */
   readonly sasl?: SaslLogin;
   /**
-   * A function that opens all connections to brokers and ZooKeeper, for example through a proxy or a tunnel. TLS and
-   * SASL run on top of the returned socket, and verify the host name that was passed to the function. If the function
-   * throws, the server counts as unreachable.
+   * A function that opens all connections to brokers and ZooKeeper, for example through a proxy or a tunnel. The
+   * connector runs TLS and SASL on top of the returned socket. It checks the server's identity against the host name
+   * that it passed to the function. If the function throws, the server counts as unreachable.
    */
   readonly socketFactory?: SocketFactory;
 }
@@ -46,8 +46,8 @@ const OPTION_NAMES = Object.keys({
 } satisfies Record<keyof ConnectorOptions, true>);
 
 /**
- * Throws if an option is unknown or invalid, rather than let it fail later or be silently ignored. The logger is
- * checked where it is used.
+ * Throws if an option is unknown or invalid, so that it does not fail later or get silently ignored. The value of the
+ * `logger` option is not checked here, but where the logger is set up.
  */
 export function assertConnectorOptions(options: ConnectorOptions): void {
   const problems = unknownNameProblems(options, OPTION_NAMES, 'the options of the connector');

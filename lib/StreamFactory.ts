@@ -20,12 +20,17 @@ interface StreamOwner {
   readonly commit: (stream: ConnectorStream) => Promise<void>;
 }
 
-/** The subscription, and any explicitly selected partitions, that a set of new streams needs. */
+/**
+ * What a set of new streams wants to read: the subscribed topics or topic filter, and the partitions that the
+ * application selected with the `partitions` option, if any.
+ */
 type Interest = Pick<OwnSubscription, 'selected'> & { readonly subscription: Subscription };
 
 /** Validates the arguments of `createMessageStreams` and its variants, and builds the streams. */
 export class StreamFactory {
-  /** Counts and logs the failed handler calls of all streams that this factory builds. */
+  /**
+   * Counts and logs the failures of the application's message handlers, across all streams that this factory builds.
+   */
   readonly workFailures: WorkFailures;
   readonly #context: Context;
   readonly #owner: StreamOwner;
@@ -63,7 +68,10 @@ export class StreamFactory {
     return { subscription, selected, streams: this.#build(null, count, guarded) };
   }
 
-  /** Validates the stream options, and returns them with the decoders wrapped to detect an unexpected promise. */
+  /**
+   * Validates the stream options, and returns them with wrapped decoders. A wrapper logs a warning if a decoder that
+   * should be synchronous returns a promise.
+   */
   #checked<K, V>(options: StreamOptions<K, V>): StreamOptions<K, V> {
     const { logger } = this.#context;
     assertStreamOptions(options);
@@ -100,8 +108,10 @@ export class StreamFactory {
 }
 
 /**
- * Returns how long the event loop may be blocked before the session is at risk. The result is well below what a session
- * survives ("Lost session" in docs/reference/delivery.md), because the next block may be longer.
+ * Returns how long the application may block the event loop before the member's group session counts as being at risk.
+ * No heartbeats are sent while the loop is blocked. The result is well below the time after which the session is
+ * actually lost (see "Lost session" in docs/reference/delivery.md), to leave a margin in case the application blocks
+ * for longer next time.
  */
 function dangerousBlockMs({ config }: Context): number {
   const inZookeeper = config['zookeeper.session.timeout.ms'] / 8;

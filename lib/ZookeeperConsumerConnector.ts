@@ -69,7 +69,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   readonly consumerId: string;
   /**
    * Resolves when the connector has shut down. That happens after `shutdown()`, or when another process takes over its
-   * `group.instance.id`. No other failure ends the connector: it retries.
+   * `group.instance.id`. After any other failure, the connector retries instead of shutting down.
    */
   readonly closed: Promise<void>;
 
@@ -90,13 +90,13 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   /** The topics or topic filter that this member subscribes to. Null until streams are created. */
   #subscription: OwnSubscription | null = null;
   /**
-   * Resolves when the join and all topic changes requested so far have finished. It serializes those calls, and never
-   * rejects.
+   * Resolves when all calls that create, add or remove streams have finished. Each call that adds or removes streams
+   * waits for this promise, so that the calls run one at a time. It never rejects.
    */
   #lastChange: Promise<unknown> = Promise.resolve();
   /**
-   * The lifecycle phase. While it is `active`, the public `state` depends on the session and on whether a rebalance is
-   * running.
+   * The lifecycle phase. The public `state` getter returns this value, except that it replaces `active` with `running`,
+   * `rebalancing` or `suspended`.
    */
   #phase: 'idle' | 'connecting' | 'active' | 'closing' | 'closed' = 'idle';
   /** Aborted when the shutdown begins. */
@@ -150,7 +150,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
       state: () => this.state,
       listenerSinceMs: () => this.#callbacks.startingSinceMs,
     });
-    // Each periodic task and request adds a listener. That is not a leak, so turn off Node's warning.
+    // Each periodic task and each request adds an abort listener to this signal. Many listeners are therefore normal,
+    // so turn off Node's warning about a listener leak.
     setMaxListeners(Infinity, this.#closing.signal);
 
     let resolveClosed = (): void => undefined;
@@ -159,7 +160,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
 
     const onAbort = (): void => void this.shutdown();
     this.#forgetSignal = () => signal?.removeEventListener('abort', onAbort);
-    // Many connectors may share the application's signal. That is not a leak either.
+    // Many connectors may share the application's signal, and each adds an abort listener. Turn off Node's warning
+    // about a listener leak for that signal.
     if (signal !== undefined) setMaxListeners(Infinity, signal);
     signal?.addEventListener('abort', onAbort);
     if (signal?.aborted === true) onAbort();
@@ -245,11 +247,13 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Removes topics from a running member. A rebalance waits for their messages that are being processed, commits, and
-   * releases their partitions. Then their streams end normally, and this call resolves.
+   * Removes topics from a running member. This starts a rebalance, which waits until the messages of these topics that
+   * are being processed have finished. It then commits the offsets and releases the partitions. Finally, the topics'
+   * streams end normally, and this call resolves.
    *
-   * If `rebalance.max.retries` attempts of that rebalance fail, the streams end without a commit, and a warning is
-   * logged. Do not await this call while you process a message, or in the rebalance listener.
+   * If the rebalance fails `rebalance.max.retries` times, the streams end without a commit, and a warning is logged. Do
+   * not await this call while you process a message, or in the rebalance listener, because the rebalance may be waiting
+   * for that code to finish.
    *
    * @throws ConnectorError CONNECTOR_CLOSED; CONFIG_INVALID if a topic has no streams, or the member uses a topic
    * filter
@@ -262,7 +266,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
         'subscription-changed',
         () => !this.ownedPartitions().some(({ topic }) => removed.has(topic)),
       );
-      // Skip this during a shutdown, which commits and ends all streams itself.
+      // End the streams of the removed topics, unless the connector is shutting down. A shutdown commits the offsets
+      // and ends all streams itself.
       if (this.#shutdown === null) this.#consumption.removeTopics(removed, error);
       this.#oldPartitions?.forgetTopics(removed);
     });
@@ -289,12 +294,13 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Returns the group metadata that a transactional producer needs to commit this member's offsets. Returns null unless
-   * the member is in a generation of a coordinator group, so it is also null between two generations, while the member
-   * has no partitions.
+   * Returns the group metadata that a transactional producer needs to commit this member's offsets. Returns null if the
+   * member is not in a group that a broker coordinates. It also returns null between two generations of the group,
+   * while the member has no partitions.
    *
    * Call it when you start to process a message, before the first `await`. If you call it later, the member may have
-   * lost the partition and rejoined, and the brokers would accept the stale work under the new generation.
+   * lost the partition and rejoined in the meantime. You would then get the metadata of the new generation, and the
+   * brokers would accept a transaction that they should reject.
    */
   groupMetadata(): GroupMetadata | null {
     const generation = this.#membership?.generation ?? null;
@@ -327,9 +333,10 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * It would also commit the messages that those streams are still processing, and a crash would lose them. Use
    * `stream.commitOffsets()` instead. Messages whose `forEach` callback has not finished are never committed.
    *
-   * An offset below the last committed one is ignored with a warning. There are two exceptions: after a seek, and while
-   * the start position comes from `auto.offset.reset` and no message has been delivered yet. If a rebalance has taken
-   * away this member's partitions, the call waits for the new assignment.
+   * An offset below the last committed one is normally ignored with a warning. It is accepted after a seek. It is also
+   * accepted if the partition's start position came from `auto.offset.reset` and no message has been delivered yet.
+   *
+   * If a rebalance has taken away this member's partitions, the call waits for the new assignment.
    *
    * @throws ConnectorError COMMIT_FAILED, NOT_OWNED, OFFSET_INVALID, CONNECTOR_CLOSED, CONFIG_INVALID (invalid
    * arguments, or no `group.id`)
@@ -340,8 +347,9 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Stops fetching and delivery for these partitions until `resume`. The pause survives rebalances. `{ topic }` stands
-   * for all partitions of a topic, including later ones.
+   * Stops fetching and delivering the messages of these partitions until you call `resume`. The partitions stay paused
+   * across rebalances. `{ topic }` without a partition pauses all partitions of the topic, including those that are
+   * assigned or created later.
    *
    * @throws ConnectorError NOT_OWNED, CONFIG_INVALID (wrong arguments)
    */
@@ -350,8 +358,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Resumes these partitions, even if another member currently owns them, so that they are not paused when they come
-   * back. It does nothing for a partition that is not paused.
+   * Resumes partitions that were paused with `pause`. You can resume a partition that has since moved to another
+   * member, so that it is not paused if this member gets it back. Partitions that are not paused are ignored.
    *
    * @throws ConnectorError CONFIG_INVALID (wrong arguments)
    */
@@ -439,8 +447,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Runs a change of topics after the join and all earlier changes have finished. If a shutdown begins while the change
-   * is running, the call resolves once the shutdown is complete.
+   * Runs `change`, which adds or removes topics, once the member has joined the group and all earlier changes have
+   * finished. If a shutdown begins while `change` is running, the call resolves once the shutdown is complete.
    */
   #changeTopics(
     call: string,
@@ -468,7 +476,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
 
   /** Joins the group, waits for the first rebalance, and then starts delivering messages. */
   async #start(subscription: OwnSubscription, streams: readonly ConnectorStream[]): Promise<void> {
-    // Load the socket code now, so that loading does not count against a session or request timeout.
+    // The kafka-node module that opens broker sockets is loaded on demand, which is slow. Load it before connecting, so
+    // that this time does not count against a session or request timeout.
     loadSocketSource();
     this.#phase = 'connecting';
     this.#subscription = subscription;

@@ -19,20 +19,23 @@ interface Source {
 
 const HELP = { ...METRICS, 'health-problems': 'The number of problems that health() reports.' };
 /**
- * A cache of each connector's metrics, cleared in the next microtask. A scrape reads the metrics one by one, and this
- * lets them share one snapshot.
+ * A short-lived cache of each connector's metrics, cleared in the next microtask. A Prometheus scrape asks for each
+ * metric separately. The cache ensures that all values in one scrape come from the same snapshot.
  */
 const readings = new Map<Source, Figures>();
 
-/** One metric of all connectors in a registry, in the form that prom-client expects. */
+/**
+ * A prom-client metric, such as the maximum lag. It reports one value for each connector that has been added to the
+ * registry.
+ */
 class ConnectorMetric {
   /** The metric's name. It is writable, because an OpenMetrics registry removes the suffix `_total` from it. */
   name: string;
   readonly help: string;
   readonly type: 'counter' | 'gauge';
   /**
-   * How prom-client merges values from the workers of a Node cluster. Each connector has its own labels, so there is
-   * nothing to sum.
+   * Tells prom-client how to merge values with the same labels from the workers of a Node cluster. Each connector has
+   * its own labels, so there is only one such value, and taking the first is enough.
    */
   readonly aggregator = 'first';
   /** The connectors that report this metric, keyed by consumer id. */
@@ -93,8 +96,8 @@ export function registerMetrics(connector: ZookeeperConsumerConnector, registry:
     sources.set(consumerId, source);
     void connector.closed.then(() => sources.get(consumerId) === source && sources.delete(consumerId));
   }
-  // Read once now, because the first read starts the connector's background checks, whose results the first scrape
-  // needs.
+  // Read the metrics once now. The first read makes the connector start its background checks, such as the lookup of
+  // end offsets, so that their results are ready for the first Prometheus scrape.
   source.read();
 }
 
