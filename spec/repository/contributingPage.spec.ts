@@ -1,0 +1,11 @@
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import { blocksOf } from '../support/pageCode';
+
+describe('the contributing page', () => {
+  it('shows the example spec as it runs', () => {
+    const spec = readFileSync(path.join(__dirname, '../integration/example.spec.ts'), 'utf8');
+    expect(blocksOf('internals/contributing.md', 'Writing a spec')).toEqual([spec]);
+  });
+});
