@@ -13,13 +13,16 @@ const EXAMPLES = [
   'ConsumerGroupExample',
   'batches',
   'kubernetes',
+  'nestTransport',
   'openTelemetry',
   'poisonMessages',
+  'postgres',
   'printMessage',
   'recipes',
   'runExample',
   'topicFilter',
 ].map((name) => `examples/${name}.ts`);
+const OTHER_EXAMPLES = ['examples/grafana-dashboard.json', 'examples/postgres.sql'];
 
 describe('the tarball', () => {
   let folder: string;
@@ -46,9 +49,7 @@ describe('the tarball', () => {
     const docs = pages
       .filter((name) => path.extname(name) !== '' && !name.startsWith('internals/'))
       .map((name) => `docs/${name}`);
-    expect(contents).toEqual(
-      [...top, ...docs, ...EXAMPLES, 'examples/grafana-dashboard.json', ...built, ...page].sort(),
-    );
+    expect(contents).toEqual([...top, ...docs, ...EXAMPLES, ...OTHER_EXAMPLES, ...built, ...page].sort());
   });
 
   it('has no code of other packages in its joined entry point, which would need their licences', async () => {

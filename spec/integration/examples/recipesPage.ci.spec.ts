@@ -1,4 +1,6 @@
-// The code of docs/guide/recipes.md. Exactly once needs a real broker: see spec/real/exactlyOnce.spec.ts.
+// The code of docs/guide/recipes.md, except for retry topics and NestJS, which have specs of their own in this folder.
+import { circuitBreaker, ConsecutiveBreaker, handleWhen, isBrokenCircuitError } from 'cockatiel';
+
 import {
   decoders,
   Whitelist,
@@ -7,12 +9,12 @@ import {
   type Message,
 } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster, type Started } from '../../support/cluster/startCluster';
 import { range } from '../../support/members/readOn';
 import { blocksOf, run } from '../../support/pageCode';
-import { waitFor } from '../../support/waitFor';
+import { WAIT_LIMIT_MS, waitFor, withDeadline } from '../../support/waitFor';
 
-let cluster: EmbeddedCluster;
+let cluster: Started;
 const connectors: ZookeeperConsumerConnector[] = [];
 
 class Connector extends ZookeeperConsumerConnector {
@@ -34,47 +36,11 @@ const inGroup = (): ConnectorSettings => ({
 });
 
 beforeEach(async () => {
-  cluster = await EmbeddedCluster.start({ kafka: '4' });
+  cluster = await startCluster({ kafka: '4' });
 });
 afterEach(async () => {
   await shutDown();
   await cluster.stop();
-});
-
-it('a retry topic gives a failed message a second attempt a minute later, and then sends it to the dead letters', async () => {
-  for (const topic of ['orders', 'orders.retry', 'orders.dead']) cluster.createTopic(topic);
-  cluster.produce('orders', ['flaky', 'good', 'bad']);
-  const attempts: string[] = [];
-  const sent: string[] = [];
-  const dueMs = Date.now() + 1_000;
-  let retriedMs = 0;
-  const store = ({ topic, value }: Message): void => {
-    attempts.push(`${topic} ${String(value)}`);
-    if (topic === 'orders.retry') retriedMs ||= Date.now();
-    if (String(value) === 'bad' || attempts.length === 1) throw new Error('no database');
-  };
-  const producer = {
-    send({ topic, messages }: { topic: string; messages: Pick<Message, 'key' | 'value'>[] }): void {
-      // Most of the minute has passed already.
-      cluster.produce(
-        topic,
-        messages.map((one) => ({ ...one, timestampMs: dueMs - 60_000 })),
-      );
-      sent.push(`${topic} ${String(messages[0]?.value)}`);
-    },
-  };
-  const running = run(recipe('Retry topics'), { connector: new Connector(inGroup()), store, producer });
-  await waitFor(() => sent.length === 3, { description: 'the dead letter' });
-  await Promise.all([shutDown(), running]);
-  expect(attempts.sort()).toEqual([
-    'orders bad',
-    'orders flaky',
-    'orders good',
-    'orders.retry bad',
-    'orders.retry flaky',
-  ]);
-  expect(sent).toEqual(['orders.retry flaky', 'orders.retry bad', 'orders.dead bad']);
-  expect(retriedMs).toBeGreaterThanOrEqual(dueMs);
 });
 
 describe('bulk inserts', () => {
@@ -122,6 +88,105 @@ describe('bulk inserts', () => {
     const running = run(recipe('Bulk inserts over many partitions'), { stream, storeAll });
     await expect(running).rejects.toThrow('a bad row');
     expect(stored.sort()).toEqual(['a', 'b']);
+  });
+});
+
+/** Starts a recipe on a stream of the topic orders, which has these messages in each of its two partitions. */
+async function startOnOrders(
+  heading: string,
+  values: readonly string[],
+  variables: Record<string, unknown>,
+): Promise<{ connector: Connector; running: Promise<unknown> }> {
+  cluster.createTopic('orders', { partitions: 2 });
+  cluster.produce(
+    'orders',
+    range(0, 2).flatMap((partition) => values.map((value) => ({ partition, value }))),
+  );
+  // A rebalance or shutdown that waited for the work would outlast the test.
+  const connector = new Connector({ ...inGroup(), 'rebalance.drain.timeout.ms': 200_000 });
+  const stream = (await connector.createMessageStreams({ orders: 1 })).get('orders')?.[0];
+  return { connector, running: run(recipe(heading), { stream, ...variables }) };
+}
+
+/** A second member gets a partition and leaves again, without reading. */
+async function rebalance(first: Connector): Promise<void> {
+  const second = new Connector(inGroup());
+  await withDeadline(second.createMessageStreams({ orders: 1 }), WAIT_LIMIT_MS, 'the rebalance');
+  expect(second.ownedPartitions()).toHaveLength(1);
+  await second.shutdown();
+  await waitFor(() => first.ownedPartitions().length === 2, { description: 'both partitions' });
+}
+
+const committed = (): number =>
+  [...(cluster.committedOffsets('g').get('orders')?.values() ?? [])].reduce(
+    (sum, { offset }) => sum + offset,
+    0,
+  );
+
+it('the rate limit starts 100 messages in each interval, and holds up no rebalance or shutdown', async () => {
+  let endInterval = (): void => undefined;
+  const store = jest.fn(() => Promise.resolve());
+  const { connector, running } = await startOnOrders('A rate limit', range(0, 500).map(String), {
+    store,
+    setInterval: (callback: () => void) => void (endInterval = callback),
+  });
+  await waitFor(() => store.mock.calls.length >= 100, { description: 'the first interval' });
+  await rebalance(connector);
+  expect(store).toHaveBeenCalledTimes(100);
+  endInterval();
+  await waitFor(() => store.mock.calls.length >= 200, { description: 'the second interval' });
+  await withDeadline(Promise.all([shutDown(), running]), WAIT_LIMIT_MS, 'the shutdown');
+  expect([store.mock.calls.length, committed()]).toEqual([200, 200]);
+});
+
+describe('the circuit breaker', () => {
+  const OUTAGE = new Error('no database');
+
+  /** Resolves when the breaker has opened and refused a call. */
+  async function startInOutage(halfOpenAfter: number): Promise<{
+    connector: Connector;
+    running: Promise<unknown>;
+    database: { isUp: boolean; calls: number; stored: string[]; dead: string[] };
+  }> {
+    const database = { isUp: false, calls: 0, stored: [] as string[], dead: [] as string[] };
+    let hasRefused = false;
+    const started = await startOnOrders('A circuit breaker', ['a', 'bad', 'b'], {
+      handleWhen,
+      ConsecutiveBreaker,
+      circuitBreaker: (...[policy, options]: Parameters<typeof circuitBreaker>) =>
+        circuitBreaker(policy, { ...options, halfOpenAfter }),
+      isBrokenCircuitError: (error: unknown) => isBrokenCircuitError(error) && (hasRefused = true),
+      isOutage: (error: unknown) => error === OUTAGE,
+      sendToDeadLetters: ({ value }: Message) => database.dead.push(String(value)),
+      store({ value }: Message) {
+        database.calls += 1;
+        if (!database.isUp) throw OUTAGE;
+        if (String(value) === 'bad') throw new Error('a bad row');
+        database.stored.push(String(value));
+      },
+    });
+    await waitFor(() => hasRefused, { description: 'a refused call' });
+    return { ...started, database };
+  }
+
+  it('spares the database, and holds up no rebalance or shutdown', async () => {
+    const { connector, running, database } = await startInOutage(600_000);
+    const { calls } = database;
+    await rebalance(connector);
+    await withDeadline(Promise.all([shutDown(), running]), WAIT_LIMIT_MS, 'the shutdown');
+    expect([database.calls, database.dead, committed()]).toEqual([calls, [], 0]);
+  });
+
+  it('sends only bad messages to the dead letters', async () => {
+    const { running, database } = await startInOutage(1_500);
+    database.isUp = true;
+    await waitFor(() => database.stored.length >= 4, { description: 'the good messages' });
+    await Promise.all([shutDown(), running]);
+    expect([database.stored.sort(), database.dead, committed()]).toEqual([
+      ['a', 'a', 'b', 'b'],
+      ['bad', 'bad'],
+      6,
+    ]);
   });
 });
 

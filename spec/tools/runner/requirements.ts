@@ -1,6 +1,7 @@
 import { whatChromiumLacks } from '../../browser/support/findChromium';
 import { isInPath, whatJavaLacks } from '../../support/cluster/javaTools';
 import { whatKerberosLacks } from '../../support/kerberos/kerberosTools';
+import { whatPostgresLacks } from '../../real/support/Postgres';
 import type { Run } from './plan';
 
 const WITH_JAVA = /^(real|interop|differential)\//;
@@ -25,5 +26,6 @@ export function whatLacks(run: Run): string | null {
   if (WITH_GO.test(run.file) && !isInPath('go'))
     return '"go" is not in PATH. Install the version in spec/support/go/go.mod.';
   if (!usesJava(run)) return null;
+  if (run.file.startsWith('real/postgres')) return whatJavaLacks() ?? whatPostgresLacks();
   return whatJavaLacks() ?? (WITH_KERBEROS.test(run.file) ? whatKerberosLacks() : null);
 }

@@ -1,0 +1,352 @@
+// examples/postgres.ts, with a real PostgreSQL and a real broker.
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+
+import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { Client, type QueryResultRow } from 'pg';
+
+import type { KraftCluster } from '../support/cluster/KraftCluster';
+import { startCluster } from '../support/cluster/startCluster';
+import { LineProcess } from '../support/LineProcess';
+import { range } from '../support/members/readOn';
+import { produceValues } from '../support/produceValues';
+import { FaultProxy, passBytes } from '../support/proxy/FaultProxy';
+import type { Link } from '../support/proxy/Link';
+import { WAIT_LIMIT_MS, waitFor, withDeadline } from '../support/waitFor';
+import { bundleProgram } from './support/bundleProgram';
+import { Postgres } from './support/Postgres';
+
+const ROOT = path.resolve(__dirname, '../..');
+const EXAMPLE = path.join(ROOT, 'examples/postgres.ts');
+/** A LineProcess must end with its stdin. */
+const SIGTERM_AT_END_OF_INPUT =
+  'data:text/javascript,process.stdin.on("end",()=>process.kill(process.pid)).resume().unref()';
+const SHORT_SESSION = ['session.timeout.ms=6000', 'heartbeat.interval.ms=500'];
+
+let cluster: KraftCluster;
+let postgres: Postgres;
+let example: string;
+let scenes = 0;
+/** The name of the current test's topic, group and database. */
+let name: string;
+const members: LineProcess[] = [];
+
+beforeAll(async () => {
+  example = await bundleProgram(EXAMPLE);
+  postgres = await Postgres.start();
+  cluster = await startCluster({ on: 'real', kraft: true, kafka: '4.4.0' });
+});
+beforeEach(async () => {
+  name = `orders${(scenes += 1)}`;
+  await query(`CREATE DATABASE ${name}`, 'postgres');
+  await query(await readFile(path.join(ROOT, 'examples/postgres.sql'), 'utf8'));
+});
+afterEach(() => Promise.all(members.splice(0).map((member) => member.kill())));
+afterAll(async () => {
+  await postgres.stop();
+  await cluster.stop();
+});
+
+const brokers = (): string[] => cluster.brokers.map(({ host, port }) => `${host}:${port}`);
+const order = (id: number): string => JSON.stringify({ id, amount: 9.95 });
+const produce = (from: number, to: number, partition = 0): Promise<void> =>
+  produceValues(cluster, name, range(from, to).map(order), partition);
+
+async function connect(database = name): Promise<Client> {
+  const client = new Client({ host: postgres.host, port: postgres.port, user: postgres.user, database });
+  await client.connect();
+  return client;
+}
+
+async function query<Row extends QueryResultRow>(sql: string, database = name): Promise<Row[]> {
+  const client = await connect(database);
+  const { rows } = await client.query<Row>(sql).finally(() => client.end());
+  return rows;
+}
+
+function start({
+  file = example,
+  port = postgres.port,
+  servers = ['--bootstrap-server', brokers().join()],
+  properties = SHORT_SESSION,
+} = {}): LineProcess {
+  const env = [
+    `PGHOST=${postgres.host}`,
+    `PGPORT=${port}`,
+    `PGUSER=${postgres.user}`,
+    `PGDATABASE=${name}`,
+    'PORT=0',
+  ];
+  const node = [process.execPath, '--import', SIGTERM_AT_END_OF_INPUT, file];
+  const args = [...servers, '--group', name, '--topic', name];
+  const more = properties.flatMap((property) => ['--property', property]);
+  const member = new LineProcess({
+    command: 'env',
+    args: [...env, ...node, ...args, ...more],
+    onLine: () => false,
+  });
+  members.push(member);
+  return member;
+}
+
+/** The path of a copy of the example that lacks a piece, or of the example itself. */
+async function exampleWithout(piece: string | null): Promise<string> {
+  if (piece === null) return example;
+  return bundleProgram(EXAMPLE, (code) => {
+    expect(code).toContain(piece);
+    return code.replace(piece, '');
+  });
+}
+
+function until(description: string, condition: () => unknown): Promise<unknown> {
+  const details = (): string => members.map((member) => member.logTail()).join('\n');
+  return waitFor(condition, { description, details, intervalMs: 100, timeoutMs: 3 * WAIT_LIMIT_MS });
+}
+
+async function storedIds(): Promise<number[]> {
+  const rows = await query<{ id: number }>('SELECT id::integer FROM orders ORDER BY 1');
+  return rows.map(({ id }) => id);
+}
+
+const untilStored = (count: number): Promise<unknown> =>
+  until(`${count} different rows`, async () => new Set(await storedIds()).size >= count);
+
+/** Stops the running members, which must end cleanly, so that nothing is written after the result. */
+async function finalIds(): Promise<number[]> {
+  const running = members.filter(({ hasExited }) => !hasExited);
+  await Promise.all(running.map((member) => member.stop(WAIT_LIMIT_MS)));
+  expect(new Set(running.map(({ end }) => end))).toEqual(new Set(['exit code 0']));
+  return storedIds();
+}
+
+/** Holds back all inserts until `count` transactions wait for a lock and `act` has run. */
+async function withWaitingTransactions(
+  count: number,
+  cause: () => Promise<unknown>,
+  act: () => unknown = () => undefined,
+): Promise<void> {
+  const gate = await connect();
+  try {
+    await gate.query('BEGIN; LOCK TABLE orders');
+    await cause();
+    const waiting =
+      "SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = current_database()";
+    await until(`${count} waiting transactions`, async () => (await query(waiting)).length >= count);
+    await act();
+  } finally {
+    await gate.end();
+  }
+}
+
+async function healthOf(member: LineProcess): Promise<number> {
+  const port = /"port":(\d+)/.exec(member.logTail(400))?.[1] ?? '';
+  const response = await fetch(`http://127.0.0.1:${port}/`, { headers: { connection: 'close' } });
+  await response.text();
+  return response.status;
+}
+
+it('has the statements that the guide shows', async () => {
+  const page = await readFile(path.join(ROOT, 'docs/guide/exactly-once.md'), 'utf8');
+  const code = await readFile(EXAMPLE, 'utf8');
+  const expanded = code.replaceAll('${OF_PARTITION}', () => /OF_PARTITION = '(.*)'/.exec(code)?.[1] ?? '');
+  const statements = page.match(/^[A-Z]{5,}.*(?=;$)/gm) ?? [];
+  expect(statements).toHaveLength(5);
+  for (const statement of statements) expect(expanded).toContain(statement);
+});
+
+it('stores each message once while one member is killed and another is frozen, both inside a transaction', async () => {
+  await cluster.createTopic(name, { partitions: 3 });
+  const produceRound = (round: number): Promise<unknown> =>
+    Promise.all(range(0, 3).map((at) => produce((3 * round + at) * 2_000, (3 * round + at + 1) * 2_000, at)));
+  const admin = new Kafka({ brokers: brokers(), logLevel: logLevel.NOTHING }).admin();
+  const untilMembers = (count: number): Promise<unknown> =>
+    until(`${count} members`, async () => {
+      const [group] = (await admin.describeGroups([name])).groups;
+      return group?.state === 'Stable' && group.members.length === count;
+    });
+  await admin.connect();
+  try {
+    const [killed, frozen] = [start(), start(), start()];
+    await untilMembers(3);
+    await produceRound(0);
+    await untilStored(6_000);
+    await withWaitingTransactions(
+      3,
+      () => produceRound(1),
+      () => {
+        frozen.pause();
+        return killed.kill();
+      },
+    );
+    await untilStored(12_000); // although the frozen member had locked its position
+    frozen.resume();
+    await produceRound(2);
+    await untilMembers(2);
+    await produceRound(3);
+    await untilStored(24_000);
+    expect(frozen.logTail(400)).toContain('idle-in-transaction timeout');
+    expect(frozen.end).toBeNull();
+  } finally {
+    await admin.disconnect();
+  }
+  expect(await finalIds()).toEqual(range(0, 24_000));
+});
+
+// Connectors without a group both read everything, like a new owner and an old one that has not noticed.
+it.each([
+  ['are stored once', null, [0, 1]],
+  ['would be stored twice without the lock', ' FOR UPDATE', [0, 1, 1]],
+])('messages that two members write at the same time %s', async (_, piece, expected) => {
+  await cluster.createTopic(name);
+  const options = { file: await exampleWithout(piece), properties: ['group.membership=none'] };
+  await withWaitingTransactions(2, async () => {
+    await produce(0, 1); // the partition has no position yet
+    return [start(options), start(options)];
+  });
+  await untilStored(1);
+  const busy = "SELECT FROM pg_stat_activity WHERE application_name LIKE 'consumer %' AND state <> 'idle'";
+  await until('the end of both transactions', async () => (await query(busy)).length === 0);
+  await withWaitingTransactions(2, () => produce(1, 2));
+  await untilStored(2);
+  expect(await finalIds()).toEqual(expected);
+});
+
+/** Gives the first request that contains the text to `tamper`. From then on, that connection is silent in both directions. */
+function proxyThatStopsAt(text: string, tamper: (request: Buffer, link: Link) => void): Promise<FaultProxy> {
+  let hasStopped = false;
+  return FaultProxy.to(postgres, (link) => {
+    link.client.on('data', (request: Buffer) => {
+      if (hasStopped || !request.includes(text)) return;
+      hasStopped = true;
+      link.isSilent = () => true;
+      tamper(request, link);
+    });
+    passBytes(link);
+  });
+}
+
+it.each([
+  ['is not repeated', null, [0, 1]],
+  [
+    'would be repeated without the check of the offsets',
+    '.filter(({ offset }) => offset >= position)',
+    [0, 0, 1],
+  ],
+])('a commit whose response is lost %s', async (_, piece, expected) => {
+  await cluster.createTopic(name);
+  await using proxy = await proxyThatStopsAt('COMMIT', (request, link) => {
+    link.server.once('data', () => link.reset()).write(request);
+  });
+  const member = start({ file: await exampleWithout(piece), port: proxy.port });
+  await produce(0, 1);
+  await untilStored(1);
+  await produce(1, 2);
+  await untilStored(2);
+  expect(await finalIds()).toEqual(expected);
+  expect(member.logTail()).toContain('lost a connection');
+});
+
+it('frees the lock of a transaction that has stopped in the middle of a statement', async () => {
+  await cluster.createTopic(name);
+  await produce(0, 100);
+  await using proxy = await proxyThatStopsAt('INSERT INTO orders', (request, { server }) => {
+    server.write(request.subarray(0, 1_000));
+  });
+  const member = start({ port: proxy.port });
+  await untilStored(100);
+  expect(await finalIds()).toEqual(range(0, 100));
+  expect(member.logTail()).toContain('ended stuck transactions');
+});
+
+it('reports an outage of the database, shuts down during one, and continues after it', async () => {
+  await cluster.createTopic(name);
+  await produce(0, 10);
+  const first = start();
+  await untilStored(10);
+  await until('good health', async () => (await healthOf(first)) === 200);
+  await postgres.crash();
+  try {
+    await produce(10, 20);
+    await until('a failed attempt', () => first.logTail().includes('ECONNREFUSED'));
+    expect(await healthOf(first)).toBe(503);
+    await first.stop(WAIT_LIMIT_MS);
+    expect(first.end).toBe('exit code 0');
+    const second = start();
+    await until('a failed start', () => second.logTail().includes('ECONNREFUSED'));
+    await postgres.restart();
+    await untilStored(20);
+    await postgres.restart();
+    await produce(20, 30);
+    await untilStored(30);
+    await until('good health', async () => (await healthOf(second)) === 200);
+  } finally {
+    await postgres.restart();
+  }
+  expect(await finalIds()).toEqual(range(0, 30));
+  expect(await query('SELECT FROM rejected_messages')).toEqual([]);
+});
+
+it('reads messages again that the database has lost, but accepts the gaps that transactions leave', async () => {
+  await cluster.createTopic(name);
+  const producer = new Kafka({ brokers: brokers(), logLevel: logLevel.NOTHING }).producer({
+    transactionalId: name,
+    createPartitioner: Partitioners.DefaultPartitioner,
+    retry: { retries: 20, maxRetryTime: 1_000 },
+  });
+  const send = async (id: number, end: 'commit' | 'abort'): Promise<void> => {
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: name, messages: [{ value: order(id) }] });
+    await transaction[end]();
+  };
+  const member = start();
+  await producer.connect();
+  try {
+    for (const id of range(0, 3)) {
+      await send(-1, 'abort');
+      await send(id, 'commit');
+      await untilStored(id + 1);
+    }
+  } finally {
+    await producer.disconnect();
+  }
+  expect(member.logTail()).not.toContain('has lost rows');
+
+  await query("DELETE FROM orders WHERE id <> '0'; UPDATE positions SET next_offset = 3");
+  await produce(3, 4);
+  await untilStored(4);
+  await query('TRUNCATE orders, positions');
+  await produce(4, 5);
+  await untilStored(5);
+  expect(await finalIds()).toEqual(range(0, 5));
+});
+
+it('sets bad messages aside, and stores the others of their batch', async () => {
+  await cluster.createTopic(name);
+  const bad = ['no JSON', '{"id":"\0"}', '{"id":7}', '{"id":7,"amount":"much"}', '['.repeat(100_000), ''];
+  await produceValues(cluster, name, [...bad.flatMap((value, id) => [order(id), value]), order(bad.length)]);
+  start();
+  await untilStored(bad.length + 1);
+  expect(await finalIds()).toEqual(range(0, bad.length + 1));
+  const rejected = await query<{ value: Buffer }>(
+    'SELECT value FROM rejected_messages ORDER BY message_offset',
+  );
+  expect(rejected.map(({ value }) => String(value))).toEqual(bad);
+});
+
+it('exits instead of skipping messages if its position is beyond the log', async () => {
+  await cluster.createTopic(name);
+  await produce(0, 10);
+  await query(`INSERT INTO positions VALUES ('${name}', '${name}', 0, 500)`);
+  const member = start();
+  expect(await withDeadline(member.exited, 3 * WAIT_LIMIT_MS, 'the exit')).toBe('exit code 1');
+  expect(member.logTail()).toContain('OFFSET_OUT_OF_RANGE');
+});
+
+it('continues at its stored position in a ZooKeeper group, on the oldest brokers too', async () => {
+  await using old = await startCluster({ kafka: '0.8', topics: { [name]: 1 } });
+  old.produce(name, range(0, 10).map(order));
+  await query(`INSERT INTO positions VALUES ('${name}', '${name}', 0, 4)`);
+  start({ servers: ['--zookeeper', old.zookeeperConnect], properties: [] });
+  await untilStored(6);
+  expect(await finalIds()).toEqual(range(4, 10));
+});
