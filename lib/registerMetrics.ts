@@ -25,6 +25,13 @@ const HELP = { ...METRICS, 'health-problems': 'The number of problems that healt
 const readings = new Map<Source, Figures>();
 
 /**
+ * The property key that identifies this package's metrics. A registry can outlive a hot reload, or be shared by two
+ * copies of the package, so `instanceof` would not recognize them. Other copies add to `sources` directly, so change the
+ * key if the shape of `sources` ever changes.
+ */
+const BRAND = Symbol.for('zookeeper-consumer-connector.ConnectorMetric');
+
+/**
  * A prom-client metric, such as the maximum lag. It reports one value for each connector that has been added to the
  * registry.
  */
@@ -40,6 +47,7 @@ class ConnectorMetric {
   readonly aggregator = 'first';
   /** The connectors that report this metric, keyed by consumer id. */
   readonly sources = new Map<string, Source>();
+  readonly [BRAND] = true;
   readonly #key: string;
 
   constructor(key: string, help: string) {
@@ -91,7 +99,7 @@ export function registerMetrics(connector: ZookeeperConsumerConnector, registry:
   for (const [key, help] of Object.entries(HELP)) {
     const created = new ConnectorMetric(key, help);
     const registered = registry.getSingleMetric(created.name);
-    const { sources } = registered instanceof ConnectorMetric ? registered : created;
+    const { sources } = isConnectorMetric(registered) ? registered : created;
     if (sources === created.sources) registry.registerMetric(created);
     sources.set(consumerId, source);
     void connector.closed.then(() => sources.get(consumerId) === source && sources.delete(consumerId));
@@ -99,6 +107,10 @@ export function registerMetrics(connector: ZookeeperConsumerConnector, registry:
   // Read the metrics once now. The first read makes the connector start its background checks, such as the lookup of
   // end offsets, so that their results are ready for the first Prometheus scrape.
   source.read();
+}
+
+function isConnectorMetric(metric: unknown): metric is ConnectorMetric {
+  return typeof metric === 'object' && metric !== null && BRAND in metric;
 }
 
 function hasMethod(value: unknown, name: string): boolean {

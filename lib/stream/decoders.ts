@@ -21,6 +21,20 @@ export interface JsonDecoder {
 }
 
 /**
+ * The key of the property that holds a built-in decoder's `DecoderKind`. This key and the next one are global symbols,
+ * because a stream may be given decoders from another copy of this package.
+ */
+const KIND = Symbol.for('zookeeper-consumer-connector.DecoderKind');
+/** The property key that identifies a `WrongDecoder` error. */
+const WRONG_DECODER = Symbol.for('zookeeper-consumer-connector.WrongDecoder');
+
+/**
+ * How a built-in decoder treats its input bytes. `view` returns them unchanged. The result of a `borrower` never refers
+ * to them, so the input buffer can be reused.
+ */
+type DecoderKind = 'view' | 'borrower';
+
+/**
  * The built-in decoders. The default, `view`, returns a slice of a larger buffer, so keeping the slice also keeps the
  * neighbouring messages in memory. `copy` retains less memory, although a small copy shares a block of
  * `Buffer.poolSize` bytes with other Buffers.
@@ -46,10 +60,10 @@ export const decoders: {
    */
   readonly awaited: <T>(decode: (bytes: Buffer, at: DecodedField) => T | PromiseLike<T>) => AwaitedDecoder<T>;
 } = {
-  view: (bytes) => bytes,
-  copy: (bytes) => Buffer.from(bytes),
-  utf8: (bytes) => bytes.toString('utf8'),
-  json: json as JsonDecoder,
+  view: withKind('view', (bytes: Buffer) => bytes),
+  copy: withKind('borrower', (bytes: Buffer) => Buffer.from(bytes)),
+  utf8: withKind('borrower', (bytes: Buffer) => bytes.toString('utf8')),
+  json: withKind('borrower', json as JsonDecoder),
   borrowing,
   awaited: (decode) => {
     const decoder = { awaited: decode };
@@ -66,15 +80,28 @@ export function isAwaited(decoder: unknown): decoder is AwaitedDecoder<unknown> 
 
 type AnyDecoder<T> = Decoder<T> | AwaitedDecoder<T>;
 
-/** The decoders whose results never refer to their input bytes, so that the input buffer can be reused. */
-const BORROWERS = new WeakSet<object>([decoders.copy, decoders.utf8, decoders.json]);
+/** Tags a decoder with its kind. The property is not enumerable, so `Object.assign` does not copy it to a wrapper. */
+function withKind<D extends object>(kind: DecoderKind, decoder: D): D {
+  return Object.defineProperty(decoder, KIND, { value: kind });
+}
+
+/** Returns the kind of a built-in decoder, or undefined for any other decoder. */
+export function kindOfDecoder(decoder: object | undefined): DecoderKind | undefined {
+  return (decoder as { readonly [KIND]?: DecoderKind } | undefined)?.[KIND];
+}
 
 const CHECK_ADVICE =
   'decoders.json takes a function that returns true or false; for a parser such as schema.parse, ' +
   'use the decoder (bytes, at) => schema.parse(decoders.json(bytes, at))';
 
 /** An error that is caused by a mistake in the application's decoder, not by the content of a message. */
-class WrongDecoder extends TypeError {}
+class WrongDecoder extends TypeError {
+  readonly [WRONG_DECODER] = true;
+
+  static is(error: unknown): error is WrongDecoder {
+    return typeof error === 'object' && error !== null && WRONG_DECODER in error;
+  }
+}
 
 function json(given?: Buffer | string | ((value: unknown) => unknown)): unknown {
   if (given === undefined) return json;
@@ -88,8 +115,7 @@ function json(given?: Buffer | string | ((value: unknown) => unknown)): unknown 
     if (verdict === undefined || Boolean(verdict)) throw new WrongDecoder(CHECK_ADVICE);
     throw new TypeError('the value does not pass the check of decoders.json');
   };
-  BORROWERS.add(checked);
-  return checked;
+  return withKind('borrower', checked);
 }
 
 const PROMISE_ADVICE =
@@ -117,8 +143,7 @@ function borrowing<T>(decode: Decoder<T>): Decoder<T> {
     if (ArrayBuffer.isView(result) && overlap(result, bytes)) throw new WrongDecoder(VIEW_ADVICE);
     return result;
   };
-  BORROWERS.add(borrower);
-  return borrower;
+  return withKind('borrower', borrower);
 }
 
 /**
@@ -146,7 +171,7 @@ export function withPromiseGuards<K, V>(options: StreamOptions<K, V>, logger: Lo
   let hasWarned = false;
   const guarded = <T>(decoder: AnyDecoder<T>): AnyDecoder<T> => {
     if (typeof decoder !== 'function') return decoder;
-    if (decoder === (decoders.view as unknown) || BORROWERS.has(decoder)) return decoder;
+    if (kindOfDecoder(decoder) !== undefined) return decoder;
     return (bytes, at) => {
       const result = decoder(bytes, at);
       if (catchIfPromise(result) && !hasWarned) {
@@ -219,8 +244,8 @@ export class MessageDecoder<K, V> {
     this.awaits = isAwaited(keyDecoder) || isAwaited(valueDecoder);
     this.#key = isRaw ? undefined : plainOf(keyDecoder);
     this.#value = isRaw ? undefined : plainOf(valueDecoder);
-    this.#borrowsKey = keyDecoder !== undefined && BORROWERS.has(keyDecoder);
-    this.#borrowsValue = valueDecoder !== undefined && BORROWERS.has(valueDecoder);
+    this.#borrowsKey = kindOfDecoder(keyDecoder) === 'borrower';
+    this.#borrowsValue = kindOfDecoder(valueDecoder) === 'borrower';
   }
 
   /** Creates a decoded message from the record that the cursor points to. */
@@ -289,7 +314,7 @@ export class MessageDecoder<K, V> {
 }
 
 function plainOf<T>(decoder: AnyDecoder<T> | undefined): Decoder<T> | undefined {
-  return typeof decoder === 'function' && decoder !== (decoders.view as unknown) ? decoder : undefined;
+  return typeof decoder === 'function' && kindOfDecoder(decoder) !== 'view' ? decoder : undefined;
 }
 
 function decodeField<T>(decoder: Decoder<T>, bytes: Buffer, at: DecodedField): T {
@@ -320,7 +345,7 @@ async function decodeAnyField<T>(
 }
 
 function decodeError(cause: unknown, { topic, partition, offset, field }: DecodedField): ConnectorError {
-  if (cause instanceof WrongDecoder) return wrongArguments([cause.message]);
+  if (WrongDecoder.is(cause)) return wrongArguments([cause.message]);
   return new ConnectorError(
     'DECODE_FAILED',
     `the ${field} decoder threw at ${topic}/${partition}, offset ${offset}: ${thrownText(cause)}; ` +

@@ -190,7 +190,7 @@ class LoginAttempt {
     } catch (error) {
       closeSignal.throwIfAborted();
       if (signal.aborted) throw loginAborted(address, signal.reason);
-      if (error instanceof SaslError) throw loginRefused(address, this.#login, error.message);
+      if (SaslError.is(error)) throw loginRefused(address, this.#login, error.message);
       throw mechanismFailed(address, this.#login, error);
     }
   }

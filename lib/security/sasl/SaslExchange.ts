@@ -35,9 +35,20 @@ export interface SaslExchange {
   readonly isComplete?: boolean;
 }
 
+const BRAND = Symbol.for('zookeeper-consumer-connector.SaslError');
+
 /**
  * Thrown if the server sends an invalid SASL message or rejects the login. The error message never contains a secret.
  */
 export class SaslError extends Error {
   override readonly name = 'SaslError';
+  readonly [BRAND] = true;
+
+  /**
+   * Returns true if the value is a SaslError. `instanceof` is not enough, because the login may come from the
+   * `oauthBearer` of another copy or entry point of this package.
+   */
+  static is(error: unknown): error is SaslError {
+    return typeof error === 'object' && error !== null && BRAND in error;
+  }
 }

@@ -3,7 +3,7 @@ import { pathToFileURL } from 'node:url';
 import { shownValue } from '../../common/shownValue';
 import type { ForEachInThreadOptions, KafkaStream } from '../../common/types';
 import { wrongArguments } from '../../common/wrongArguments';
-import { decoders } from '../decoders';
+import { decoders, kindOfDecoder } from '../decoders';
 import type { MessageStream } from '../MessageStream';
 import { assertLoopOptions } from '../streamOptions';
 import { ThreadLoop } from './ThreadLoop';
@@ -41,7 +41,7 @@ function assertPlainStream(given: unknown): asserts given is MessageStream<Buffe
     throw wrongArguments([`forEachInThread takes a stream of createMessageStreams first, not ${shown}`]);
   }
   const names = (['keyDecoder', 'valueDecoder'] as const).filter(
-    (name) => (settings[name] ?? decoders.view) !== decoders.view,
+    (name) => kindOfDecoder(settings[name] ?? decoders.view) !== 'view',
   );
   if (names.length === 0) return;
   throw wrongArguments([

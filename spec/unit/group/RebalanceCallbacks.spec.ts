@@ -1,3 +1,5 @@
+import { runInNewContext } from 'node:vm';
+
 import type { ConsumerRebalanceListener } from '../../../lib';
 import { assertRebalanceListener } from '../../../lib/common/ConsumerRebalanceListener';
 import { RebalanceCallbacks } from '../../../lib/group/RebalanceCallbacks';
@@ -51,6 +53,17 @@ describe('the calls of a rebalance listener', () => {
     await callbacks.beforeReleasingPartitions([], NEVER);
     expect(listener.told).toBe(1);
     await expect(callbacks.beforeStartingFetchers('g_me', new Map(), [])).resolves.toBeNull();
+  });
+
+  it.each([
+    ['an error from another realm', runInNewContext('new Error("disk full")') as Error, 'disk full'],
+    ['a value without a string form', Object.create(null) as Error, 'unknown error'],
+  ])('report a listener that throws %s', async (_, thrown, text) => {
+    const { callbacks } = callbacksTo({ beforeReleasingPartitions: () => Promise.reject(thrown) });
+    await expect(callbacks.beforeReleasingPartitions(PARTITIONS, NEVER)).rejects.toMatchObject({
+      code: 'REBALANCE_FAILED',
+      message: `beforeReleasingPartitions of the rebalance listener threw an error: ${text}`,
+    });
   });
 
   it.each([
