@@ -9,6 +9,7 @@ import {
   CLUSTER_AUTHORIZATION_FAILED,
   GROUP_AUTHORIZATION_FAILED,
   NONE,
+  TOPIC_AUTHORIZATION_FAILED,
 } from '../../kafka/protocol/errorCodes';
 import { errorName } from '../../kafka/protocol/errorNames';
 import { OFFSETS_TOPIC } from '../../kafka/protocol/findCoordinator';
@@ -142,5 +143,9 @@ export function groupError(
   if (brokerCode === GROUP_AUTHORIZATION_FAILED) {
     text += `: the client needs ${PERMISSIONS[request] ?? 'Describe'} permission for the group`;
   }
+  // Brokers reveal a group's assignments and offsets only to a client that may describe the topics. OffsetDelete needs
+  // Read instead, and its caller says so.
+  if (brokerCode === TOPIC_AUTHORIZATION_FAILED && request !== 'OffsetDelete')
+    text += ': the client needs Describe permission for every topic that the group reads';
   return new ConnectorError('BROKER_ERROR', text, { broker, brokerCode });
 }
