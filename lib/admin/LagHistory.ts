@@ -97,13 +97,16 @@ export class LagHistory {
   }
 }
 
-function positionOf(row: PartitionDescription, { isPartial }: Reading): PartitionState['position'] {
+function positionOf(
+  row: PartitionDescription,
+  { isPartial, emptyLogs }: Reading,
+): PartitionState['position'] {
   const { currentOffset: offset, logEndOffset: end, lag, lagSeconds, marks, error } = row;
   const isKnown = offset === null ? error === null && !isPartial : lag !== null;
   // `lagSeconds` is also 0 if retention has deleted the whole backlog. That does not count as caught up, because the
   // group never read those messages.
-  const isDone = lag === 0 || (lagSeconds === 0 && !marks.includes('out-of-range'));
-  return end !== null && isKnown ? { offset, end, isDone } : null;
+  const isDone = end === 0 || lag === 0 || (lagSeconds === 0 && !marks.includes('out-of-range'));
+  return end !== null && isKnown ? { offset, end, isDone, isEmpty: emptyLogs.has(keyOf(row)) } : null;
 }
 
 function withSample({ times, lags }: Samples, lag: number, atMs: number): Samples {

@@ -52,6 +52,11 @@ export interface Reading {
   readonly unsubscribed: readonly string[] | null;
   /** True if ZooKeeper or the coordinator could not be read, so a partition that shows no offset may still have one. */
   readonly isPartial: boolean;
+  /**
+   * The keys (see {@link keyOf}) of the group's partitions that hold no messages, either because none were written or
+   * because all were deleted.
+   */
+  readonly emptyLogs: ReadonlySet<string>;
 }
 
 export interface Readings {
@@ -179,7 +184,12 @@ function readingOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): 
     description,
     unsubscribed: description.state === 'Stable' ? topics.filter((topic) => !subscribed.has(topic)) : null,
     isPartial: record.errors.length > 0,
+    emptyLogs: new Set(entries.map(keyOf).filter((key) => isEmptyLog(key, logs))),
   };
+}
+
+function isEmptyLog(key: string, { starts, ends }: LogBounds): boolean {
+  return (orNull(starts.get(key)) ?? 0) === orNull(ends.get(key));
 }
 
 /**

@@ -11,6 +11,9 @@ export const VERDICTS: readonly Verdict[] = [
   'stopped',
 ];
 
+/** The verdicts that report a problem. They stay in place when the members leave, so that a crash cannot hide them. */
+const PROBLEMS: readonly (Verdict | null)[] = ['stalled', 'falling-behind', 'behind'];
+
 /**
  * The commit interval that is assumed at first, since neither ZooKeeper nor the brokers know the real one. It is the
  * longest common default (ZooKeeper groups, Kafka Connect), because a late verdict is better than a false one.
@@ -23,6 +26,11 @@ const DEFAULT_INTERVAL_MS = 60_000;
 const MIN_GRACE_MS = 30_000;
 /** A consumer still counts as keeping up if its commit reaches the end offset that the log had this long ago. */
 const SLACK_MS = 10_000;
+/**
+ * A commit that is observed within this time after the last member has left is attributed to that member. Members and
+ * offsets are not read at the same instant, so a final commit can show up in a later poll than the departure.
+ */
+const FINAL_COMMIT_MS = 10_000;
 /**
  * Factors that limit how far one commit can shrink or grow the estimated commit interval. A single commit may be an
  * outlier, such as an extra commit at a rebalance, or the first commit after a long hang.
@@ -48,6 +56,8 @@ interface Position {
   readonly end: number;
   /** True if nothing is left to consume, apart from aborted messages and transaction markers. */
   readonly isDone: boolean;
+  /** True if the log holds no messages, for example because retention has deleted them all. */
+  readonly isEmpty: boolean;
 }
 
 /**
@@ -62,8 +72,8 @@ interface Commit {
 
 interface Track {
   /**
-   * The partition's verdict. Null excludes the partition from the group's verdict, because it has no committed offset
-   * and is either empty or has no subscriber.
+   * The partition's verdict. Null excludes the partition from the group's verdict, because it has neither a committed
+   * offset nor a subscriber.
    */
   readonly verdict: Verdict | null;
   readonly offset: number | null;
@@ -85,6 +95,9 @@ interface Track {
 export interface Judgement {
   readonly verdict: Verdict;
   readonly tracks: ReadonlyMap<string, Track>;
+  readonly hasMembers: boolean;
+  /** When the last member was seen to have left. Null if the group has members, or if none were ever seen. */
+  readonly leftAtMs: number | null;
 }
 
 interface Round {
@@ -123,13 +136,23 @@ export function judge(before: Judgement | undefined, round: Round): Judgement {
     if (isStalled) found.add('stalled');
     else found.add(position === null || track === undefined ? 'unknown' : track.verdict);
   }
-  const verdict = VERDICTS.find((one) => found.has(one)) ?? (round.hasMembers ? 'unknown' : 'stopped');
-  return { verdict, tracks };
+  const { atMs, hasMembers } = round;
+  const worst = VERDICTS.find((one) => found.has(one)) ?? (hasMembers ? 'unknown' : 'stopped');
+  const leftAtMs = hasMembers ? null : before?.hasMembers === true ? atMs : (before?.leftAtMs ?? null);
+  // Once the members have left, their commits no longer show that the group is consuming. A later commit does, because
+  // it comes from a job that commits without joining the group.
+  const isStopped = leftAtMs !== null && lastCommitMs <= leftAtMs + FINAL_COMMIT_MS;
+  return {
+    verdict: isStopped && !PROBLEMS.includes(worst) ? 'stopped' : worst,
+    tracks,
+    hasMembers,
+    leftAtMs,
+  };
 }
 
 function advance(
   earlier: Track | undefined,
-  { offset, end, isDone }: Position,
+  { offset, end, isDone, isEmpty }: Position,
   isSubscribed: boolean,
   round: Round,
 ): Track {
@@ -152,12 +175,14 @@ function advance(
     offset,
     ends: since(atMs - SLACK_MS, [...before.ends, { atMs, end }]),
   };
-  if (isDone) return { ...track, verdict: 'keeping-up', waitingSinceMs: null, commits: [] };
+  // Nothing is waiting in an empty log, whatever the committed offset is. But if messages were seen waiting before they
+  // were deleted, the wait goes on, because a consumer that hangs has not recovered by losing its backlog.
+  if (isDone || (isEmpty && track.waitingSinceMs === null))
+    return { ...track, verdict: 'keeping-up', waitingSinceMs: null, commits: [] };
   const hasArrivals = before.waitingSinceMs !== null || end > (before.ends.at(-1)?.end ?? end);
-  // Ignore a partition without an offset if it is empty or has no subscriber. A job that commits without joining the
+  // Ignore a partition without an offset if it has no subscriber. A job that commits without joining the
   // group may read only some partitions of a topic.
-  if (offset === null && (end === 0 || !before.wasSubscribed))
-    return { ...track, verdict: null, waitingSinceMs: null };
+  if (offset === null && !before.wasSubscribed) return { ...track, verdict: null, waitingSinceMs: null };
   // Without an offset or new messages, a consumer that started at the end cannot be told from one that hangs on its
   // first message.
   if (offset === null && !hasArrivals) return { ...track, verdict: 'unknown' };
@@ -179,10 +204,25 @@ function afterCommit(before: Track, offset: number, end: number, round: Round): 
   const isRewound = offset < (before.offset ?? 0);
   const commit = { atMs, offset, minLag: (before.ends.at(-1)?.end ?? end) - offset, maxLag: end - offset };
   const commits = since(atMs - 2 * graceMs, [...(isRewound ? [] : before.commits), commit]);
-  // A consumer that was keeping up keeps that verdict for a grace period, so that it can work off a burst.
-  const isBrief =
-    before.verdict === 'keeping-up' && !isRewound && atMs - (commits[0] ?? commit).atMs < graceMs;
-  return { ...track, commits, verdict: isBrief ? 'keeping-up' : directionOf(commits, before.verdict) };
+  const isBrief = atMs - (commits[0] ?? commit).atMs < graceMs;
+  return { ...track, commits, verdict: laggingVerdict(commits, isRewound ? null : before.verdict, isBrief) };
+}
+
+/**
+ * Returns the verdict on a partition whose latest commits have not caught up with the end of the log.
+ *
+ * @param before - the previous verdict, or null if it no longer applies
+ * @param isBrief - true if the commits span less than the grace period, which is too short to report a new problem
+ */
+function laggingVerdict(commits: readonly Commit[], before: Verdict | null, isBrief: boolean): Verdict {
+  // A consumer that was keeping up keeps that verdict for the grace period, so that it can work off a burst.
+  if (isBrief && before === 'keeping-up') return before;
+  if (commits.length < 2) return 'unknown';
+  if (before === 'behind' || before === 'falling-behind') return directionOf(commits, before);
+  // If the polls are too far apart to prove that the lag is shrinking, assume that it is, because a late warning is
+  // better than a false one.
+  if (!isBrief) return directionOf(commits, 'catching-up');
+  return directionOf(commits, before) === 'catching-up' ? 'catching-up' : 'unknown';
 }
 
 /**
@@ -202,10 +242,9 @@ function intervalOf(
 
 /**
  * Decides whether the lag is growing, shrinking or steady. It compares the lowest lag in the earlier and the later half
- * of the commits, because a single burst does not raise a minimum.
+ * of the commits, because a single burst does not raise a minimum. There must be at least two commits.
  */
 function directionOf(commits: readonly Commit[], before: Verdict | null): Verdict {
-  if (commits.length < 2) return 'behind';
   const lowestOf = (some: readonly Commit[]): Commit => some.reduce((a, b) => (b.maxLag < a.maxLag ? b : a));
   const half = Math.floor(commits.length / 2);
   const [early, late] = [lowestOf(commits.slice(0, half)), lowestOf(commits.slice(half))];

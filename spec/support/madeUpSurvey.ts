@@ -44,6 +44,7 @@ export function report(fields: Partial<GroupDescription>, sources: Partial<Group
     topics: ['t'],
     unsubscribed: [],
     isPartial: false,
+    emptyLogs: new Set(),
     sources: ['zookeeper', 'logs'],
     silent: [],
     ...sources,

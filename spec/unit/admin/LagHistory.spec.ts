@@ -1,6 +1,7 @@
 import type { PartitionDescription, Verdict } from '../../../lib/admin';
 import { LagHistory } from '../../../lib/admin/LagHistory';
 import type { GroupReport } from '../../../lib/admin/survey';
+import { keyOf } from '../../../lib/common/partitionNames';
 import { report, row, survey } from '../../support/madeUpSurvey';
 import { play, STORIES } from './support/modelGroup';
 
@@ -96,6 +97,14 @@ function besideUncommitted(logEndOffset: number): GroupReport {
   });
 }
 
+/** Returns a report on a partition from which retention has deleted all messages. */
+function emptied(currentOffset: number | null, logEndOffset: number): GroupReport {
+  const lag = currentOffset === null ? null : logEndOffset - currentOffset;
+  const marks = lag === null ? [] : (['out-of-range'] as const);
+  const partition = row(0, { currentOffset, logEndOffset, lag, lagSeconds: lag === null ? null : 0, marks });
+  return report({ members: 1, partitions: [partition] }, { emptyLogs: new Set([keyOf(partition)]) });
+}
+
 const EMPTY = { members: 0, state: 'Empty' } as const;
 
 it.each<[string, GroupReport[], Verdict[]]>([
@@ -113,16 +122,19 @@ it.each<[string, GroupReport[], Verdict[]]>([
   ['has no offset in an empty partition', [besideUncommitted(0)], ['keeping-up']],
   [
     'hangs, and loses its whole backlog',
-    [
-      round(1, 5),
-      round(1, 5),
-      round(1, 5, {
-        partitions: [
-          row(0, { currentOffset: 1, logEndOffset: 5, lag: 4, lagSeconds: 0, marks: ['out-of-range'] }),
-        ],
-      }),
-    ],
+    [round(1, 5), round(1, 5), emptied(1, 5)],
     ['unknown', 'stalled', 'stalled'],
+  ],
+  ['reads only an emptied log', [emptied(null, 5), emptied(null, 5)], ['keeping-up', 'keeping-up']],
+  [
+    'has an old offset in an emptied log, and then ignores a new message',
+    [emptied(1, 5), emptied(1, 5), round(1, 6), round(1, 6)],
+    ['keeping-up', 'keeping-up', 'keeping-up', 'stalled'],
+  ],
+  [
+    'commits as its last member leaves, and returns later',
+    [round(1, 1), round(5, 6, EMPTY), round(5, 9, EMPTY), round(9, 9)],
+    ['keeping-up', 'stopped', 'stalled', 'keeping-up'],
   ],
   [
     'is a job that ends',
@@ -152,6 +164,35 @@ it('calls a group stalled after 30 s if it has seen it commit every 5 s', () => 
   expect(seconds.find(isStalled)).toBe(135);
 });
 
+it('calls a group stopped during a restart, even if its last commit shows up one round late', () => {
+  const history = new LagHistory();
+  const rounds = [round(1, 1), round(2, 3), round(2, 4, EMPTY), round(4, 5, EMPTY), round(4, 6), round(6, 7)];
+  expect(rounds.map((one, n) => history.ofGroup(one, n * 5_000).verdict)).toEqual([
+    'keeping-up',
+    'keeping-up',
+    'stopped',
+    'stopped',
+    'keeping-up',
+    'keeping-up',
+  ]);
+});
+
+it.each([
+  ['behind', 100],
+  ['falling-behind', 50],
+])(
+  'calls a group %s only after two commit intervals, and still does when its members crash',
+  (verdict, speed) => {
+    const history = new LagHistory(20_000);
+    const verdictAt = (second: number, fields = {}): Verdict | null =>
+      history.ofGroup(round(speed * (second - (second % 20)), 10_000 + 100 * second, fields), second * 1000)
+        .verdict;
+    const verdicts = Array.from({ length: 61 }, (_, second) => verdictAt(second));
+    expect(verdicts).toEqual([...Array<Verdict>(60).fill('unknown'), verdict]);
+    expect(verdictAt(61, EMPTY)).toBe(verdict);
+  },
+);
+
 it('leaves out a topic that the group had given up, also during a rebalance', () => {
   const partitions = [row(0), row(0, { topic: 'removed', logEndOffset: 5, lag: 5 })];
   const history = new LagHistory();
@@ -169,6 +210,6 @@ it('remembers a group while its coordinator is away', () => {
   expect(history.ofGroup(round(1, 5), 200_000).verdict).toBe('stalled');
 });
 
-it.each(['bursty', 'too slow', 'replaying'] as const)('judges a model group that is %s', (name) => {
-  expect(play(STORIES[name], 1)).toMatchObject({ wrong: 0, falseAlarms: 0 });
+it.each(['bursty', 'too slow', 'replaying', 'dead'] as const)('judges a model group that is %s', (name) => {
+  expect(play(STORIES[name], 1)).toMatchObject({ wrong: 0, falseAlarms: 0, forbidden: 0 });
 });

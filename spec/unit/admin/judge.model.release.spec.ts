@@ -17,5 +17,6 @@ it.each(Object.entries(STORIES))('judges a group that is %s', (name, story) => {
     outcomes.reduce((sum, one) => sum + one[key], 0);
   report(`${name}: ${total('wrong')} of ${total('rounds')} verdicts are wrong`);
   expect(total('falseAlarms')).toBe(0);
+  expect(total('forbidden')).toBe(0);
   expect(total('wrong') / total('rounds')).toBeLessThanOrEqual(LIMITS[name] ?? 0);
 });

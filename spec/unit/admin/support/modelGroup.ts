@@ -1,5 +1,6 @@
-import type { Verdict } from '../../../../lib/admin';
+import type { PartitionDescription, Verdict } from '../../../../lib/admin';
 import { LagHistory } from '../../../../lib/admin/LagHistory';
+import { keyOf } from '../../../../lib/common/partitionNames';
 import { report, row } from '../../../support/madeUpSurvey';
 import { randomOf } from '../../../support/randomOf';
 
@@ -12,6 +13,8 @@ interface Phase {
   readonly hangsInOne?: true;
   /** It begins by going back this many seconds. */
   readonly rewinds?: number;
+  /** Verdicts that the group must not get in any round of this phase, even right after the phase has begun. */
+  readonly never?: readonly Verdict[];
 }
 
 interface Story {
@@ -19,14 +22,18 @@ interface Story {
   /** The range of the seconds between two bursts. Without it, messages come all the time. */
   readonly bursts?: readonly [number, number];
   readonly isNew?: true;
+  /** If set, the group also subscribes to a topic that retention has emptied, and has this committed offset there. */
+  readonly emptied?: { readonly offset: number | null };
 }
 
 const WELL: Phase = { speed: 5, truth: 'keeping-up' };
 const HUNG: Phase = { speed: 0, truth: 'stalled' };
 const SLOW: Phase = { speed: 0.4, truth: 'falling-behind' };
 const FAST: Phase = { speed: 1.5, truth: 'catching-up' };
+const BACKLOG: Phase = { ...FAST, rewinds: 3000, never: ['behind', 'falling-behind', 'stalled'] };
 const JOB: Phase = { ...WELL, isMemberless: true };
 const GONE: Phase = { ...HUNG, isMemberless: true };
+const LEFT: Phase = { ...GONE, never: ['keeping-up', 'catching-up'] };
 
 export const STORIES = {
   steady: { phases: [WELL, WELL] },
@@ -34,14 +41,20 @@ export const STORIES = {
   hung: { phases: [WELL, HUNG] },
   'hung in one partition': { phases: [WELL, { ...WELL, hangsInOne: true, truth: 'stalled' }] },
   'hung before its first commit': { phases: [HUNG, HUNG], isNew: true },
-  dead: { phases: [WELL, GONE] },
+  dead: { phases: [WELL, LEFT] },
+  'stopped while it catches up': { phases: [BACKLOG, LEFT] },
+  'a job without members': { phases: [JOB, JOB], bursts: [10, 150] },
+  'taken over by a job without members': { phases: [WELL, JOB] },
   'a job that dies': { phases: [JOB, GONE] },
   'started again': { phases: [{ ...GONE, truth: 'stopped' }, FAST] },
   'too slow': { phases: [WELL, SLOW] },
   'recovering from a hang': { phases: [HUNG, FAST] },
   'recovering from slowness': { phases: [SLOW, FAST] },
   'far behind, at the same pace': { phases: [HUNG, { speed: 1, truth: 'behind' }] },
-  replaying: { phases: [WELL, { ...FAST, rewinds: 3000 }] },
+  replaying: { phases: [WELL, BACKLOG] },
+  'working off a backlog': { phases: [BACKLOG, FAST] },
+  'without an offset in an emptied topic': { phases: [WELL, WELL], emptied: { offset: null } },
+  'at an old offset in an emptied topic': { phases: [WELL, WELL], emptied: { offset: 10 } },
   'too slow for its bursts': { phases: [WELL, SLOW], bursts: [10, 150] },
 } satisfies Record<string, Story>;
 
@@ -54,10 +67,12 @@ interface Outcome {
   readonly wrong: number;
   /** The rounds, at any time, in which a group that has never been in trouble is called stalled or falling behind. */
   readonly falseAlarms: number;
+  /** The number of rounds whose verdict is in the `never` list of the phase. */
+  readonly forbidden: number;
 }
 
 /** Plays a story second by second. The seed chooses intervals, their phases, rates and the error of the producer's clock. */
-export function play({ phases, bursts, isNew }: Story, seed: number): Outcome {
+export function play({ phases, bursts, isNew, emptied }: Story, seed: number): Outcome {
   const random = randomOf(seed);
   const between = (min: number, max: number): number => min + Math.floor(random() * (max - min + 1));
   const oneOf = (...values: number[]): number => values[between(0, values.length - 1)] ?? 0;
@@ -65,17 +80,26 @@ export function play({ phases, bursts, isNew }: Story, seed: number): Outcome {
   const [rate, clockError] = [oneOf(2, 50, 1000), oneOf(0, -1800, 86_400)];
   const burstSeconds = bursts === undefined ? 1 : between(...bursts);
   const settlingSeconds = Math.max(120, 4 * commitSeconds) + 3 * roundSeconds + burstSeconds;
+  const backlog = (phases[0].rewinds ?? 0) * rate;
+  const emptiedRows = emptied === undefined ? [] : [emptiedRow(emptied.offset)];
   const logs = Array.from({ length: between(1, 3) }, () => ({
     end: START,
-    read: START,
-    offset: isNew ? null : START,
+    read: START - backlog,
+    offset: isNew ? null : START - backlog,
     commitAt: between(0, commitSeconds),
   }));
   const history = new LagHistory();
-  const outcome = { rounds: 0, wrong: 0, falseAlarms: 0 };
+  const outcome = { rounds: 0, wrong: 0, falseAlarms: 0, forbidden: 0 };
   let [roundAt, wasInTrouble] = [0, false];
   for (let second = 0; second < 2 * PHASE_SECONDS; second += 1) {
-    const { speed, truth, isMemberless, hangsInOne, rewinds = 0 } = phases[second < PHASE_SECONDS ? 0 : 1];
+    const {
+      speed,
+      truth,
+      isMemberless,
+      hangsInOne,
+      rewinds = 0,
+      never = [],
+    } = phases[second < PHASE_SECONDS ? 0 : 1];
     for (const [n, log] of logs.entries()) {
       if (second % burstSeconds === 0) log.end += between(rate / 2, 1.5 * rate) * burstSeconds;
       if (second === PHASE_SECONDS) log.read -= rewinds * rate;
@@ -90,19 +114,30 @@ export function play({ phases, bursts, isNew }: Story, seed: number): Outcome {
       const lagSeconds = lag && Math.max(1, lag / rate + clockError);
       return row(n, { currentOffset: offset, logEndOffset: end, lag, lagSeconds });
     });
-    const reading = report({
-      partitions,
-      members: isMemberless ? 0 : 1,
-      state: isMemberless ? 'Empty' : 'Stable',
-    });
+    const reading = report(
+      {
+        partitions: [...partitions, ...emptiedRows],
+        members: isMemberless ? 0 : 1,
+        state: isMemberless ? 'Empty' : 'Stable',
+      },
+      { emptyLogs: new Set(emptiedRows.map(keyOf)) },
+    );
     const { verdict } = history.ofGroup(reading, second * 1000);
     wasInTrouble ||= isAlarm(truth);
     outcome.falseAlarms += Number(isAlarm(verdict) && !wasInTrouble);
+    outcome.forbidden += Number(never.some((one) => one === verdict));
     if (second % PHASE_SECONDS < settlingSeconds) continue;
     outcome.rounds += 1;
     outcome.wrong += Number(verdict !== truth);
   }
   return outcome;
+}
+
+/** Returns the row of a partition whose 50 messages have all been deleted. */
+function emptiedRow(currentOffset: number | null): PartitionDescription {
+  const empty = row(0, { topic: 'emptied', currentOffset, logEndOffset: 50, lag: null });
+  if (currentOffset === null) return empty;
+  return { ...empty, lag: 50 - currentOffset, lagSeconds: 0, marks: ['out-of-range'] };
 }
 
 function isAlarm(verdict: Verdict | null): boolean {
