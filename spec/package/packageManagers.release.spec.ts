@@ -1,4 +1,4 @@
-import { copyFile, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
@@ -16,6 +16,8 @@ const MANAGERS = {
   yarn1: { release: 'yarn@1.22.22', bin: 'yarn.js' },
   yarn4: { release: '@yarnpkg/cli-dist@4.19.0', bin: 'yarn.js' },
 };
+
+const TRACE_LOADS = path.join(__dirname, 'fixture', 'traceLoads.cjs');
 
 jest.setTimeout(LIMIT_MS);
 
@@ -97,5 +99,66 @@ describe('the tarball', () => {
     await runManager('yarn4', 'add', `${name}@file:${TARBALL}`);
     expect(await runManager('yarn4', 'node', 'readCodecs.cjs')).toBe(allReadWithout());
     expect(await runManager('yarn4', 'zkconsumer', '--help')).toContain('Usage: zkconsumer');
+  });
+});
+
+describe('the packages that scanners report', () => {
+  /** Writes the code block of installing.md that has this label into a file of the project. */
+  async function applyOverrides(label: string, file: string): Promise<void> {
+    const page = await readFile(path.join(ROOT, 'docs/reference/installing.md'), 'utf8');
+    const block = new RegExp(`^\`\`\`\\w+ ${label}\\n(.*?)^\`\`\`$`, 'ms').exec(page)?.[1];
+    if (block === undefined) throw new Error(`installing.md has no code block with the label "${label}"`);
+    await writeFile(path.join(project, file), block);
+  }
+
+  /** Returns the installed releases of the three packages, by the names in their own manifests. */
+  async function reportedReleases(): Promise<string[]> {
+    const { releases } = await installedIn(project);
+    expect(releases).toContain('kafka-node@5.0.0');
+    return releases.filter((release) => /^(buffers|snappy|uuid)@/.test(release));
+  }
+
+  const RAISED_UUID = [expect.stringMatching(/^uuid@11\./)];
+
+  it('are installed without overrides, and uuid is never loaded', async () => {
+    await npmInstall(project, ['--ignore-scripts', TARBALL]);
+    expect(await reportedReleases()).toEqual(['buffers@0.1.1', 'snappy@6.3.5', 'uuid@3.4.0']);
+    const output = await run(process.execPath, ['--require', TRACE_LOADS, 'readCodecs.cjs'], project);
+    const [read, required = ''] = output.split(/^/m);
+    expect(read).toBe(allReadWithout());
+    expect(JSON.parse(required)).toEqual(expect.arrayContaining(['buffers', 'snappy']));
+    expect(JSON.parse(required)).not.toContain('uuid');
+  });
+
+  it('are replaced or raised by the overrides for npm', async () => {
+    await applyOverrides('npm', 'package.json');
+    await npmInstall(project, [TARBALL]);
+    expect(await reportedReleases()).toEqual(RAISED_UUID);
+    expect((await installedIn(project)).withScripts).toEqual([]);
+    expect(await tryInstalled()).toBe(allReadWithout());
+  });
+
+  it.each(['pnpm10', 'pnpm12'] as const)('are removed by the overrides for %s', async (manager) => {
+    await applyOverrides('pnpm', 'pnpm-workspace.yaml');
+    await runManager(manager, 'add', TARBALL);
+    expect(await reportedReleases()).toEqual([]);
+    expect(await tryInstalled()).toBe(allReadWithout());
+  });
+
+  it('are replaced or raised by the resolutions for Yarn 1', async () => {
+    await applyOverrides('yarn1', 'package.json');
+    await runManager('yarn1', 'add', '--non-interactive', `${name}@file:${TARBALL}`);
+    expect(await reportedReleases()).toEqual(RAISED_UUID);
+    expect(await tryInstalled()).toBe(allReadWithout());
+  });
+
+  it('are replaced or raised by the resolutions for Yarn 4', async () => {
+    await applyOverrides('yarn4', 'package.json');
+    await runManager('yarn4', 'add', `${name}@file:${TARBALL}`);
+    // Yarn 4 has no node_modules, but its lock file names the package that each dependency resolves to.
+    const lockFile = await readFile(path.join(project, 'yarn.lock'), 'utf8');
+    const resolutions = lockFile.match(/(?<=resolution: ")(buffers|snappy|uuid)@[^"]+/g);
+    expect(resolutions).toEqual([expect.stringMatching(/^uuid@npm:11\./)]);
+    expect(await runManager('yarn4', 'node', 'readCodecs.cjs')).toBe(allReadWithout());
   });
 });
