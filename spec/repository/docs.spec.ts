@@ -56,6 +56,8 @@ describe('the docs', () => {
     const broken = [
       'README.md',
       'CHANGELOG.md',
+      'CONTRIBUTING.md',
+      'SECURITY.md',
       ...['docs', 'bench/results'].flatMap((folder) => filesIn(folder, '.md')),
     ].flatMap((page) =>
       capturesOf(/\]\(([^):]+)\)/g, proseOf(page))
