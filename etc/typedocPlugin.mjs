@@ -1,7 +1,7 @@
-/** The options of TypeDoc, which writes docs/reference/api from the declarations in dist. */
+/** A TypeDoc plugin that completes the pages in docs/reference/api. typedoc.config.mjs loads it. */
 import { createRequire } from 'node:module';
 
-import { Comment, Converter, OptionDefaults } from 'typedoc';
+import { Comment, Converter } from 'typedoc';
 import { MarkdownPageEvent } from 'typedoc-plugin-markdown';
 
 const require = createRequire(import.meta.url);
@@ -45,46 +45,7 @@ function finishPages(app) {
   });
 }
 
-export default {
-  entryPoints: ['../dist/index.d.ts', '../dist/admin/index.d.ts', '../dist/testing/index.d.ts'],
-  tsconfig: 'tsconfig.typedoc.json',
-  // `npm run typecheck` has checked the sources of these declarations.
-  skipErrorChecking: true,
-  plugin: ['typedoc-plugin-markdown', describeMetrics, finishPages],
-  excludeExternals: true,
-  validation: { notDocumented: true },
-  requiredToBeDocumented: [...OptionDefaults.requiredToBeDocumented, 'Constructor', 'Module'],
-  treatWarningsAsErrors: true,
-  logLevel: 'Warn',
-
-  out: '../docs/reference/api',
-  router: 'module',
-  entryModule: 'index',
-  entryFileName: 'index',
-  readme: 'none',
-  // Links to the sources would contain a commit hash and line numbers, which change without any change of the API.
-  disableSources: true,
-  hidePageTitle: true,
-  hidePageHeader: true,
-  hideBreadcrumbs: true,
-  groupOrder: [
-    'Classes',
-    'Functions',
-    'Variables',
-    'Interfaces',
-    'Type Aliases',
-    'Constructors',
-    'Properties',
-    '*',
-  ],
-  useCodeBlocks: true,
-  expandObjects: true,
-  expandParameters: true,
-  parametersFormat: 'table',
-  classPropertiesFormat: 'table',
-  interfacePropertiesFormat: 'table',
-  typeAliasPropertiesFormat: 'table',
-  typeDeclarationFormat: 'table',
-  propertyMembersFormat: 'table',
-  tableColumnSettings: { hideDefaults: true, hideInherited: true, hideModifiers: true, hideOverrides: true },
-};
+export function load(app) {
+  describeMetrics(app);
+  finishPages(app);
+}
