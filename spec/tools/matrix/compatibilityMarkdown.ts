@@ -5,13 +5,14 @@ import { verdictsOf, type Verdict } from './verdict';
 const HEAD = `# Compatibility
 
 The package works with Kafka 0.8.1 to 4.4, including [KRaft clusters](#kraft-clusters). It reads all message formats and
-compression codecs. Groups that the brokers coordinate need Kafka 0.9 or later.
+compression codecs. Coordinator groups, whose membership the brokers manage, need Kafka 0.9 or later.
 
 ## ZooKeeper groups
 
-ZooKeeper groups are tested with each release in the table below, on two real brokers with a ZooKeeper chroot. The JVM
-producer of that release writes messages with each of its compression codecs. While the group reads them, members join
-and are killed, a broker restarts, a ZooKeeper session expires, and a Scala connector (0.8.2.2) joins and leaves.
+ZooKeeper groups are tested with each Kafka release in the table below, on two real brokers with a ZooKeeper chroot. The
+release's own producer writes messages with each of its compression codecs. While the group reads them, the test adds and
+kills members, restarts a broker, and expires a ZooKeeper session. Kafka's old Scala connector (0.8.2.2) also joins and
+leaves the group.
 
 ✅ means that the test passed all of these checks:
 
@@ -62,8 +63,8 @@ Coordinator groups are tested with each release in the table below, on two real 
 continuously while members join, leave and are killed. ✅ means that every message arrived, and that the only repeated
 messages were those that a killed member had not committed.
 
-With Kafka 4, the same test also runs for a ZooKeeper group. Kafka 4 brokers do not use ZooKeeper, so that group uses a
-separate ZooKeeper server. For ZooKeeper groups on earlier releases, see [the first table](#zookeeper-groups).
+With Kafka 4, the test for coordinator groups is repeated with a ZooKeeper group. Kafka 4 brokers do not use ZooKeeper, so
+that group gets a ZooKeeper server of its own. For ZooKeeper groups on earlier releases, see [the first table](#zookeeper-groups).
 `;
 
 const KIPS = `## Supported KIPs
@@ -74,23 +75,27 @@ with which the package can use it. With older brokers, the package works without
 - **0.9:** [cooperative rebalancing](groups.md#cooperative-rebalancing) (KIP-429)
 - **0.10.0:** timestamps (KIP-32), version negotiation (KIP-35)
 - **0.10.0 to 2.0:** [SASL](security.md) with PLAIN, SCRAM and OAUTHBEARER (KIP-43, KIP-84, KIP-152, KIP-255)
-- **0.10.1:** rebalances that wait up to \`max.poll.interval.ms\` for a busy member (KIP-62), a size limit for a whole fetch
-  response (KIP-74), [cluster ids](delivery.md#replaced-cluster) (KIP-78), and looking up offsets by timestamp (KIP-79),
-  which \`seek\`, the \`by_duration\` values of \`auto.offset.reset\`, and \`zkconsumer\` use
+- **0.10.1:**
+  - rebalances that wait up to \`max.poll.interval.ms\` for a busy member (KIP-62)
+  - a size limit for a whole fetch response (KIP-74)
+  - [cluster ids](delivery.md#replaced-cluster) (KIP-78)
+  - looking up offsets by timestamp (KIP-79), for \`seek\`, \`auto.offset.reset=by_duration:…\` and \`zkconsumer\`
 - **0.11:** message headers (KIP-82), \`isolation.level=read_committed\` (KIP-98), and committing the offset after a
   transaction marker, so that the marker does not show up as lag (KIP-1094)
 - **1.1:** [fetch sessions](brokers.md#many-partitions) (KIP-227)
 - **2.0:** waiting before the next request when a broker throttles the client (KIP-219)
 - **2.1:** zstd compression (KIP-110)
 - **2.2:** SASL re-authentication on an open connection (KIP-368)
-- **2.3:** [static members](groups.md#static-members) (KIP-345); with Kafka 3.2 or later, also the improvement for a static
-  member that restarts while it is the group leader (KIP-814)
+- **2.3:** [static members](groups.md#static-members) (KIP-345). With Kafka 3.2 or later, a static member that restarts
+  also learns from the broker that it is still the group leader (KIP-814).
 - **2.4:** [detecting log truncation](delivery.md#truncated-log) with leader epochs (KIP-320), fetching from a nearby replica
   with \`client.rack\` (KIP-392), and the flexible encoding of requests (KIP-482)
-- **2.5:** waiting for an open transaction that commits the group's offsets before reading those offsets (KIP-447)
-- **2.8:** [topic ids](delivery.md#recreated-topic) (KIP-516); they are also sent in fetches with Kafka 3.1 or later,
-  and in commits if the broker supports version 10 of OffsetCommit
-- **3.6:** support for topics with tiered storage in the option \`until: 'end'\` (KIP-405)
+- **2.5:** if an open transaction contains offsets for the group, a member waits for the transaction to end before it
+  reads the committed offsets (KIP-447)
+- **2.8:** [topic ids](delivery.md#recreated-topic) (KIP-516), which reveal that a topic was deleted and created again.
+  Fetches include the id with Kafka 3.1 or later. Commits include it if the broker supports version 10 of OffsetCommit.
+- **3.6:** tiered storage (KIP-405). When you [read a topic to its end](offsets.md#read-to-the-end-and-stop), the
+  connector waits for messages that are slow to arrive from remote storage.
 - **4.0:** [\`group.protocol=consumer\`](groups.md#kafka-4s-group-protocol) (KIP-848), and working without the old request
   versions that Kafka 4 has removed (KIP-896)
 `;
@@ -104,18 +109,19 @@ it stores there. Keep ZooKeeper running until you have [migrated the group](migr
 
 KRaft brokers do not register in ZooKeeper, so the members of a ZooKeeper group need \`bootstrap.servers\` to find them. Add
 that setting [before the brokers move to KRaft](migrating.md#a-cluster-that-moves-to-kraft). Without it, a member cannot
-fetch any messages, and emits \`fetch:failed\`. A member that has the setting tries those addresses before any brokers that
-are registered in ZooKeeper.
+fetch any messages, and emits \`fetch:failed\`. A member with \`bootstrap.servers\` tries those addresses first, and then any
+brokers that are registered in ZooKeeper.
 
 Kafka's old Scala connector finds brokers only through ZooKeeper, so it cannot read from KRaft brokers at all.
 
-While no broker is registered in ZooKeeper (\`/brokers/ids\` is empty), the connector gets topics and partitions from the
-brokers, because ZooKeeper's list is no longer updated. Each member then notices a new partition within
-\`metadata.max.age.ms\`, instead of immediately. Consumption of that topic may pause until all members have noticed the new
-partition.
+On a KRaft cluster, the list of topics in ZooKeeper is no longer updated. So when no broker is registered in ZooKeeper
+(\`/brokers/ids\` is empty), the members of a ZooKeeper group ask the brokers for topics and partitions. A member can then
+take up to \`metadata.max.age.ms\` to notice a new partition. Consumption of that partition's topic may pause until all
+members have noticed it.
 
-If no broker is registered in ZooKeeper, and none of \`bootstrap.servers\` is reachable and accepts the client,
-\`createMessageStreams\` rejects with \`BROKER_UNREACHABLE\` or \`BROKER_ERROR\`.
+On a KRaft cluster, a member of a ZooKeeper group can start only if it can connect to one of its \`bootstrap.servers\`. If
+all of them are unreachable or refuse the member, \`createMessageStreams\` rejects with \`BROKER_UNREACHABLE\` or
+\`BROKER_ERROR\`.
 `;
 
 /** The text of docs/reference/compatibility.md; `releases` are those with available jars. */
