@@ -55,8 +55,9 @@ export interface ConnectorConfig {
   /**
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
    * least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30
-   * s. With `group.protocol=consumer`, the brokers set the session timeout. A lower value here then only
-   * makes this member stop delivering messages sooner when its heartbeats fail.
+   * s. With `group.protocol=consumer`, the brokers set the session timeout. This setting then has only one
+   * effect: if it is lower than the brokers' timeout, the member stops delivering messages sooner when its
+   * heartbeats fail.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -284,7 +285,7 @@ export interface ConnectorConfig {
    * - Allowed: host1:port1,host2:port2 (IPv6 addresses in brackets)
    * - Default: none
    * - Default in coordinator groups: none, this setting is required
-   * - If this setting is needed but not set, librdkafka's `metadata.broker.list` is used
+   * - If this setting is needed but missing, its librdkafka name `metadata.broker.list` is read instead
    */
   readonly 'bootstrap.servers'?: string;
 
@@ -339,8 +340,8 @@ export interface ConnectorConfig {
 
   /**
    * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a
-   * coordinator group, it may be less than `fetch.message.max.bytes`, which is then lowered to match. The JVM
-   * connector ignores this setting.
+   * coordinator group, you may set it below `fetch.message.max.bytes`, and it then also limits the bytes per
+   * partition. The JVM connector ignores this setting.
    * - Allowed: a whole number from 1 to 2147483647 (bytes), at least the value of `fetch.message.max.bytes`
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (bytes)
    * - Default: the value of `fetch.message.max.bytes`, but at least 52428800
@@ -562,9 +563,9 @@ export interface ConnectorConfig {
    * How partitions are divided among the members. `range` gives each member consecutive partitions of each
    * topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky`
    * move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a
-   * coordinator group, you can list names or Java classes in order of preference: unsupported ones are
-   * skipped, and the group uses a strategy that all members list. With `group.protocol=consumer`,
-   * `group.remote.assignor` applies instead.
+   * coordinator group, you can list several strategies in order of preference, by name or by Java class.
+   * Unsupported ones are skipped, and the group uses a strategy that all members list. With
+   * `group.protocol=consumer`, `group.remote.assignor` applies instead.
    * - Allowed: "range" or "roundrobin"
    * - Allowed in coordinator groups: "range", "roundrobin", "sticky" or "cooperative-sticky", or a list of
    *   them, separated by commas
@@ -575,17 +576,18 @@ export interface ConnectorConfig {
   /**
    * Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those
    * that move (`cooperative`). In a classic coordinator group, `partition.assignment.strategy` decides this
-   * instead. To use a rebalance listener with `group.protocol=consumer`, set `cooperative`, which confirms
-   * that the listener expects only the partitions that move.
+   * instead. With `group.protocol=consumer`, rebalancing is always cooperative, so a rebalance listener gets
+   * only the partitions that move. If you have a listener, set `cooperative` to confirm that it expects this.
+   * Otherwise the member falls back to the classic protocol.
    * - Allowed: "eager" or "cooperative"
    * - Default: eager
    */
   readonly 'rebalance.protocol'?: 'eager' | 'cooperative';
 
   /**
-   * The order in which `roundrobin` assigns partitions in a ZooKeeper group. The order of the JVM connector
-   * changed in Kafka 1.0: use `0.8` to match JVM members up to 0.11, and `1.0` to match later ones. All
-   * members must use the same value.
+   * The order in which `roundrobin` assigns partitions in a ZooKeeper group. It matters if the group also has
+   * members that run the old Scala consumer, whose order changed in Kafka 1.0. Use `0.8` if they run Kafka
+   * 0.11 or earlier, and `1.0` if they run a later version. All members must use the same value.
    * - Allowed: "0.8" or "1.0"
    * - Default: 0.8
    * - Only for ZooKeeper groups
@@ -622,8 +624,9 @@ export interface ConnectorConfig {
   readonly 'ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * A file with the certificates to trust instead of Node's default CAs. An intermediate CA certificate is
-   * enough, except that Node versions before 20.18 and 22.9 need the root certificate.
+   * A file with the certificates to trust instead of Node's default CAs. The file may contain just the
+   * intermediate CA that signed the certificates of the brokers. With Node versions before 20.18 and 22.9, it
+   * must contain the root CA.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
@@ -692,9 +695,9 @@ export interface ConnectorConfig {
   readonly 'ssl.key.password'?: string;
 
   /**
-   * The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. SSL versions are ignored. Node
-   * supports only a continuous range of versions, so if the list skips a version, the older ones are ignored
-   * too.
+   * The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. Entries such as SSLv3 are ignored.
+   * Node supports only a continuous range of versions, so if the list has a gap, the versions below the gap
+   * are ignored. For example, "TLSv1,TLSv1.2" allows only TLSv1.2.
    * - Allowed: TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"
    * - Default: TLSv1.2,TLSv1.3
    */
@@ -722,7 +725,7 @@ export interface ConnectorConfig {
    * `sasl` is used. Without that option, GSSAPI is used, as in Java. See docs/reference/security.md.
    * - Allowed: "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI" or "OAUTHBEARER"
    * - Default: none
-   * - If this setting is needed but not set, librdkafka's `sasl.mechanisms` is used
+   * - If this setting is needed but missing, its librdkafka name `sasl.mechanisms` is read instead
    */
   readonly 'sasl.mechanism'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
 
@@ -753,8 +756,9 @@ export interface ConnectorConfig {
   readonly 'sasl.jaas.config'?: string;
 
   /**
-   * A JAAS file, which the constructor reads. Its `Client` section is used to log in to ZooKeeper. Its
-   * `KafkaClient` section is used to log in to brokers, unless `sasl.jaas.config` or `sasl.username` is set.
+   * A JAAS file, which the constructor reads. In Java, this is a system property rather than a consumer
+   * setting. Its `Client` section is used to log in to ZooKeeper. Its `KafkaClient` section is used to log in
+   * to brokers, unless `sasl.jaas.config` or `sasl.username` is set.
    * - Allowed: the path of a JAAS file
    * - Default: none
    */

@@ -18,7 +18,7 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
     'This librdkafka property is not needed, because request timeouts detect a dead connection.',
   ],
   ['send.buffer.bytes', 'A consumer sends only small requests, so the buffer size does not matter.'],
-  ['metadata.cluster.check.enable', 'The client finds brokers again by itself.'],
+  ['metadata.cluster.check.enable', 'The client always checks the cluster id that a broker reports.'],
   [
     'metadata.recovery.*',
     'The client always returns to `bootstrap.servers` if it cannot reach the other brokers.',
@@ -27,21 +27,24 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['enable.metrics.push', 'This client sends no metrics to brokers.'],
   ['metric.reporters', 'Read metrics with `metrics()`, or export them with `registerMetrics`.'],
   ['metrics.*', 'Read metrics with `metrics()`, or export them with `registerMetrics`.'],
-  ['share.*', 'These apply only to share groups.'],
-  ['internal.throw.on.fetch.stable.offset.unsupported', 'This applies only to Kafka Streams.'],
+  ['share.*', 'They apply only to share groups.'],
+  ['internal.throw.on.fetch.stable.offset.unsupported', 'Only Kafka Streams uses it.'],
   ['sasl.kerberos.kinit.cmd', 'This client never runs kinit. With a keytab, it gets its tickets by itself.'],
-  ['sasl.kerberos.min.time.before.relogin', 'With a keytab, a login gets a new ticket if it needs one.'],
-  ['sasl.kerberos.ticket.renew.*', 'With a keytab, a login gets a new ticket if it needs one.'],
+  [
+    'sasl.kerberos.min.time.before.relogin',
+    'With a keytab, the client gets a new ticket whenever it needs one.',
+  ],
+  ['sasl.kerberos.ticket.renew.*', 'With a keytab, the client gets a new ticket whenever it needs one.'],
   ['sasl.login.connect.timeout.ms', 'Getting a token from the endpoint has a fixed timeout of 9 s in total.'],
   ['sasl.login.read.timeout.ms', 'Getting a token from the endpoint has a fixed timeout of 9 s in total.'],
   [
     'sasl.login.refresh.*',
-    'A login requests a new token once 80% of the lifetime of the current token has passed.',
+    'When the client logs in, it requests a new OAuth token if 80% of the lifetime of the current token has passed.',
   ],
   ['sasl.login.retry.*', 'A request for a token is retried up to five times, with a fixed backoff.'],
   [
     'sasl.oauthbearer.*',
-    'Apart from the settings listed above, these configure token validation or assertions. To log in with an assertion, use `oauthBearer`.',
+    'The exceptions are those that have their own section on this page. The others configure the validation of tokens, or logins with a JWT assertion. For such a login, use the function `oauthBearer` of this package.',
   ],
 ]);
 

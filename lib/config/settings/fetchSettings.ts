@@ -62,7 +62,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     notBelow: 'fetch.message.max.bytes',
     inCoordinatorGroups: { min: 0, raisedTo: 1, lowersOther: true },
-    doc: 'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a coordinator group, it may be less than `fetch.message.max.bytes`, which is then lowered to match. The JVM connector ignores this setting.',
+    doc: 'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a coordinator group, you may set it below `fetch.message.max.bytes`, and it then also limits the bytes per partition. The JVM connector ignores this setting.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'num.consumer.fetchers': {

@@ -62,7 +62,7 @@ export const REBALANCE_SETTINGS = {
       sticky: STICKY,
       'org.apache.kafka.clients.consumer.StickyAssignor': STICKY,
     },
-    doc: 'How partitions are divided among the members. `range` gives each member consecutive partitions of each topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky` move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a coordinator group, you can list names or Java classes in order of preference: unsupported ones are skipped, and the group uses a strategy that all members list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.',
+    doc: 'How partitions are divided among the members. `range` gives each member consecutive partitions of each topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky` move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a coordinator group, you can list several strategies in order of preference, by name or by Java class. Unsupported ones are skipped, and the group uses a strategy that all members list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.protocol': {
@@ -72,7 +72,7 @@ export const REBALANCE_SETTINGS = {
     kinds: IN_ANY_GROUP,
     ignoreCase: true,
     hints: { 'cooperative-sticky': 'that is a value of partition.assignment.strategy' },
-    doc: 'Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those that move (`cooperative`). In a classic coordinator group, `partition.assignment.strategy` decides this instead. To use a rebalance listener with `group.protocol=consumer`, set `cooperative`, which confirms that the listener expects only the partitions that move.',
+    doc: 'Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those that move (`cooperative`). In a classic coordinator group, `partition.assignment.strategy` decides this instead. With `group.protocol=consumer`, rebalancing is always cooperative, so a rebalance listener gets only the partitions that move. If you have a listener, set `cooperative` to confirm that it expects this. Otherwise the member falls back to the classic protocol.',
     source: 'this package',
   },
   'roundrobin.text.order': {
@@ -81,7 +81,7 @@ export const REBALANCE_SETTINGS = {
     default: '0.8',
     kinds: IN_ZOOKEEPER_GROUP,
     inCoordinatorGroups: { default: '1.0' },
-    doc: 'The order in which `roundrobin` assigns partitions in a ZooKeeper group. The order of the JVM connector changed in Kafka 1.0: use `0.8` to match JVM members up to 0.11, and `1.0` to match later ones. All members must use the same value.',
+    doc: 'The order in which `roundrobin` assigns partitions in a ZooKeeper group. It matters if the group also has members that run the old Scala consumer, whose order changed in Kafka 1.0. Use `0.8` if they run Kafka 0.11 or earlier, and `1.0` if they run a later version. All members must use the same value.',
     source: 'this package',
   },
   'rebalance.drain.timeout.ms': {

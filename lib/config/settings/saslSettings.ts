@@ -52,7 +52,7 @@ export const SASL_SETTINGS = {
     emptyIsUnset: true,
     expected: 'the path of a JAAS file',
     problem: checkedWhenUsed,
-    doc: 'A JAAS file, which the constructor reads. Its `Client` section is used to log in to ZooKeeper. Its `KafkaClient` section is used to log in to brokers, unless `sasl.jaas.config` or `sasl.username` is set.',
+    doc: 'A JAAS file, which the constructor reads. In Java, this is a system property rather than a consumer setting. Its `Client` section is used to log in to ZooKeeper. Its `KafkaClient` section is used to log in to brokers, unless `sasl.jaas.config` or `sasl.username` is set.',
     source: 'this package',
   },
   'sasl.kerberos.service.name': {

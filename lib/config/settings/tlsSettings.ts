@@ -26,7 +26,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     expected: 'the path of a JKS, PKCS12 or PEM file',
     problem: pathProblem,
-    doc: "A file with the certificates to trust instead of Node's default CAs. An intermediate CA certificate is enough, except that Node versions before 20.18 and 22.9 need the root certificate.",
+    doc: "A file with the certificates to trust instead of Node's default CAs. The file may contain just the intermediate CA that signed the certificates of the brokers. With Node versions before 20.18 and 22.9, it must contain the root CA.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.truststore.certificates': {
@@ -108,7 +108,7 @@ export const TLS_SETTINGS = {
     expected: 'TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"',
     emptyIsUnset: true,
     problem: problemOf(parseTlsVersions),
-    doc: 'The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. SSL versions are ignored. Node supports only a continuous range of versions, so if the list skips a version, the older ones are ignored too.',
+    doc: 'The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. Entries such as SSLv3 are ignored. Node supports only a continuous range of versions, so if the list has a gap, the versions below the gap are ignored. For example, "TLSv1,TLSv1.2" allows only TLSv1.2.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.cipher.suites': {

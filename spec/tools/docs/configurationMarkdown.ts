@@ -21,7 +21,8 @@ const withCoordinator = new ZookeeperConsumerConnector({
 });
 \`\`\`
 
-All other settings are optional. ZooKeeper groups have the same defaults as the JVM connector, and
+The example shows the required settings for each kind of group, and all others are optional. ZooKeeper groups have the same
+defaults as the JVM connector (Kafka's old Scala consumer), and
 [coordinator groups](groups.md#which-kind-of-group-to-use) have mostly the same defaults as the Java consumer. You can also
 [load a properties file](../guide/production.md#load-a-properties-file) that was written for either client.
 
@@ -36,16 +37,18 @@ lists every invalid value and every conflict between settings.
   most ${MAX_INT}. Spaces around a string are ignored, except in secrets.
 - Values are case-sensitive, except for booleans and for
   ${caseInsensitive().join(', ')}.
-- Some settings have a different name in the Java consumer, shown below as "In Java". Both names work. If you set both to
-  different values, you get a warning: coordinator groups then use the Java name, and ZooKeeper groups the name in the heading.
-  \`session.timeout.ms\` and \`zookeeper.session.timeout.ms\` are two separate settings.
-- Settings that have no effect cause a warning. Unused \`ssl.*\` and \`sasl.*\` settings must still be valid or empty, but their
-  files are not read.
+- Some settings have a second name, which the Java consumer uses, and both names work. If you give the two names different
+  values, you get a warning. A coordinator group then uses the value of the Java name, and a ZooKeeper group uses the other value.
+- \`session.timeout.ms\` is not a second name for \`zookeeper.session.timeout.ms\`. The first is for coordinator groups, and the
+  second is for ZooKeeper groups.
+- Settings that have no effect cause a warning. Even if your connections use no TLS or SASL, any \`ssl.*\` and \`sasl.*\`
+  settings must be valid or empty. The files that they name are not read in that case.
 - Settings that do not apply to your kind of group are not checked. A coordinator group ignores the settings for the ZooKeeper
   connection without a warning.
 - A properties file may be up to 1 MiB in size. As in Java, it is read as ISO-8859-1, so write other characters as escapes such as
   \`\\u8ba2\`. A file that starts with a byte order mark is read as UTF-8, which Java does not support. UTF-16 is refused.
-- In a properties file, a backslash starts an escape. Double it, or write \`C:/kafka/trust.jks\`.
+- In a properties file, a backslash starts an escape. In a Windows path, double each backslash, or use forward slashes, as in
+  \`C:/kafka/trust.jks\`.
 
 ## Placeholders
 
@@ -60,11 +63,26 @@ ssl.keystore.password=\${dir:/run/secrets/kafka:user.password}
 \`\`\`
 
 ${table(
-  ['Class', 'Placeholder', 'Value', 'Limited by `config.providers.NAME.param.`'],
+  ['Class', 'Placeholder', 'Value', 'Parameter that restricts what it may read'],
   [
-    ['`EnvVarConfigProvider`', '`${NAME:variable}`', 'an environment variable', '`allowlist.pattern`'],
-    ['`FileConfigProvider`', '`${NAME:file:key}`', 'a property of a file in UTF-8', '`allowed.paths`'],
-    ['`DirectoryConfigProvider`', '`${NAME:directory:file}`', 'the content of a file', '`allowed.paths`'],
+    [
+      '`EnvVarConfigProvider`',
+      '`${NAME:variable}`',
+      'an environment variable',
+      '`config.providers.NAME.param.allowlist.pattern`',
+    ],
+    [
+      '`FileConfigProvider`',
+      '`${NAME:file:key}`',
+      'the value of `key` in a UTF-8 properties file',
+      '`config.providers.NAME.param.allowed.paths`',
+    ],
+    [
+      '`DirectoryConfigProvider`',
+      '`${NAME:directory:file}`',
+      'the content of a file',
+      '`config.providers.NAME.param.allowed.paths`',
+    ],
   ],
 )}
 
@@ -73,16 +91,16 @@ error, unless the setting has no effect anyway. This differs from Java, which wo
 
 In three cases, a placeholder is left unchanged and causes a warning:
 
-- It names no provider, as in \`\${NAME}\`.
-- \`config.providers\` is not set.
-- It is in a secret, such as a password, and its provider is not in \`config.providers\`.
+- The placeholder names no provider, as in \`\${NAME}\`.
+- A value contains a placeholder, but \`config.providers\` is not set.
+- The placeholder is in a secret, such as a password, and its provider is not in \`config.providers\`.
 `;
 
 const TAIL = `## Other properties
 
-Unknown properties and [options of kafka-node](../guide/moving-from-kafka-node.md#options) are ignored with a warning, unless
-ignoring them would [weaken security](security.md#settings-that-are-never-ignored), which is an error. Names that start with
-\`external\` cause no warning. Neither do the following properties, which this client does not need:
+Unknown properties and [options of kafka-node](../guide/moving-from-kafka-node.md#options) are ignored with a warning. If
+ignoring a property would [weaken security](security.md#settings-that-are-never-ignored), you get an error instead. Properties
+whose names start with \`external\` are ignored without a warning. So are the following properties, which this client does not need:
 
 ${notNeeded()}
 
@@ -106,8 +124,15 @@ function section(name: string, setting: Setting): string {
 
 ${setting.doc.replace(/docs\/reference\/([\w-]+\.md)/g, '[$1]($1)')}
 
-${[...shortFacts(setting), `From ${setting.source}`].join('. ')}.
+${[...shortFacts(setting), origin(setting)].join('. ')}.
 `;
+}
+
+/** Says which Java or Scala class defines a setting of the same name, if any does. */
+function origin({ source }: Setting): string {
+  return source === 'this package'
+    ? "Kafka's JVM consumers do not have this setting"
+    : `The setting comes from the JVM class \`${source}\``;
 }
 
 /** The facts of the setting's doc comment, without what the page says once for all settings, or what is obvious. */
@@ -120,8 +145,10 @@ function shortFacts(setting: Setting): string[] {
         .replace(/^(Minimum: -?\d+), /, '$1. It must be ')
         .replace(/^Minimum in coordinator groups: \d+, /, 'In coordinator groups, it must be ')
         .replace(/^Default(.*): none, this setting is required/, 'Required$1')
-        .replace('Name in the Java consumer', 'In Java')
-        .replace('the value of ', ''),
+        .replace('Name in the Java consumer:', 'You can also set it under its name in the Java consumer,')
+        .replace(/^Allowed:/, 'Allowed values:')
+        .replace(/^Allowed in/, 'Allowed values in')
+        .replace(/(at least|less than) the value of /, '$1 '),
     );
 }
 
@@ -130,7 +157,15 @@ function notNeeded(): string {
   const namesByReason = new Map<string, string[]>();
   for (const [name, why] of NOT_NEEDED)
     namesByReason.set(why, [...(namesByReason.get(why) ?? []), `\`${name}\``]);
-  return Array.from(namesByReason, ([why, names]) => `- ${names.join(', ')}: ${why}`).join('\n');
+  return Array.from(
+    namesByReason,
+    ([why, names]) => `- ${names.join(', ')} ${isSeveral(names) ? 'are' : 'is'} ignored. ${why}`,
+  ).join('\n');
+}
+
+/** A trailing `*` stands for several properties. */
+function isSeveral(quotedNames: readonly string[]): boolean {
+  return quotedNames.length > 1 || quotedNames.some((name) => name.includes('*'));
 }
 
 /** Links to the sections of the settings. */

@@ -20,7 +20,7 @@ export function settingFacts(setting: Setting): string[] {
     ...(javaName === undefined ? [] : [`Name in the Java consumer: \`${javaName}\``]),
     ...(librdkafkaName === undefined
       ? []
-      : [`If this setting is needed but not set, librdkafka's \`${librdkafkaName}\` is used`]),
+      : [`If this setting is needed but missing, its librdkafka name \`${librdkafkaName}\` is read instead`]),
   ];
 }
 
