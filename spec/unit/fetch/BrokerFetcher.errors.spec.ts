@@ -6,15 +6,12 @@ import {
 import { waitFor } from '../../support/waitFor';
 import { APPEND_TIME, damaged, entry, messageSet, wrapper } from '../kafka/support/encodeMessageSet';
 import { isPending } from '../stream/support/parts';
+import { until } from './support/consumption';
 import { FetcherUnderTest, takeAll, values } from './support/parts';
 import { ScriptedBroker } from './support/ScriptedBroker';
 
 const NOT_LEADER = 6;
 const SIZES = { 'fetch.message.max.bytes': 100, 'fetch.max.bytes': 6400 };
-
-function until(description: string, condition: () => unknown): Promise<unknown> {
-  return waitFor(() => Boolean(condition()), { intervalMs: 2, description });
-}
 
 async function nextMessages(t: FetcherUnderTest, count: number): Promise<string[]> {
   const got: string[] = [];

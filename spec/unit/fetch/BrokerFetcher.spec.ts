@@ -1,14 +1,10 @@
 import { LINGER_MS } from '../../../lib/fetch/ResponseBuffers';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
-import { waitFor } from '../../support/waitFor';
 import { POOL_BYTES } from '../../support/poolBytes';
 import { isPending } from '../stream/support/parts';
+import { until } from './support/consumption';
 import { FetcherUnderTest, keptBytes, takeAll, values } from './support/parts';
 import { ScriptedBroker, type SeenFetch } from './support/ScriptedBroker';
-
-function until(description: string, condition: () => unknown): Promise<unknown> {
-  return waitFor(() => Boolean(condition()), { intervalMs: 2, description });
-}
 
 /** The requested partitions, as a string. */
 function askedIn({ partitions }: SeenFetch): string {
