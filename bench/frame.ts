@@ -4,9 +4,9 @@ import path from 'node:path';
 
 import { ROOT } from './build';
 import { currentCommit, machineFacts } from './machine';
-import { factLines } from './markdown';
 import type { Part } from './options';
-import type { RunFacts } from './results';
+import { sectionOf, withSection } from './page';
+import type { Report, RunFacts } from './results';
 
 export const RESULTS = path.join(__dirname, 'results');
 const BUILD = path.join(__dirname, 'build');
@@ -31,7 +31,7 @@ export interface Frame {
   /** Adds the facts of the run, and writes all to build/, so that no later failure loses it. */
   readonly keep: <T extends object>(figures: T) => Promise<T & RunFacts>;
   /** Saves the part's section if the run is saved, and prints it unless more will follow. */
-  readonly publish: (facts: RunFacts, text: string, isFinal?: boolean) => Promise<void>;
+  readonly publish: (facts: RunFacts, report: Report, isFinal?: boolean) => Promise<void>;
 }
 
 export async function frameOf(part: Part, isSaved: boolean): Promise<Frame> {
@@ -52,16 +52,12 @@ export async function frameOf(part: Part, isSaved: boolean): Promise<Frame> {
       await writeFile(path.join(BUILD, `${part}-${started.getTime()}.json`), JSON.stringify(results));
       return results;
     },
-    async publish(facts, text, isFinal = true) {
-      const heading = `## ${part}\n`;
-      const section = [heading, ...factLines(facts), '', text.trim(), '\n'].join('\n');
-      if (isFinal) process.stdout.write(section);
+    async publish(facts, report, isFinal = true) {
+      const section = sectionOf(part, facts, report);
+      if (isFinal) process.stdout.write(`${section}\n`);
       if (!isSaved) return;
       const file = path.join(RESULTS, `${PAGES[part]}.md`);
-      const sections = (await readFile(file, 'utf8')).split(/^(?=## )/m);
-      const at = sections.findIndex((one) => one.startsWith(heading));
-      sections[at < 0 ? sections.length : at] = section;
-      await writeFile(file, `${sections.map((one) => one.trim()).join('\n\n')}\n`);
+      await writeFile(file, withSection(await readFile(file, 'utf8'), section));
     },
   };
 }

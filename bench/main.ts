@@ -1,46 +1,43 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { measureAdmin } from './admin';
+import { adminReport, measureAdmin } from './admin';
 import { buildClients, javaClasspath } from './build';
 import { KAFKAS, LATENCIES, scaled, TOPIC_KIND } from './cells';
 import { canRead, clientNamed, WORK_CLIENT_NAMES, type Client } from './clientTable';
-import { measureEmbedded } from './embedded';
+import { embeddedReport, measureEmbedded } from './embedded';
 import { isRed } from './figures';
 import { frameOf, RESULTS, type Frame } from './frame';
-import { loadMarkdown } from './load/markdown';
+import { failsRun, verdictOf, type Check } from './limits';
+import { loadReport } from './load/markdown';
 import { measureConnections } from './load/measureConnections';
 import { measureFetches } from './load/measureFetches';
 import { KAFKA, loadPlanOf } from './load/plan';
-import { loadVerdictsOf } from './load/verdicts';
 import { measureCell } from './measureCell';
-import { measureMetrics } from './metrics';
-import { migrationMarkdown } from './migration/markdown';
+import { measureMetrics, metricsReport } from './metrics';
+import { deliveryChecksOf } from './migration/checks';
+import { migrationReport } from './migration/markdown';
 import { measureMigrations } from './migration/measureMigrations';
 import { DEFAULT_ROUNDS as MIGRATION_ROUNDS } from './migration/plan';
-import { deliveryVerdictsOf, migrationVerdictsOf } from './migration/verdicts';
-import { measureMonitor } from './monitor';
+import { measureMonitor, monitorReport } from './monitor';
 import { HELP, partOf, readOptions, UsageError, type BenchOptions, type Part } from './options';
 import { buildGoClient, installPeers, peerVersions } from './peers';
 import { profile } from './profile';
-import { rebalanceMarkdown } from './rebalance/markdown';
+import { rebalanceReport } from './rebalance/markdown';
 import { measureAssignor } from './rebalance/measureAssignor';
 import { measureGroups } from './rebalance/measureGroups';
 import { rebalancePlanOf } from './rebalance/plan';
-import { rebalanceVerdictsOf } from './rebalance/verdicts';
 import type { CellResult, Report } from './results';
 import { withCluster } from './surroundings';
 import { compare } from './targets/compare';
-import { targetsMarkdown } from './targets/markdown';
+import { targetsReport } from './targets/markdown';
 import { DEFAULT_ROUNDS as TARGET_ROUNDS } from './targets/plan';
-import { verdictsOf, type Verdict } from './targets/verdicts';
-import { threadsMarkdown } from './threads/markdown';
+import { threadsReport } from './threads/markdown';
 import { CLUSTER_KIND, SCALA_KAFKA, WORK_CELLS } from './threads/plan';
-import { threadVerdictsOf } from './threads/verdicts';
 import { CHART_FILE, chartSvg, hasChart } from './throughput/chart';
-import { throughputMarkdown } from './throughput/markdown';
+import { MIN_ROUNDS, throughputChecksOf } from './throughput/checks';
+import { throughputReport } from './throughput/markdown';
 import { entriesOf } from './throughput/plan';
-import { MIN_ROUNDS, throughputVerdictsOf } from './throughput/verdicts';
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -53,17 +50,21 @@ const MEASURE: Readonly<Record<Part, (options: BenchOptions, frame: Frame) => Pr
   load: measureLoad,
   rebalance: measureRebalances,
   migration: measureMigration,
-  metrics: reporting(measureMetrics),
-  admin: reporting(measureAdmin),
-  monitor: reporting(measureMonitor),
-  embedded: reporting(measureEmbedded),
+  metrics: reporting(measureMetrics, metricsReport),
+  admin: reporting(measureAdmin, adminReport),
+  monitor: reporting(measureMonitor, monitorReport),
+  embedded: reporting(measureEmbedded, embeddedReport),
 };
 
-function reporting(measure: () => Promise<Report>): (typeof MEASURE)[Part] {
+function reporting<T extends object>(
+  measure: () => Promise<T>,
+  reportOf: (figures: T) => Report,
+): (typeof MEASURE)[Part] {
   return async (_, frame) => {
     const results = await frame.keep(await measure());
-    await frame.publish(results, results.lines.join('\n'));
-    return results.isMet;
+    const report = reportOf(results);
+    await frame.publish(results, report);
+    return passes(report.checks);
   };
 }
 
@@ -76,7 +77,7 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
   const measured = { peers: peerVersions(), rounds: options.rounds ?? MIN_ROUNDS, cells };
   const publish = async (isFinal: boolean): Promise<void> => {
     const results = await frame.keep(measured);
-    await frame.publish(results, throughputMarkdown(results), isFinal);
+    await frame.publish(results, throughputReport(results), isFinal);
     if (options.isSaved && hasChart(cells))
       await writeFile(path.join(RESULTS, CHART_FILE), chartSvg(results));
   };
@@ -95,7 +96,7 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
     }
   }
   await publish(true);
-  return !cells.some(hasRedRun) && areMet(throughputVerdictsOf(cells));
+  return passes(throughputChecksOf(cells)) && !cells.some(hasRedRun);
 }
 
 async function measureThreads(options: BenchOptions, frame: Frame): Promise<boolean> {
@@ -115,8 +116,9 @@ async function measureThreads(options: BenchOptions, frame: Frame): Promise<bool
     }
   });
   const results = await frame.keep({ rounds, cells });
-  await frame.publish(results, threadsMarkdown(results));
-  return areMet(threadVerdictsOf(results)) && !cells.some(hasRedRun);
+  const report = threadsReport(results);
+  await frame.publish(results, report);
+  return passes(report.checks) && !cells.some(hasRedRun);
 }
 
 function hasRedRun({ clients }: CellResult): boolean {
@@ -129,8 +131,9 @@ async function measureTargets(options: BenchOptions, frame: Frame): Promise<bool
     compare(surroundings, rounds, options.percent),
   );
   const results = await frame.keep({ rounds, ...comparisons });
-  await frame.publish(results, targetsMarkdown(results));
-  return areMet(verdictsOf(results));
+  const report = targetsReport(results);
+  await frame.publish(results, report);
+  return passes(report.checks);
 }
 
 async function measureLoad(options: BenchOptions, frame: Frame): Promise<boolean> {
@@ -142,8 +145,9 @@ async function measureLoad(options: BenchOptions, frame: Frame): Promise<boolean
     fetches: await measureFetches(surroundings),
   };
   const results = await frame.keep({ rounds: plan.rounds, ...figures });
-  await frame.publish(results, loadMarkdown(results));
-  return areMet(loadVerdictsOf(results));
+  const report = loadReport(results);
+  await frame.publish(results, report);
+  return passes(report.checks);
 }
 
 async function measureRebalances(options: BenchOptions, frame: Frame): Promise<boolean> {
@@ -151,9 +155,10 @@ async function measureRebalances(options: BenchOptions, frame: Frame): Promise<b
   const assignor = await measureAssignor();
   const groups = await measureGroups(plan, log);
   const results = await frame.keep({ plan, groups, assignor });
-  await frame.publish(results, rebalanceMarkdown(results));
-  // The targets are for groups of the full size.
-  return options.isQuick ? !Object.values(groups).some(isRed) : areMet(rebalanceVerdictsOf(results));
+  const report = rebalanceReport(results);
+  await frame.publish(results, report);
+  // The limits are for groups of the full size.
+  return (options.isQuick || passes(report.checks)) && !Object.values(groups).some(isRed);
 }
 
 async function measureMigration(options: BenchOptions, frame: Frame): Promise<boolean> {
@@ -161,16 +166,20 @@ async function measureMigration(options: BenchOptions, frame: Frame): Promise<bo
   const kind = { ...TOPIC_KIND, hasInitialDelay: true };
   const groups = await withCluster(kind, log, (surroundings) => measureMigrations(surroundings, rounds));
   const results = await frame.keep({ rounds, groups });
-  await frame.publish(results, migrationMarkdown(results));
+  const report = migrationReport(results);
+  await frame.publish(results, report);
   // A quick run must also pass on a busy machine.
-  return areMet(options.isQuick ? deliveryVerdictsOf(groups) : migrationVerdictsOf(groups));
+  return passes(options.isQuick ? deliveryChecksOf(groups) : report.checks);
 }
 
-/** Logs those that are not. */
-function areMet(verdicts: readonly Verdict[]): boolean {
-  const missed = verdicts.filter(({ isMet }) => isMet === false);
-  for (const { target, measured } of missed) log(`MISSED: ${target} (${measured})`);
-  return missed.length === 0;
+/** Also logs the checks that fail. */
+function passes(checks: readonly Check[]): boolean {
+  const failed = checks.filter(failsRun);
+  for (const check of failed) {
+    const { title, value, digits, target } = check;
+    log(`FAILED, ${verdictOf(check)}: ${title} (measured ${value.toFixed(digits)}, limit ${target.limit})`);
+  }
+  return failed.length === 0;
 }
 
 async function profileOne(options: BenchOptions, client: Client): Promise<number> {

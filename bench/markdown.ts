@@ -97,7 +97,14 @@ export function spreadText({ median, min, max }: Spread): string {
   return min === max ? String(median) : `${Math.round(median)} (${min} to ${max})`;
 }
 
-const count = (value: number): string => value.toLocaleString('en-US');
+/** The lowest and the highest value, or one value if they look the same. */
+export function rangeText(values: readonly number[], digits = 0): string {
+  const ends = [Math.min(...values), Math.max(...values)].map((value) => value.toFixed(digits));
+  return [...new Set(ends)].join(' to ');
+}
+
+export const listText = (items: readonly string[]): string => new Intl.ListFormat('en-US').format(items);
+export const count = (value: number): string => value.toLocaleString('en-US');
 const loads = (values: readonly number[]): string => values.map((value) => value.toFixed(1)).join(', ');
 
 /** Formats a rate with three digits: 3.87M, 412k. */

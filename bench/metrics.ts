@@ -7,6 +7,8 @@ import { RealCluster } from '../spec/support/cluster/RealCluster';
 import { Producer } from '../spec/support/produce/Producer';
 import { CLIENTS_FOLDER } from './build';
 import type { OverheadJob, OverheadRound } from './clients/metricsOverhead';
+import { targetOf } from './limits';
+import { listText } from './markdown';
 import type { Report } from './results';
 
 const KAFKA = '3.9.1';
@@ -15,12 +17,26 @@ const BATCH = 1_000;
 const MESSAGES = 50_000;
 const ROUNDS = 2_000;
 const SCRAPE_MS = 5_000;
-const LIMIT_PERCENT = 2;
+/** In percent. The recorded values are those of both loops, which run the same code for metrics. */
+const TARGET = targetOf('under', 2, [0.8, 1.6, 0.9, -4]);
+
+interface LoopFigures {
+  readonly loop: OverheadJob['loop'];
+  readonly offNs: number;
+  readonly onNs: number;
+  /** The overhead and its standard error, in percent. */
+  readonly mean: number;
+  readonly error: number;
+}
+
+interface MetricsFigures {
+  readonly loops: readonly LoopFigures[];
+}
 
 const meanOf = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
 
-async function measure({ zookeeperConnect }: RealCluster, loop: OverheadJob['loop']): Promise<string> {
+async function measure({ zookeeperConnect }: RealCluster, loop: OverheadJob['loop']): Promise<LoopFigures> {
   const job: OverheadJob = {
     zookeeperConnect,
     topic: TOPIC,
@@ -34,30 +50,45 @@ async function measure({ zookeeperConnect }: RealCluster, loop: OverheadJob['loo
     JSON.stringify(job),
   ]);
   const pairs = JSON.parse(stdout) as OverheadRound[];
-  const baseNs = meanOf(pairs.map(({ off }) => off));
-  const percents = pairs.map(({ on, off }) => ((on - off) / baseNs) * 100);
+  const offNs = meanOf(pairs.map(({ off }) => off));
+  const percents = pairs.map(({ on, off }) => ((on - off) / offNs) * 100);
   const mean = meanOf(percents);
   const error = Math.sqrt(meanOf(percents.map((percent) => (percent - mean) ** 2)) / (ROUNDS - 1));
-  const times = (['off', 'on'] as const).map((side) => meanOf(pairs.map((ns) => ns[side])).toFixed(0));
-  return `| \`${loop}\` | ${times.join(' | ')} | ${mean.toFixed(1)} ± ${error.toFixed(1)} | under ${LIMIT_PERCENT} %: ${mean < LIMIT_PERCENT ? 'met' : 'missed'} |`;
+  return { loop, offNs, onNs: meanOf(pairs.map(({ on }) => on)), mean, error };
 }
 
-export async function measureMetrics(): Promise<Report> {
+export async function measureMetrics(): Promise<MetricsFigures> {
   await using cluster = await RealCluster.start({ kafka: KAFKA });
   await cluster.createTopic(TOPIC);
   const producer = new Producer({ brokers: cluster.brokers, magic: 2 });
   const batch = Array.from({ length: BATCH }, () => ({ value: Buffer.alloc(100) }));
   for (let sent = 0; sent < MESSAGES; sent += BATCH) await producer.send(TOPIC, 0, batch);
   producer.close();
-  const text = [
+  return { loops: [await measure(cluster, 'for await'), await measure(cluster, 'batches')] };
+}
+
+export function metricsReport({ loops }: MetricsFigures): Report {
+  const overhead = ({ mean, error }: LoopFigures): string => `${mean.toFixed(1)} ± ${error.toFixed(1)}`;
+  const details = [
     `One connector reads ${MESSAGES} messages of 100 bytes from Kafka ${KAFKA} again and again, and only counts them. In each of ${ROUNDS} rounds,`,
     `the code for metrics and health is switched on once and off once, in random order. While it is on, prom-client scrapes every ${SCRAPE_MS / 1000} s.`,
     'The figures are the mean CPU time per message, and the overhead with its standard error.',
     '',
-    '| Loop | Without, ns | With, ns | Overhead, % | Target |',
-    '| - | - | - | - | - |',
-    await measure(cluster, 'for await'),
-    await measure(cluster, 'batches'),
+    '| Loop | Without, ns | With, ns | Overhead, % |',
+    '| - | - | - | - |',
+    ...loops.map(
+      (one) => `| \`${one.loop}\` | ${one.offNs.toFixed(0)} | ${one.onNs.toFixed(0)} | ${overhead(one)} |`,
+    ),
   ];
-  return { lines: text, isMet: !text.some((line) => line.endsWith('missed |')) };
+  const changes = loops.map((one) => `${overhead(one)} % with \`${one.loop}\``);
+  return {
+    summary: [`Collecting metrics changes the processor time per message by ${listText(changes)}.`],
+    details,
+    checks: loops.map(({ loop, mean }) => ({
+      title: `\`${loop}\`: overhead, %`,
+      target: TARGET,
+      value: mean,
+      digits: 1,
+    })),
+  };
 }

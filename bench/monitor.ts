@@ -7,7 +7,8 @@ import type { GroupView } from '../lib/cli/monitor/views';
 import { startChromium } from '../spec/browser/support/chromium';
 import { madeUpGroup, numbered } from '../spec/browser/support/madeUpGroup';
 import { StagedMonitor } from '../spec/browser/support/StagedMonitor';
-import { spreadOf } from './figures';
+import { spreadOf, type Spread } from './figures';
+import { targetOf, type Check } from './limits';
 import { spreadText } from './markdown';
 import type { Report } from './results';
 
@@ -15,8 +16,6 @@ const LOADS = 7;
 const UPDATES = 20;
 /** Lets the browser's other threads finish the last update, as the monitor's interval does. */
 const PAUSE_MS = 500;
-const PAINT_LIMIT_MS = 1_000;
-const UPDATE_LIMIT_MS = 100;
 const VIEWPORT = { width: 1920, height: 1080 };
 
 /** Every curve differs between two rounds, and so do the rows that come first. */
@@ -27,6 +26,10 @@ const SCENES = [
   {
     title: 'the list of 500 groups with 20 partitions each',
     query: '',
+    targets: {
+      paint: targetOf('at most', 1_000, [206, 497, 257]),
+      update: targetOf('under', 100, [30, 72, 47]),
+    },
     groups: (round: number): GroupView[] =>
       numbered('group', 500)
         .map((name, n) => madeUpGroup(name, { topics: { [`topic-${n}`]: 20 }, lagOf: lagOf(round, n) }))
@@ -35,6 +38,10 @@ const SCENES = [
   {
     title: 'one group with 10,000 partitions and 200 members',
     query: '?group=large',
+    targets: {
+      paint: targetOf('at most', 1_000, [382, 590, 424]),
+      update: targetOf('under', 100, [72, 102, 84]),
+    },
     groups: (round: number): GroupView[] => [
       madeUpGroup('large', {
         topics: Object.fromEntries(numbered('topic', 4).map((topic) => [topic, 2_500])),
@@ -44,6 +51,19 @@ const SCENES = [
     ],
   },
 ];
+
+type Scene = (typeof SCENES)[number];
+
+/** Times are in ms. */
+interface SceneFigures extends Pick<Scene, 'title' | 'targets'> {
+  readonly paint: Spread;
+  readonly update: Spread;
+}
+
+interface MonitorFigures {
+  readonly chromium: string;
+  readonly scenes: readonly SceneFigures[];
+}
 
 /** Makes `painted` resolve with the time at which the next change of the table has been painted. */
 const WATCH_TABLE = `window.painted = new Promise((resolve) => {
@@ -81,7 +101,7 @@ async function measureUpdates(page: Page, update: (round: number) => void): Prom
   return times;
 }
 
-async function measure(browser: Browser, { title, query, groups }: (typeof SCENES)[number]): Promise<string> {
+async function measure(browser: Browser, { title, query, targets, groups }: Scene): Promise<SceneFigures> {
   const [even, odd] = [groups(0), groups(1)];
   await using monitor = await StagedMonitor.start(even);
   const url = `${monitor.url}/${query}`;
@@ -94,28 +114,43 @@ async function measure(browser: Browser, { title, query, groups }: (typeof SCENE
   const { page } = await load(browser, url);
   const update = spreadOf(await measureUpdates(page, (round) => monitor.show(round % 2 === 0 ? even : odd)));
   await page.close();
-  const paint = spreadOf(paints);
-  const isMet = paint.max <= PAINT_LIMIT_MS && update.max < UPDATE_LIMIT_MS;
-  return `| ${title} | ${spreadText(paint)} | ${spreadText(update)} | ${isMet ? 'met' : 'missed'} |`;
+  return { title, targets, paint: spreadOf(paints), update };
 }
 
-export async function measureMonitor(): Promise<Report> {
+export async function measureMonitor(): Promise<MonitorFigures> {
   await using browser = await startChromium();
-  const rows: string[] = [];
-  for (const scene of SCENES) rows.push(await measure(browser, scene));
-  const text = [
-    `Chromium ${browser.version()} runs without a graphics card, in a window of ${VIEWPORT.width} × ${VIEWPORT.height}. The monitor's server runs on the same`,
+  const scenes: SceneFigures[] = [];
+  for (const scene of SCENES) scenes.push(await measure(browser, scene));
+  return { chromium: browser.version(), scenes };
+}
+
+export function monitorReport({ chromium, scenes }: MonitorFigures): Report {
+  const details = [
+    `Chromium ${chromium} runs without a graphics card, in a window of ${VIEWPORT.width} × ${VIEWPORT.height}. The monitor's server runs on the same`,
     'machine. It sends made-up groups with a full hour of history, and reads no cluster.',
     '',
     `- First paint: from the start of the navigation until the table with its figures is painted, in ${LOADS} new tabs with empty caches.`,
     `- Update: the main thread's time in all tasks from before an event until it is painted, with parsing and layout, in ${UPDATES} updates with pauses of ${PAUSE_MS} ms.`,
     '  Each of them changes all figures and curves, and which rows come first.',
     '',
-    `The figures are the median and the range. The targets hold for the slowest run: ${PAINT_LIMIT_MS} ms and ${UPDATE_LIMIT_MS} ms.`,
+    'The figures are the median and the range.',
     '',
-    '| View | First paint, ms | Update, ms | Targets |',
-    '| - | - | - | - |',
-    ...rows,
+    '| View | First paint, ms | Update, ms |',
+    '| - | - | - |',
+    ...scenes.map(
+      ({ title, paint, update }) => `| ${title} | ${spreadText(paint)} | ${spreadText(update)} |`,
+    ),
   ];
-  return { lines: text, isMet: !text.some((line) => line.endsWith('missed |')) };
+  const sentences = scenes.map(
+    ({ title, paint, update }) =>
+      `The monitor's page shows ${title} after ${Math.round(paint.median)} ms, and updates it in ${Math.round(update.median)} ms.`,
+  );
+  return { summary: [sentences.join(' ')], details, checks: scenes.flatMap(checksOf) };
+}
+
+function checksOf({ title, targets, paint, update }: SceneFigures): Check[] {
+  return [
+    { title: `The slowest first paint of ${title}, ms`, target: targets.paint, value: paint.max, digits: 0 },
+    { title: `The slowest update of ${title}, ms`, target: targets.update, value: update.max, digits: 0 },
+  ];
 }

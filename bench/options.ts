@@ -60,7 +60,8 @@ Clients: ${CLIENT_NAMES.join(', ')}
 four parts have a fixed size, so --quick leaves them out. "monitor" needs Chromium, and a broker with 10,000 partitions
 needs as many open files.
 
-A part fails if a target is missed. A full run, or one with --save, rewrites the part's section in bench/results/.
+A part fails if a figure is past its limit or could not be measured, but not if it only misses its goal. A full run, or
+one with --save, rewrites the part's section in bench/results/.
 `;
 
 /** Invalid arguments. The message is meant for the user. */

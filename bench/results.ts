@@ -1,6 +1,7 @@
 import type { Cell } from './cells';
 import type { ClientName } from './clientTable';
 import type { Run } from './figures';
+import type { Check } from './limits';
 import type { MachineFacts } from './machine';
 
 /** All runs of one client in one cell. */
@@ -34,8 +35,11 @@ export function runsOf(cell: CellResult, client: ClientName): readonly Run[] | u
   return cell.clients.find((result) => result.client === client)?.runs;
 }
 
-/** The outcome of a part that formats its figures as it measures. */
+/** What a part has to say about a run. */
 export interface Report {
-  readonly lines: readonly string[];
-  readonly isMet: boolean;
+  /** The main results in plain words, one paragraph each. The first is repeated at the top of the page. */
+  readonly summary: readonly string[];
+  /** The method and all figures, as lines of Markdown. */
+  readonly details: readonly string[];
+  readonly checks: readonly Check[];
 }

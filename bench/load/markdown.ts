@@ -1,20 +1,17 @@
-import { table } from '../markdown';
-import { verdictTable } from '../targets/markdown';
-import { KAFKA, LOAD, LOAD_TITLES } from './plan';
+import { count, table } from '../markdown';
+import type { Report } from '../results';
+import { figureOf, loadChecksOf, partitionCountsOf } from './checks';
+import { KAFKA, LOAD, LOAD_TITLES, type LoadClient } from './plan';
 import type { FetchRun, LoadResults, WindowFigures } from './results';
-import { figureOf, loadVerdictsOf, partitionCountsOf } from './verdicts';
 
 type Column = readonly [heading: string, figure: (run: FetchRun) => number];
 
-/** Formats the targets, the method and the figures as a section. */
-export function loadMarkdown(results: LoadResults & { readonly rounds: number }): string {
+export function loadReport(results: LoadResults & { readonly rounds: number }): Report {
   const { connections, rounds, windowMs } = results;
   const seconds = windowMs / 1_000;
-  const lines = [
+  const details = [
     `- ZooKeeper and the brokers of Kafka ${KAFKA} run in one JVM, on the same cores as the clients. The Java client is of the same release. A proxy in front of each broker counts connections and bytes.`,
     `- Each client is the only member of a new coordinator group, with a fetch wait of ${LOAD.fetchWaitMs} ms.`,
-    '',
-    ...verdictTable(loadVerdictsOf(results)),
     '',
     '### Connections',
     '',
@@ -42,7 +39,19 @@ export function loadMarkdown(results: LoadResults & { readonly rounds: number })
     '',
     ...fetchTable(results, [...columnsOf('busy'), ['delay in ms', ({ busy }) => busy.delayMs]]),
   ];
-  return `${lines.join('\n')}\n`;
+  const summary = partitionCountsOf(results).map((partitions) => costText(results, partitions));
+  return { summary, details, checks: loadChecksOf(results) };
+}
+
+function costText(results: LoadResults, partitions: number): string {
+  const ms = (client: LoadClient, state: 'idle' | 'busy', figure: keyof WindowFigures): string =>
+    `${figureOf(results, client, partitions, (run) => run[state][figure]).toFixed(0)} ms`;
+  const both = (state: 'idle' | 'busy', figure: keyof WindowFigures): string =>
+    `${ms('connector', state, figure)} (Java client: ${ms('java', state, figure)})`;
+  return [
+    `With ${count(partitions)} idle partitions, the processor time per second is ${both('idle', 'clientMsPerSecond')} in the consumer and ${both('idle', 'brokerMsPerSecond')} in the broker.`,
+    `At ${LOAD.messagesPerSecond} messages per second, it is ${both('busy', 'clientMsPerSecond')} in the consumer and ${both('busy', 'brokerMsPerSecond')} in the broker.`,
+  ].join(' ');
 }
 
 function columnsOf(state: 'idle' | 'busy'): Column[] {

@@ -1,3 +1,5 @@
+import { targetOf } from '../limits';
+
 export const KAFKA = '3.9.1';
 
 export const LOAD_TITLES = {
@@ -26,7 +28,11 @@ export const LOAD = {
   settleMs: 3_000,
 } as const;
 
-export const LOAD_TARGETS = { otherConnections: 3, idleBytes: 200 } as const;
+export const LOAD_TARGETS = {
+  otherConnections: targetOf('at most', 3),
+  newConnections: targetOf('at most', 0),
+  idleBytes: targetOf('at most', 200),
+} as const;
 
 export function loadPlanOf(isQuick: boolean): LoadPlan {
   return {

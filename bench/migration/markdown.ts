@@ -1,20 +1,17 @@
 import { TOPIC_KIND } from '../cells';
 import { isRed, medianOf, spreadOf } from '../figures';
 import { spreadText, table } from '../markdown';
-import { verdictTable } from '../targets/markdown';
+import type { Report } from '../results';
+import { migrationChecksOf, repeatedIn, switchSilenceMs } from './checks';
 import { DIRECTIONS, MIGRATION, STORE_TITLES, STORES } from './plan';
 import type { MigrationResults, MigrationRuns, SwitchFigures } from './results';
-import { migrationVerdictsOf } from './verdicts';
 
-/** Formats the targets, the method and the figures as a section. */
-export function migrationMarkdown(results: MigrationResults & { readonly rounds: number }): string {
+export function migrationReport(results: MigrationResults & { readonly rounds: number }): Report {
   const { groups, rounds } = results;
   const { members, partitions, loadIntervalMs, slices, calmMs } = MIGRATION;
   const turnMs = loadIntervalMs * slices;
-  const lines = [
+  const details = [
     `- ZooKeeper and one broker of Kafka ${TOPIC_KIND.kafka} run in one JVM, on the same cores as the clients. They have default settings, except for smaller internal topics, indexes and buffers. That includes the delay of 3 s before an empty group's first rebalance.`,
-    '',
-    ...verdictTable(migrationVerdictsOf(groups)),
     '',
     '### Method',
     '',
@@ -47,7 +44,11 @@ export function migrationMarkdown(results: MigrationResults & { readonly rounds:
     '',
     ...table(['offsets in', 'command', 'phases'], rowsOf(groups, phaseColumns)),
   ];
-  return `${lines.join('\n')}\n`;
+  const repeated = repeatedIn(groups.zookeeper) + repeatedIn(groups.kafka);
+  const summary = [
+    `When a running group of ${members} members and ${partitions} partitions switches from ZooKeeper to the coordinator, no partition pauses for more than ${switchSilenceMs(groups.zookeeper)} ms, or ${switchSilenceMs(groups.kafka)} ms if its offsets are already in Kafka. No message was lost, and ${repeated === 0 ? 'none' : repeated} repeated.`,
+  ];
+  return { summary, details, checks: migrationChecksOf(groups) };
 }
 
 function rowsOf(groups: MigrationRuns, columns: (rounds: readonly SwitchFigures[]) => string[]): string[][] {

@@ -1,3 +1,5 @@
+import { targetOf, type Target } from '../limits';
+
 /** Where the group stores its offsets while it is in ZooKeeper. One group runs for each, in this order. */
 export const STORES = ['zookeeper', 'kafka'] as const;
 
@@ -22,4 +24,8 @@ export const MIGRATION = {
   calmMs: 1_000,
 } as const;
 
-export const SILENCE_TARGET_MS = 1_000;
+/** For the longest silence at the switch, in ms. */
+export const SILENCE_TARGETS: Readonly<Record<Store, Target>> = {
+  zookeeper: targetOf('at most', 1_000, [540, 815, 354]),
+  kafka: targetOf('at most', 1_000, [765, 776, 528]),
+};

@@ -1,3 +1,5 @@
+import { targetOf } from '../limits';
+
 /**
  * In the order in which they run. The first has no target, and warms up the broker. Java comes last, so it finds the
  * coordinator's code compiled.
@@ -55,11 +57,30 @@ export const TIMING = {
   watchMs: 1_000,
 } as const;
 
+const LONGER_SILENCE_MS = 50;
+
 export const REBALANCE_TARGETS = {
-  longerSilenceMs: 50,
+  /** How much longer than usual the partitions that stay are silent, in ms. */
+  stay: {
+    coordinator: {
+      join: targetOf('at most', LONGER_SILENCE_MS, [23, 53, 77]),
+      leave: targetOf('at most', LONGER_SILENCE_MS, [11, 14, 0]),
+    },
+    consumer: targetOf('at most', LONGER_SILENCE_MS, [8, 18, 3]),
+    // Joins and leaves move the same partitions in the same way, so they share their recorded values.
+    zookeeper: targetOf('at most', LONGER_SILENCE_MS, [44, 33, 75, 47, 40, 60]),
+  },
+  /** The silence of the partitions that move, divided by that with Java. */
+  move: {
+    coordinator: {
+      join: targetOf('under', 1, [0.58, 0.75, 0.94]),
+      leave: targetOf('under', 1, [0.96, 1.05, 0.97]),
+    },
+    consumer: targetOf('under', 1, [0.05, 0.05, 0.07]),
+  },
   /** Writes per moved partition with one topic, divided by those with all. If they grew with all partitions, it would be 10. */
-  writesRatio: 2,
-  assignorMs: 1_000,
+  writes: targetOf('at most', 2),
+  assignorMs: targetOf('under', 1_000, [498, 513, 631]),
 } as const;
 
 export interface RebalancePlan {

@@ -1,18 +1,16 @@
 import { TOPIC_KIND } from '../cells';
 import { isRed } from '../figures';
 import { cellTable, othersText, table } from '../markdown';
+import type { Report } from '../results';
+import { joinMsOf, silenceOf, targetChecksOf } from './checks';
 import { JOIN, MEMBER_TITLES, MEMBERS } from './plan';
 import type { JoinResult, JoinRun, TargetResults } from './results';
-import { silenceOf, verdictsOf, type Verdict } from './verdicts';
 
-/** Formats the targets, the method and the figures as a section. */
-export function targetsMarkdown(results: TargetResults & { readonly rounds: number }): string {
+export function targetsReport(results: TargetResults & { readonly rounds: number }): Report {
   const { joins, speeds, rounds } = results;
-  const lines = [
+  const details = [
     `- ZooKeeper and one broker of Kafka ${TOPIC_KIND.kafka} run in one JVM, on the same cores as the clients. They have default settings, except for smaller internal topics, indexes and buffers, and no delay of a new group's first rebalance. The Java clients are of the same release.`,
-    `- Messages have ${TOPIC_KIND.sizeBytes} bytes and are not compressed. The clients run in separate processes and take turns for ${rounds} rounds. Targets apply to the medians.`,
-    '',
-    ...verdictTable(verdictsOf(results)),
+    `- Messages have ${TOPIC_KIND.sizeBytes} bytes and are not compressed. The clients run in separate processes and take turns for ${rounds} rounds. Limits and goals apply to the medians.`,
     '',
     '### Silence when a second member joins',
     '',
@@ -32,16 +30,14 @@ export function targetsMarkdown(results: TargetResults & { readonly rounds: numb
     `- ${othersText(speeds.map(({ cell }) => cell))}`,
     ...speeds.flatMap(({ target, cell }) => ['', `#### ${target.title}`, '', ...cellTable(cell)]),
   ];
-  return `${lines.join('\n')}\n`;
-}
-
-export function verdictTable(verdicts: readonly Verdict[]): string[] {
-  const rows = verdicts.map(({ target, measured, isMet }) => [
-    target,
-    measured,
-    isMet === null ? 'too short to tell' : isMet ? 'met' : '**MISSED**',
-  ]);
-  return table(['target', 'measured', 'result'], rows);
+  const pauses = joins.map(
+    (join) =>
+      `With ${join.partitions} partitions, the pause is ${joinMsOf(join, 'connector')} ms (kafkajs: ${joinMsOf(join, 'kafkajs')} ms, Java client: ${joinMsOf(join, 'java')} ms).`,
+  );
+  const summary = [
+    ['By default, all partitions pause when a second member joins a group.', ...pauses].join(' '),
+  ];
+  return { summary, details, checks: targetChecksOf(results) };
 }
 
 function joinTable(joins: readonly JoinResult[]): string[] {

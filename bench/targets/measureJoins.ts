@@ -8,7 +8,7 @@ import { isRed } from '../figures';
 import { rotated } from '../measureCell';
 import type { Surroundings } from '../surroundings';
 import { MemberProcess } from './MemberProcess';
-import { JOIN, MEMBERS, type MemberName } from './plan';
+import { JOIN, MEMBERS, type MemberName, type PartitionCount } from './plan';
 import type { JoinFigures, JoinResult, JoinRun } from './results';
 import { maxSilenceMs } from './silence';
 
@@ -18,7 +18,7 @@ const LIMIT_MS = 90_000;
 /** Puts a new topic under steady load, and lets a second member join a new group of each client in each round. */
 export async function measureJoins(
   { cluster, javaClasspath, log }: Surroundings,
-  partitions: number,
+  partitions: PartitionCount,
   rounds: number,
 ): Promise<JoinResult> {
   const { loadIntervalMs, heartbeatMs, sessionMs } = JOIN;

@@ -1,6 +1,6 @@
 import type { RedRun } from '../figures';
 import type { CellResult, RunFacts } from '../results';
-import type { MemberName, SpeedTarget } from './plan';
+import type { MemberName, PartitionCount, SpeedTarget } from './plan';
 
 /** The longest silence of any partition in one run. */
 export interface JoinFigures {
@@ -13,7 +13,7 @@ export interface JoinFigures {
 export type JoinRun = JoinFigures | RedRun;
 
 export interface JoinResult {
-  readonly partitions: number;
+  readonly partitions: PartitionCount;
   /** One run per round. */
   readonly runs: Readonly<Record<MemberName, readonly JoinRun[]>>;
 }

@@ -1,14 +1,15 @@
 import { PARTITIONS } from '../cells';
-import { cellTable, othersText } from '../markdown';
-import { verdictTable } from '../targets/markdown';
-import { MIN_ROUNDS } from '../throughput/verdicts';
+import type { ClientName } from '../clientTable';
+import { cellTable, othersText, rate } from '../markdown';
+import type { CellResult, Report } from '../results';
+import { MIN_ROUNDS } from '../throughput/checks';
+import { medianIn, speed } from '../throughput/medians';
+import { threadChecksOf, type ThreadResults } from './checks';
 import { CLUSTER_KIND, COMPUTING_STEPS, SCALA_KAFKA } from './plan';
-import { threadVerdictsOf, type ThreadResults } from './verdicts';
 
-export function threadsMarkdown(results: ThreadResults): string {
+export function threadsReport(results: ThreadResults): Report {
   const { cells } = results;
-  return [
-    ...verdictTable(threadVerdictsOf(results)),
+  const details = [
     ...cells.flatMap((cell) => ['', `### Work: ${cell.name}`, '', ...cellTable(cell)]),
     '',
     '### Method',
@@ -18,6 +19,13 @@ export function threadsMarkdown(results: ThreadResults): string {
     `- Computing is ${COMPUTING_STEPS.toLocaleString('en-US')} steps of a 32-bit xorshift generator for each message, with the same operations in JavaScript and Java. The amount is fixed, and was chosen to take about 100 µs. The column "CPU µs/msg, steady" shows what it took here, including the client.`,
     "- For `JSON.parse`, the work turns the value into a string, parses it and reads one field. Java builds a tree of the whole value with Jackson's `readTree`, so these rows also compare two parsers.",
     '- The clock runs from the first finished message to the last, which the main thread checks for every 5 ms. It leaves out starting and joining, but includes the time in which V8 and the JVM compile the code. A run counts only if the number and the checksum of its finished messages match those of the producer.',
-    `- The clients take turns, and each round starts with another one. A target limits the ratio of two medians of messages per second, and needs at least ${MIN_ROUNDS} rounds at full size. ${othersText(cells)}`,
-  ].join('\n');
+    `- The clients take turns, and each round starts with another one. Limits and goals apply to the ratio of two medians of messages per second, and need at least ${MIN_ROUNDS} rounds at full size. ${othersText(cells)}`,
+  ];
+  return { summary: cells.map(speedText), details, checks: threadChecksOf(results) };
+}
+
+function speedText(cell: CellResult): string {
+  const of = (client: ClientName): string => rate(medianIn(cell, client, speed) ?? NaN);
+  const work = cell.steps === undefined ? 'is parsed as JSON' : 'needs about 100 µs of computing';
+  return `If each message ${work}, \`forEachInThread\` with two threads handles ${of('work-threads')} messages per second. \`forEach\` on the event loop handles ${of('work-foreach')}, and the Scala connector with two threads ${of('work-scala-2')}.`;
 }

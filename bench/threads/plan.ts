@@ -1,4 +1,5 @@
 import { TOPIC_KIND, type Cell } from '../cells';
+import { targetOf, type Target } from '../limits';
 
 /** The last release with the Scala connector. It includes Jackson. */
 export const SCALA_KAFKA = '1.1.1';
@@ -8,14 +9,20 @@ export const CLUSTER_KIND = { kafka: '0.10.2.2', latencyMs: 0 } as const;
 export const COMPUTING_STEPS = 30_000;
 
 export interface WorkCell extends Cell {
-  /** The target: how many times as fast two threads are as the event loop. */
-  readonly atLeast: number;
+  /** For how many times as fast two threads are as the event loop. */
+  readonly target: Target;
 }
 
 const TOPIC = { ...TOPIC_KIND, ...CLUSTER_KIND, kind: 'work' } as const;
 
 /** Each takes the event loop about five seconds. In a shorter run, compiling would hide the difference. */
 export const WORK_CELLS: readonly WorkCell[] = [
-  { ...TOPIC, name: 'computing', messages: 48_000, steps: COMPUTING_STEPS, atLeast: 1.6 },
-  { ...TOPIC, name: 'JSON.parse', messages: 1_200_000, atLeast: 0.9 },
+  {
+    ...TOPIC,
+    name: 'computing',
+    messages: 48_000,
+    steps: COMPUTING_STEPS,
+    target: targetOf('at least', 1.6, [2.232]),
+  },
+  { ...TOPIC, name: 'JSON.parse', messages: 1_200_000, target: targetOf('at least', 0.9, [1.268]) },
 ];

@@ -3,11 +3,11 @@ import type { ClientName } from '../clientTable';
 import { WARM_UP } from '../liveTraffic';
 import { cellTable, othersText, table } from '../markdown';
 import { partOf } from '../options';
-import type { BenchResults, CellResult } from '../results';
-import { verdictTable } from '../targets/markdown';
+import type { BenchResults, CellResult, Report } from '../results';
 import { CHART_FILE, hasChart } from './chart';
+import { MIN_ROUNDS, throughputChecksOf } from './checks';
 import { processorTime, ratioIn, speed } from './medians';
-import { MIN_ROUNDS, throughputVerdictsOf } from './verdicts';
+import { throughputSummary } from './summary';
 
 type Column = readonly [heading: string, ours: ClientName, theirs: ClientName];
 
@@ -39,16 +39,9 @@ const CELL_TEXTS = {
   require: 'Only loads the package in a new process',
 };
 
-/** Formats the results as a section: the conclusions first, then the method and all figures. */
-export function throughputMarkdown(results: BenchResults & { readonly rounds: number }): string {
+export function throughputReport(results: BenchResults & { readonly rounds: number }): Report {
   const { cells } = results;
-  const verdicts = throughputVerdictsOf(cells);
-  const lines = [
-    ...section(
-      '### Targets',
-      `Each target names its [cells](#cells) and limits the ratio of two medians. Speed is messages per second. A verdict needs all of these cells at full size, and ${MIN_ROUNDS} rounds of both sides.`,
-      verdicts.length === 0 ? [] : verdictTable(verdicts),
-    ),
+  const details = [
     ...(hasChart(cells) ? ['', `![Messages per second of each client](${CHART_FILE})`] : []),
     ...section(
       '### Compared with other clients',
@@ -72,7 +65,7 @@ export function throughputMarkdown(results: BenchResults & { readonly rounds: nu
     '### All figures',
     ...cells.flatMap((cell) => ['', `#### ${cell.name}`, '', ...cellTable(cell)]),
   ];
-  return `${lines.join('\n')}\n`;
+  return { summary: throughputSummary(cells), details, checks: throughputChecksOf(cells) };
 }
 
 /** Nothing if a partial run has no table for it. */
@@ -95,11 +88,12 @@ function methodLines(results: BenchResults & { readonly rounds: number }): strin
     '- ZooKeeper and one broker run in one JVM, on the same cores as the clients.',
     '- In the cell distant, the broker advertises a proxy that delays each direction by half the round trip. It does not imitate TCP windows, and does not delay ZooKeeper.',
     '- Each client runs in a separate process with its default settings. The connector is in a ZooKeeper group in the cells backlog, old and distant. All other groups are coordinator groups. Every client must read its whole topic, which is checked by count and checksum. Otherwise it is marked RED.',
-    `- The clients take turns, and the figures are medians. Both sides of a target run in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. To keep a full run short, the others have smaller topics, fewer cells or one round, as the tables show. A smaller topic gives a client less time to warm up, and a single round is less exact.`,
+    `- The clients take turns, and the figures are medians. Clients whose ratio has a limit run in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. To keep a full run short, the others have smaller topics, fewer cells or one round, as the tables show. A smaller topic gives a client less time to warm up, and a single round is less exact.`,
     "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector, the bare loop and Java decode as they deliver, so their first message does. It also does for Confluent's client, whose sockets Node cannot see, which favours it. Processor time is the user and system time of all of a client's threads.",
     `- With live traffic, a client first gets ${WARM_UP.messages} messages at ${WARM_UP.perSecond} per second, which do not count. Latency is the time from sending to delivery. The broker's processor time includes writing the messages, and leaves out its compiler threads.`,
     '- @confluentinc/kafka-javascript, @platformatic/kafka, kafkajs and kafka-node verify no checksums, which favours them. The last two run only with the codecs that need no native package.',
     "- The event loop's delay is how late a timer of 1 ms fires. Work is the processor time between two turns of the loop, which other processes cannot add to. These timers run in every Node client, except with live traffic.",
+    `- Each limit and goal names its [cells](#cells), and applies to the ratio of two medians in the worst of them, unless it names their mean. Speed is messages per second. A verdict needs all of these cells at full size, and ${MIN_ROUNDS} rounds of both clients.`,
     `- ${othersText(cells)}`,
   ];
 }

@@ -2,7 +2,7 @@ import { isMainCell, isNamed, type Cell } from '../cells';
 import { canRead, CLIENT_NAMES, clientNamed, type ClientName } from '../clientTable';
 import type { Entry } from '../measureCell';
 import type { BenchOptions } from '../options';
-import { MIN_ROUNDS, pairsIn } from './verdicts';
+import { MIN_ROUNDS, pairsIn } from './checks';
 
 /** Where a client gets one round although no target needs it. All clients in all cells and rounds would take hours. */
 interface Allowance {

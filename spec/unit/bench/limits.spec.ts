@@ -1,0 +1,87 @@
+import { failsRun, targetOf, verdictOf, type Check, type Target } from '../../../bench/limits';
+import { sectionOf, withSection } from '../../../bench/page';
+import type { RunFacts } from '../../../bench/results';
+
+const TIME: Target = { bound: 'at most', goal: 50, limit: 100 };
+const SPEED: Target = { bound: 'at least', goal: 0.8, limit: 0.5 };
+const MEMORY: Target = { bound: 'under', goal: 150, limit: 190 };
+
+const check = (target: Target, value: number): Check => ({ title: 'pause', target, value, digits: 0 });
+
+describe('the verdict on a figure', () => {
+  it.each([
+    [TIME, 50, 'goal reached', false],
+    [TIME, 100, 'within limit, goal not reached', false],
+    [TIME, 101, 'past limit', true],
+    [SPEED, 0.8, 'goal reached', false],
+    [SPEED, 0.5, 'within limit, goal not reached', false],
+    [SPEED, 0.49, 'past limit', true],
+    [MEMORY, 149, 'goal reached', false],
+    [MEMORY, 150, 'within limit, goal not reached', false],
+    [MEMORY, 191, 'past limit', true],
+    [TIME, NaN, 'not measured', true],
+    [TIME, -Infinity, 'not measured', true],
+    [SPEED, Infinity, 'not measured', true],
+  ])('with the target %j and the value %d is "%s"', (target, value, verdict, isFailure) => {
+    expect(verdictOf(check(target, value))).toBe(verdict);
+    expect(failsRun(check(target, value))).toBe(isFailure);
+  });
+
+  it('fails a short run only if the figure is missing', () => {
+    expect(failsRun({ ...check(TIME, 101), isTooShort: true })).toBe(false);
+    expect(failsRun({ ...check(TIME, NaN), isTooShort: true })).toBe(true);
+  });
+});
+
+describe('a limit', () => {
+  it.each([
+    ['is a factor of 1.25 above steady values', 'at most', 1.5, [1.57, 1.61], 2.1],
+    ['is a factor of 1.25 below steady speeds', 'at least', 0.8, [0.66, 0.63], 0.5],
+    ['adds the range of noisy values', 'at most', 50, [23, 53, 77], 140],
+    ['subtracts the range of noisy speeds', 'at least', 3, [3, 2], 1],
+    ['is not below an upper goal', 'at most', 1_000, [200], 1_000],
+    ['is not above a lower goal', 'at least', 3, [6], 3],
+    ['is the goal without recorded values', 'at most', 0, [], 0],
+  ] as const)('%s', (_, bound, goal, recorded, limit) => {
+    expect(targetOf(bound, goal, recorded)).toEqual({ bound, goal, limit });
+  });
+});
+
+describe('a page of results', () => {
+  const facts: RunFacts = {
+    date: '2026-01-01',
+    commit: 'abc',
+    command: 'npm run bench',
+    tookMinutes: 1,
+    machine: {
+      cores: 2,
+      processor: 'x',
+      memoryGib: 1,
+      system: 'Linux',
+      node: '20',
+      java: '17',
+      loadBefore: [],
+      loadAfter: [],
+    },
+  };
+  const section = (part: string, value: number): string =>
+    sectionOf(part, facts, {
+      summary: [`It took ${value} ms.`],
+      details: ['Method'],
+      checks: [check(TIME, value)],
+    });
+
+  it('opens with the latest summary of each part, and ends with the limits and goals', () => {
+    const sections = [section('a', 10), section('b', 75), section('a', 20)];
+    const page = sections.reduce(withSection, '# Title\n').replace(/ +/g, ' ');
+    expect(page.split('\n## ')[0]).toBe('# Title\n\n- [a](#a): It took 20 ms.\n- [b](#b): It took 75 ms.\n');
+    expect(page.split('\n').at(-2)).toBe(
+      '| pause | 75 | 100 | at most 50 | 1.50 | within limit, goal not reached |',
+    );
+  });
+
+  it('says that a figure is missing', () => {
+    expect(section('a', NaN)).toContain('**FAILED: not measured**');
+    expect(section('a', NaN)).not.toContain('NaN');
+  });
+});
