@@ -82,9 +82,9 @@ export class GroupAdmin {
   }
 
   /**
-   * Yields the result of `listGroups` repeatedly, with a pause of `intervalMs` (default: 2,000) in between, and fills
-   * in each group's `trend` and `verdict`. If the first poll fails, the iterator throws. Later failures are logged, and
-   * polling continues.
+   * Calls `listGroups` repeatedly and yields each result, with a pause of `intervalMs` (default: 2,000) in between. By
+   * comparing the results, it fills in each group's `trend` (how fast the lag changes) and `verdict` (whether the group
+   * keeps up). If the first call fails, the iterator throws. Later failures are logged, and the iteration continues.
    */
   async *watchGroups(
     options: GroupFilter & { readonly intervalMs?: number | undefined } = {},
@@ -98,8 +98,9 @@ export class GroupAdmin {
   }
 
   /**
-   * Yields the result of `describeGroup` repeatedly, in the same way as `watchGroups`. Partitions that have unread
-   * messages and have missed two expected commits get the flag `standing-still` in `marks`.
+   * Calls `describeGroup` repeatedly and yields each result, with the same pauses and error handling as `watchGroups`.
+   * A partition gets the flag `standing-still` in its `marks` if unread messages have waited without a commit for two
+   * commit intervals, and for at least 30 seconds.
    */
   async *watchGroup(
     group: string,
@@ -238,8 +239,8 @@ export class GroupAdmin {
    * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE
    */
   async deleteGroup(group: string, ...surplus: never[]): Promise<DeletedGroup> {
-    // Reject extra arguments. A caller who passes `{ execute: false }`, as to the other methods, expects a dry run and
-    // must not lose the group.
+    // Reject extra arguments. Other methods accept `{ execute: false }` for a dry run. If that option were silently
+    // ignored here, a caller who expects a dry run would lose the group.
     if (surplus.length > 0) throw wrongArguments(['deleteGroup takes no options: it always deletes']);
     return this.#call(group, deleteGroup);
   }
@@ -270,7 +271,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Undoes `switchToCoordinator`, and throws the same errors. If no member is running, this call moves the offsets back
+   * Moves a migrating group from the coordinator back to ZooKeeper. It undoes `switchToCoordinator`, and throws the
+   * same errors. The members normally carry out the move. If no member is running, this call moves the offsets back
    * itself.
    */
   async switchToZookeeper(group: string, options: WaitOptions = {}): Promise<MigrationStatus> {
@@ -298,8 +300,8 @@ export class GroupAdmin {
   /**
    * Runs `work` repeatedly, each time with new connections, and yields its results.
    *
-   * @param roundOf - converts the error of a failed poll into a value to yield. If it is omitted, a failure of the
-   * first poll is thrown, and later failures are only logged.
+   * @param roundOf - converts the error of a failed run into a value to yield. If it is omitted, the generator throws
+   * if the first run fails, and only logs later failures.
    */
   async *#watch<T>(
     work: (access: ClusterAccess) => Promise<T>,

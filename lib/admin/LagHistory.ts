@@ -5,11 +5,14 @@ import { judge, type Judgement, type PartitionState } from './judge';
 import type { GroupDescription, PartitionDescription } from './types';
 
 /**
- * The period over which the lag trend is measured. It spans two default commit intervals of a ZooKeeper group, because
- * the lag always grows between commits.
+ * The period over which the lag trend is measured. The lag always grows between two commits, so the period must include
+ * several. This is twice the default commit interval of a ZooKeeper group.
  */
 const WINDOW_MS = 120_000;
-/** How long the history of a missing group is kept while an outage makes the list of groups incomplete. */
+/**
+ * How long to keep the lag history of a group that is no longer listed, if an outage may be the reason. Without an
+ * outage, the history is dropped at once.
+ */
 const OUTAGE_MS = 3_600_000;
 
 /**
@@ -32,7 +35,10 @@ interface Past {
   readonly series: ReadonlyMap<string, Samples>;
 }
 
-/** Remembers earlier polls of a watch, and uses them to add the lag trend and the verdict to each new result. */
+/**
+ * Keeps the history of each group while `GroupAdmin` watches it. From that history, it adds two values to each new
+ * description of the group: the lag trend, and the verdict on whether the group keeps up.
+ */
 export class LagHistory {
   readonly #groups = new Map<string, Past>();
   readonly #givenIntervalMs: number | undefined;
@@ -58,8 +64,9 @@ export class LagHistory {
     const past = this.#groups.get(group);
     const hasMembers = members > 0;
     const unsubscribed = reading.unsubscribed ?? (state === 'Empty' ? [] : (past?.unsubscribed ?? []));
-    // Find the row with the offset that the members actually use. A partition has a second row if ZooKeeper and Kafka
-    // disagree, but members commit neither to that row's store nor to an offset that is flagged as stale.
+    // For each partition, find the row whose offset the members update when they commit. If ZooKeeper and Kafka hold
+    // different offsets, the partition has two rows, and the members use the first. They never update an offset that is
+    // flagged `stale-offset`.
     const inUse = groupBy(
       description.partitions.filter(({ marks }) => !marks.includes('stale-offset')),
       keyOf,
@@ -89,7 +96,8 @@ export class LagHistory {
         marks: track?.verdict === 'stalled' ? [...row.marks, 'standing-still'] : row.marks,
       };
     });
-    // Totals over different numbers of partitions are not comparable, so each partition count has its own series.
+    // The total lag covers only the partitions whose lag is known. It jumps when their number changes, so the trend
+    // starts again from a new series of samples.
     const trend = trendAt(`total of ${countedPartitions}`, lag);
     this.#groups.set(group, { atMs, judgement: judgement ?? past?.judgement, unsubscribed, series });
     const verdict = judgement?.verdict ?? 'unknown';
@@ -112,7 +120,8 @@ function positionOf(
 function withSample({ times, lags }: Samples, lag: number, atMs: number): Samples {
   let first = 0;
   while ((times[first + 1] ?? atMs) <= atMs - WINDOW_MS) first += 1;
-  // Drop a baseline sample from before a long gap in polling, so that the trend describes recent time only.
+  // The oldest sample is the baseline of the trend. Drop it if a long gap in sampling has made it much older than
+  // `WINDOW_MS`, so that the trend describes recent time only.
   if (times.length > first + 1 && (times[first] ?? atMs) < atMs - 2 * WINDOW_MS) first += 1;
   return { times: times.slice(first).concat(atMs), lags: lags.slice(first).concat(lag) };
 }

@@ -7,9 +7,11 @@ import { setUpAdmin } from './setUpAdmin';
 import type { AdminSettings } from './types';
 
 /**
- * Rejects if a topic is known to be missing or unauthorized, or to lack one of the given partitions. The check joins no
- * group and creates no topic. It ignores illegal topic names and outages, because the connector reports the former
- * better and waits out the latter.
+ * Rejects if the brokers report that a topic does not exist, that the client may not access it, or that it lacks one of
+ * the given partitions. The check joins no group and creates no topic.
+ *
+ * Two problems are left to the consumer that will read the topics. It gives a better error for an illegal topic name,
+ * and it waits for unreachable servers to come back.
  */
 export async function assertTopicsExist(
   settings: AdminSettings,

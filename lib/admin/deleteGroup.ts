@@ -12,8 +12,8 @@ import { removeGroupNodes, removeTracesOfOffsets } from './groups/removeGroupNod
 import type { DeletedGroup } from './types';
 
 /**
- * Deletes a stopped group. It is deleted from Kafka before ZooKeeper, because the coordinator may refuse. If
- * `offsets.storage` is set, only the data in that store is deleted.
+ * Deletes a stopped group from Kafka and then from ZooKeeper. In this order, nothing has been deleted if the
+ * coordinator refuses. If `offsets.storage` is set, only the data in that store is deleted.
  */
 export async function deleteGroup(access: ClusterAccess, group: string): Promise<DeletedGroup> {
   const record = await readStoppedGroup(access, group);

@@ -140,9 +140,11 @@ function offsetsOf(record: GroupRecord): DeletedOffset[] {
 }
 
 /**
- * Deletes the planned offsets. Kafka goes first, because the coordinator may refuse, and because a migration would copy
- * Kafka's offsets to ZooKeeper again. ZooKeeper cannot stop a member from subscribing during the deletion, so the group
- * is checked again afterwards.
+ * Deletes the offsets in `plan`, first from Kafka and then from ZooKeeper. In this order, ZooKeeper is unchanged if the
+ * coordinator refuses. It also stops a running migration from copying Kafka's offsets back into ZooKeeper.
+ *
+ * A member in ZooKeeper can subscribe to one of the topics during the deletion, so the subscriptions are checked again
+ * afterwards.
  */
 async function carryOut(
   access: ClusterAccess,

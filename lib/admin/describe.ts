@@ -42,7 +42,7 @@ import type {
  */
 const CLOCK_SKEW_MS = 10_000;
 
-/** The description of a group, plus the extra data that a watch needs to compute the group's verdict. */
+/** The description of a group, plus the extra data that is needed to judge over time whether the group keeps up. */
 export interface Reading {
   readonly description: GroupDescription;
   /**
@@ -165,7 +165,8 @@ export async function describeAll(
   return {
     records: [...shown.keys()],
     describe: (record) => readingOf(record, shown.get(record) ?? [], logs),
-    // The topic filter may have dropped a group only because the group could not be read. The list is then incomplete.
+    // A group that could not be read may seem not to match the topic filter, although it does. So if a filtered-out
+    // group could not be read from ZooKeeper or Kafka, report that store's list of groups as incomplete.
     unlisted: [...new Set([...unlisted, ...records.flatMap((one) => (shown.has(one) ? [] : one.unread))])],
     errors: messagesOf([...errors, ...records.flatMap((one) => errorsOf(one, shown.get(one) ?? [], logs))]),
   };
@@ -201,7 +202,8 @@ function entriesOf({ metadata, storage }: ClusterAccess, record: GroupRecord): E
   const positions = positionsOf(record, storage);
   const readsOnlyKafka =
     storeOf(record, storage) === null && kindOf(record) === 'coordinator' && (kafka?.members.length ?? 0) > 0;
-  // Ignore owner znodes while a migration uses them as locks, because it also locks partitions that do not exist yet.
+  // Owner znodes normally show which partitions the group reads. A migration reuses them as locks that keep ZooKeeper
+  // members out, and locks even partitions that do not exist yet. Ignore them during that time.
   const owned = readsThrough(phaseOf(record) ?? 'zookeeper') === 'zookeeper' ? zookeeper?.owned : [];
   const mentioned = [...Array.from(positions.values(), ([at]) => at), ...(owned ?? [])];
   const topics = new Set([...mentioned.map(({ topic }) => topic), ...subscribedTopics(record)]);
@@ -217,8 +219,9 @@ function entriesOf({ metadata, storage }: ClusterAccess, record: GroupRecord): E
 }
 
 /**
- * Looks up log offsets and message timestamps. Call it after reading the committed offsets, or an active group could
- * appear to be beyond the end of the log.
+ * Looks up the start and end offsets of the partitions, and the timestamps of their first unread messages. Read the
+ * committed offsets before calling it. Otherwise, an active group could commit an offset beyond the end offset that was
+ * read here.
  */
 async function readLogs(access: ClusterAccess, entries: readonly Entry[]): Promise<Logs> {
   progressOf(access, 'reading the ends of the logs', 0);
@@ -232,8 +235,9 @@ async function readLogs(access: ClusterAccess, entries: readonly Entry[]): Promi
 }
 
 /**
- * True if the timestamp could not be read because the client lacks permission for the topic. That causes only a
- * warning, because the lag in messages does not need Read permission.
+ * True if a message's timestamp could not be read because the client lacks Read permission for the topic. This is
+ * reported as a warning rather than an error, because only the lag in seconds needs that permission. The lag in
+ * messages can be computed without it.
  */
 function isForbidden(time: MessageTime): boolean {
   return ConnectorError.is(time) && time.context.brokerCode === TOPIC_AUTHORIZATION_FAILED;
@@ -266,8 +270,8 @@ function firstUnread(at: Position, { starts, ends }: LogBounds): NextOffset | nu
 function lagOf(at: TopicPartition, position: Position | undefined, logs: Logs): Lag {
   const currentOffset = orNull(position?.offset);
   const logEndOffset = orNull(logs.ends.get(keyOf(at)));
-  // The lag is also unknown if the offset is beyond the end of the log. Such an offset belongs to an earlier topic of
-  // the same name, or to a log that was truncated.
+  // The lag is unknown if the committed offset or the end offset is missing, or if the committed offset is beyond the
+  // end. That happens if the topic was deleted and recreated, or if the log was truncated.
   if (
     position === undefined ||
     currentOffset === null ||
@@ -305,7 +309,8 @@ function totalsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): G
     state: stateOf(record, entries),
     members: membersOf(record).length,
     lag: known.length === 0 ? null : known.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
-    // If the unread messages have no timestamps, report null rather than the 0 of the partitions that are up to date.
+    // Partitions without unread messages have an age of 0. If the age is unknown for all other partitions, report null,
+    // because 0 would suggest that the whole group is up to date.
     lagSeconds: oldest > 0 || hasAllAges ? oldest : null,
     trend: null,
     verdict: null,
@@ -340,8 +345,8 @@ function stateOf(record: GroupRecord, entries: readonly Entry[]): GroupSummary['
 
 function rowsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): PartitionDescription[] {
   const { group, zookeeper } = record;
-  // Ignore the coordinator's assignment while the group still consumes through ZooKeeper. Migrating members get an
-  // assignment there before they use it.
+  // Ignore the coordinator's assignment while the group consumes through ZooKeeper. During a migration, members join at
+  // the coordinator and are assigned partitions there before they stop using their ZooKeeper assignment.
   const kafka = kindOf(record) === 'zookeeper' ? null : record.kafka;
   const nodes = new Map(zookeeper?.owners.map((node) => [keyOf(node), node]));
   const members = new Map(
@@ -396,8 +401,9 @@ function errorsOf(
 }
 
 /**
- * Sorts the groups in the worst condition first: those with out-of-range offsets (lost messages), then by verdict, then
- * by lag. An unknown lag sorts as the largest, unless the group is empty.
+ * Compares two groups so that the one in worse condition sorts first. Groups with out-of-range offsets come first,
+ * because they have lost messages. Ties are broken by `verdict`, and then by the larger lag. An unknown lag counts as
+ * the largest, unless the group has no members.
  */
 export function worstFirst(a: GroupSummary, b: GroupSummary): number {
   const placeOf = ({ verdict }: GroupSummary): number => VERDICTS.indexOf(verdict ?? 'unknown');

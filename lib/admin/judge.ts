@@ -11,12 +11,16 @@ export const VERDICTS: readonly Verdict[] = [
   'stopped',
 ];
 
-/** The verdicts that report a problem. They stay in place when the members leave, so that a crash cannot hide them. */
+/**
+ * The verdicts that report a problem. When its last member leaves, a group keeps such a verdict instead of becoming
+ * `stopped`, so that a crash does not hide the problem.
+ */
 const PROBLEMS: readonly (Verdict | null)[] = ['stalled', 'falling-behind', 'behind'];
 
 /**
- * The commit interval that is assumed at first, since neither ZooKeeper nor the brokers know the real one. It is the
- * longest common default (ZooKeeper groups, Kafka Connect), because a late verdict is better than a false one.
+ * The initial estimate of how often a group commits. Neither ZooKeeper nor the brokers know the real interval. This is
+ * the longest default among common clients (ZooKeeper consumers, Kafka Connect), because reporting a stall late is
+ * better than reporting a false one.
  */
 const DEFAULT_INTERVAL_MS = 60_000;
 /**
@@ -41,7 +45,8 @@ const GROW = 5;
 const NOISE = 0.05;
 
 /**
- * The state of a partition in one poll. Message timestamps are not used, because producers can set them to anything.
+ * The state of a partition at one moment, as input for judging whether the group keeps up. It includes no message
+ * timestamps, because producers can set them to anything.
  */
 export interface PartitionState {
   readonly topic: string;
@@ -61,7 +66,8 @@ interface Position {
 }
 
 /**
- * An observed commit. It happened at some time between two polls, so only bounds are known for the lag right after it.
+ * A commit, detected as a change of the committed offset between two readings. Its exact time is unknown, so the lag
+ * right after it is only known to lie between `minLag` and `maxLag`.
  */
 interface Commit {
   readonly atMs: number;
@@ -72,8 +78,8 @@ interface Commit {
 
 interface Track {
   /**
-   * The partition's verdict. Null excludes the partition from the group's verdict, because it has neither a committed
-   * offset nor a subscriber.
+   * Whether the group keeps up in this partition. Null if the partition has neither a committed offset nor a
+   * subscriber. Such a partition does not affect the verdict on the group.
    */
   readonly verdict: Verdict | null;
   readonly offset: number | null;
@@ -109,9 +115,9 @@ interface Round {
 }
 
 /**
- * Computes a group's verdict from the movement of its committed offsets and end offsets. The lag grows between commits
- * however fast the consumer is, so the verdict depends only on the lag right after each commit, and on the wait for the
- * next commit.
+ * Judges whether a group keeps up, from how its committed offsets and the end offsets have moved. The lag grows between
+ * commits no matter how fast the consumer is. So only two things count: the lag right after each commit, and how long
+ * unread messages have waited for the next commit.
  */
 export function judge(before: Judgement | undefined, round: Round): Judgement {
   const tracks = new Map<string, Track>();
@@ -139,8 +145,8 @@ export function judge(before: Judgement | undefined, round: Round): Judgement {
   const { atMs, hasMembers } = round;
   const worst = VERDICTS.find((one) => found.has(one)) ?? (hasMembers ? 'unknown' : 'stopped');
   const leftAtMs = hasMembers ? null : before?.hasMembers === true ? atMs : (before?.leftAtMs ?? null);
-  // Once the members have left, their commits no longer show that the group is consuming. A later commit does, because
-  // it comes from a job that commits without joining the group.
+  // The group counts as stopped if its members have left and nothing has been committed since. A later commit comes
+  // from a job that commits without joining the group, which means that the group is still consuming.
   const isStopped = leftAtMs !== null && lastCommitMs <= leftAtMs + FINAL_COMMIT_MS;
   return {
     verdict: isStopped && !PROBLEMS.includes(worst) ? 'stopped' : worst,
@@ -157,8 +163,8 @@ function advance(
   round: Round,
 ): Track {
   const { atMs, givenIntervalMs } = round;
-  // Reset the history when a stopped group starts, to give it time for its first commit. This happens only once,
-  // because otherwise a group in a crash loop would never be reported as stalled.
+  // Reset the partition's history when it first gets a subscriber, so that a group that has just started has time for
+  // its first commit. Later restarts do not reset it, or a group in a crash loop would never be reported as stalled.
   const isStarted = isSubscribed && earlier?.wasSubscribed === false;
   const before = (isStarted ? undefined : earlier) ?? {
     wasSubscribed: isSubscribed,
@@ -175,16 +181,17 @@ function advance(
     offset,
     ends: since(atMs - SLACK_MS, [...before.ends, { atMs, end }]),
   };
-  // Nothing is waiting in an empty log, whatever the committed offset is. But if messages were seen waiting before they
-  // were deleted, the wait goes on, because a consumer that hangs has not recovered by losing its backlog.
+  // The group keeps up if it has read everything, or if the log is empty. An empty log does not count if unread
+  // messages were seen in it before they were deleted, because a hanging consumer has not recovered just by losing its
+  // backlog.
   if (isDone || (isEmpty && track.waitingSinceMs === null))
     return { ...track, verdict: 'keeping-up', waitingSinceMs: null, commits: [] };
   const hasArrivals = before.waitingSinceMs !== null || end > (before.ends.at(-1)?.end ?? end);
-  // Ignore a partition without an offset if it has no subscriber. A job that commits without joining the
-  // group may read only some partitions of a topic.
+  // Give no verdict on a partition that has neither a committed offset nor a subscriber. The group may be a job that
+  // commits without joining, and such a job may read only some partitions of a topic.
   if (offset === null && !before.wasSubscribed) return { ...track, verdict: null, waitingSinceMs: null };
-  // Without an offset or new messages, a consumer that started at the end cannot be told from one that hangs on its
-  // first message.
+  // Nothing has been committed, and no new messages have arrived. The consumer may have started at the end of the log
+  // and be idle, or it may hang on its first message. There is no way to tell which.
   if (offset === null && !hasArrivals) return { ...track, verdict: 'unknown' };
   return { ...track, waitingSinceMs: track.waitingSinceMs ?? atMs };
 }
@@ -211,23 +218,24 @@ function afterCommit(before: Track, offset: number, end: number, round: Round): 
 /**
  * Returns the verdict on a partition whose latest commits have not caught up with the end of the log.
  *
- * @param before - the previous verdict, or null if it no longer applies
- * @param isBrief - true if the commits span less than the grace period, which is too short to report a new problem
+ * @param before - the previous verdict, or null if the offset has moved backwards since
+ * @param isBrief - true if the commits span too little time to report a new problem (see `gracePeriodOf`)
  */
 function laggingVerdict(commits: readonly Commit[], before: Verdict | null, isBrief: boolean): Verdict {
-  // A consumer that was keeping up keeps that verdict for the grace period, so that it can work off a burst.
+  // A consumer that was keeping up and has been behind only briefly keeps its verdict, so that it has time to work off
+  // a burst of messages.
   if (isBrief && before === 'keeping-up') return before;
   if (commits.length < 2) return 'unknown';
   if (before === 'behind' || before === 'falling-behind') return directionOf(commits, before);
-  // If the polls are too far apart to prove that the lag is shrinking, assume that it is, because a late warning is
-  // better than a false one.
+  // The offsets may have been read too rarely to prove that the lag is shrinking. If it only appears to shrink, report
+  // `catching-up` anyway, because a late warning is better than a false one.
   if (!isBrief) return directionOf(commits, 'catching-up');
   return directionOf(commits, before) === 'catching-up' ? 'catching-up' : 'unknown';
 }
 
 /**
- * Updates the estimate of the commit interval after a commit. The real interval is at least as long as messages waited
- * for this commit, and at most the time since the previous commit.
+ * Returns a new estimate of the group's commit interval, after a commit was observed. The real interval is at least the
+ * time that unread messages waited for this commit. It is at most the time since the previous commit.
  */
 function intervalOf(
   { intervalMs, waitingSinceMs, committedAtMs }: Track,
@@ -241,8 +249,9 @@ function intervalOf(
 }
 
 /**
- * Decides whether the lag is growing, shrinking or steady. It compares the lowest lag in the earlier and the later half
- * of the commits, because a single burst does not raise a minimum. There must be at least two commits.
+ * Decides whether the lag is growing, shrinking or steady. It splits the commits into an earlier and a later half, and
+ * compares the lowest lag of each half. Unlike an average, the lowest lag is not raised by a single burst of messages.
+ * There must be at least two commits.
  */
 function directionOf(commits: readonly Commit[], before: Verdict | null): Verdict {
   const lowestOf = (some: readonly Commit[]): Commit => some.reduce((a, b) => (b.maxLag < a.maxLag ? b : a));
@@ -251,14 +260,17 @@ function directionOf(commits: readonly Commit[], before: Verdict | null): Verdic
   const noise = NOISE * (late.offset - early.offset);
   if (late.minLag > early.maxLag + noise) return 'falling-behind';
   if (late.maxLag < early.minLag - noise) return 'catching-up';
-  // The two lag ranges overlap. That is enough to keep the previous direction, but not to report a new one.
+  // The earlier and the later lag are each known only as a range, and the ranges are too close to prove a change. Keep
+  // the previous verdict if their upper bounds have moved in the direction that it says. Otherwise, report a steady lag
+  // (`behind`).
   const leaning = late.maxLag > early.maxLag ? 'falling-behind' : 'catching-up';
   return leaning === before && Math.abs(late.maxLag - early.maxLag) > noise ? before : 'behind';
 }
 
 function isOverdue({ waitingSinceMs, intervalMs }: Track, lastCommitMs: number, round: Round): boolean {
   const { atMs, givenIntervalMs = DEFAULT_INTERVAL_MS } = round;
-  // If the group has recently committed other partitions, it may just not have reached this one yet, so wait longer.
+  // If the group has committed recently in any partition, it may be busy with other partitions and reach this one
+  // later. In that case, allow more time before this partition's commit counts as overdue.
   const isBusy = atMs - lastCommitMs <= gracePeriodOf(intervalMs);
   return atMs - (waitingSinceMs ?? atMs) > gracePeriodOf(Math.max(intervalMs, isBusy ? givenIntervalMs : 0));
 }

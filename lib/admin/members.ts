@@ -41,7 +41,8 @@ export async function removeMember(
   assertComplete(record);
   const { pool } = access.cluster;
   const coordinator = record.kafka?.coordinator;
-  // Check the version first. Kafka 2.3 has static members, but can neither remove them nor report their instance ids.
+  // Check the broker's version before looking for the member. Kafka 2.3 supports static members, but cannot remove
+  // them. It does not report their instance ids either, so the member would wrongly seem not to exist.
   if (
     coordinator !== undefined &&
     ((await pool.versionsOf(coordinator)).of(LEAVE_GROUP) ?? 0) < LEAVE_BY_INSTANCE_ID
@@ -71,10 +72,11 @@ function assignedMembers(record: GroupRecord): AssignedMember[] {
   const members = membersOf(record).sort((a, b) => (a.consumerId < b.consumerId ? -1 : 1));
   const ids = new Set(members.map(({ consumerId }) => consumerId));
   const nodes = record.zookeeper?.owners.filter(({ staleness }) => staleness === null) ?? [];
-  // The owner may be a plain consumer id, because kafka-node writes it without a thread number.
+  // Group the owner znodes by consumer id. A znode normally holds a thread id, which is the consumer id plus a thread
+  // number. The kafka-node client writes only the consumer id.
   const owned = groupBy(nodes, ({ threadId }) => (ids.has(threadId) ? threadId : consumerOfThread(threadId)));
-  // Ignore the coordinator's assignment while the group still consumes through ZooKeeper. Migrating members get an
-  // assignment there before they use it.
+  // Ignore the coordinator's assignment while the group consumes through ZooKeeper. During a migration, members join at
+  // the coordinator and are assigned partitions there before they stop using their ZooKeeper assignment.
   const coordinated = kindOf(record) === 'zookeeper' ? [] : record.kafka?.members;
   const assigned = new Map(
     coordinated?.map(({ memberId, consumerId, partitions }) => [

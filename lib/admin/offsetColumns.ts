@@ -16,7 +16,8 @@ const MEANINGS = [
   ['other', /^((new|consumer|offset)?lag(s|seconds)?|messagesbehind|trend|store|marks)$/],
   ['other', /^(owner|host|(consumer|client|member|instance|groupinstance)(id)?)$/],
   ['unknown', /(time|timestamp|date|committed(at|by))$/],
-  // These titles are ambiguous: "Last offset" means the committed offset in one tool, and the end offset in another.
+  // Any other title that mentions an offset is ambiguous. For example, "Last offset" means the committed offset in one
+  // tool, and the end offset in another.
   ['doubtful', /offset|commit|position|^(new|next|target|resetto)$/],
 ] as const;
 
@@ -58,8 +59,9 @@ export function columnsOf(titles: readonly string[], where: string): Columns | n
 }
 
 /**
- * True if these titles have no column of committed offsets, and the last one names another number, such as the lag or
- * the end offset.
+ * True if the titles look like the header of a table that holds something other than committed offsets. Such a header
+ * has a topic column but no offset column, and its last title is known to mean something else, such as the lag or the
+ * end offset.
  */
 export function namesOtherFigure(titles: readonly string[]): boolean {
   const meanings = titles.map(meaningOf);

@@ -21,8 +21,8 @@ const GROUP_NOTE = /^(Warning: )?Consumer group '.*' (has no active members|is r
 const NO_OFFSET = /^(-|-1|unknown)$/;
 
 /**
- * Matches a whole number with a zero fraction, such as `12.0`, as pandas and spreadsheets write it. Three zeros do not
- * match, because `12.000` may mean 12000.
+ * Matches a whole number that ends in one or two decimal zeros, such as `12.0`, as pandas and spreadsheets write it.
+ * `12.000` does not match, because its dot may be a thousands separator.
  */
 const ZERO_DECIMALS = /^(-?\d+)[.,]00?$/;
 /** Matches a leading comment in any of the styles that people add to JSON files. */
@@ -36,7 +36,8 @@ export interface Row {
   /** The fields of the row. In a valid file they are `[group,] topic, partition, offset`. */
   readonly fields: readonly string[];
   /**
-   * The reason for skipping the row, if it legitimately has no offset. `fields` is empty for title rows and total rows.
+   * Set if the row is skipped rather than rejected, and says why. Examples are titles, rows of totals, and partitions
+   * without a committed offset. For titles and totals, `fields` is empty.
    */
   readonly leftOut?: string;
 }
@@ -95,8 +96,8 @@ function* linesOf(text: string): Generator<Line> {
 }
 
 /**
- * Returns the first comma, semicolon or tab outside quotes. A line is split on that separator only, so that
- * `orders;0;1,200` is rejected rather than misread.
+ * Returns the line's separator: its first comma, semicolon or tab outside quotes. The other two characters do not split
+ * that line. So `orders;0;1,200` is rejected for its invalid offset `1,200`, rather than misread as four fields.
  */
 function separatorOf({ text }: Line): string | undefined {
   return /[,;\t]/.exec(text.replace(/"[^"]*"/g, ''))?.[0];
@@ -127,8 +128,8 @@ function headerOf(text: string): Header | null {
 }
 
 /**
- * Throws if a commented-out header shows that the file holds other numbers than committed offsets. Such a header is not
- * used to select columns.
+ * Throws if a `#` comment looks like a table header for something other than committed offsets, such as
+ * `# topic,partition,lag`. This is only a safety check: a header in a comment never determines which columns are read.
  */
 function checkComments(text: string): void {
   for (const [comment] of text.matchAll(/^#.*/gm)) {
@@ -195,9 +196,10 @@ function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Lin
 }
 
 /**
- * True if a row of `kafka-consumer-groups.sh` output is usable although its cell count differs from the header's. The
- * last columns of that output may contain spaces or run together. In a short row, `end - offset = lag` proves that no
- * number is missing.
+ * True if a row of `kafka-consumer-groups.sh` output can be used although it has more or fewer cells than the header.
+ * The last columns of that output may contain spaces or run together, which does not affect the offset. A row with too
+ * few cells might lack a number, though. It is accepted only if its numbers satisfy `end - offset = lag`, or if it says
+ * that there is no committed offset.
  */
 function isRowOfTool(titles: readonly string[], cells: readonly string[]): boolean {
   const [offset, end, lag] = ['CURRENT-OFFSET', 'LOG-END-OFFSET', 'LAG'].map(

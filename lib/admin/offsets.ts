@@ -73,9 +73,11 @@ export async function importOffsets(
 }
 
 /**
- * Returns the record without the migration phase from Kafka's offset metadata, so that a group can return to ZooKeeper
- * after `migrate finish`. It throws if the chroot looks wrong, because the members would then find neither their
- * offsets nor the migration phase.
+ * Returns a copy of the record that omits the migration phase stored in Kafka's offset metadata. This lets an import
+ * move a group back to ZooKeeper after `migrate finish`.
+ *
+ * It throws if the chroot in `zookeeper.connect` looks wrong. The import would then erase the phase in Kafka and write
+ * the offsets where the members do not look, so the members would find neither.
  */
 async function withoutMarks(access: ClusterAccess, record: GroupRecord): Promise<GroupRecord> {
   const { group, kafka } = record;
@@ -139,8 +141,9 @@ async function change(
 }
 
 /**
- * Warns if Kafka will expire the group's offsets regardless of new commits. A group that stopped days ago may lose its
- * new offsets within minutes.
+ * Warns if Kafka will expire the offsets that are about to be written. Kafka counts their retention period from when
+ * the group's last member left, not from the latest commit. A group that stopped days ago may therefore lose its new
+ * offsets within minutes.
  */
 function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord): void {
   if (!isExpiring(coordinatedGroupOf(record), orNull(metadata)?.versions)) return;
@@ -151,8 +154,9 @@ function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord):
 }
 
 /**
- * Warns if the reset also overwrites different offsets in the store that `offsets.storage` does not name. The plan does
- * not show those offsets.
+ * Warns if a reset overwrites offsets that its result does not show. The result shows the current offsets only for the
+ * store that `offsets.storage` names (ZooKeeper or Kafka). But the reset writes to both stores, and the other one may
+ * hold different offsets.
  */
 function warnOfHiddenChanges(
   { storage, logger }: ClusterAccess,
@@ -174,7 +178,8 @@ function warnOfHiddenChanges(
 
 /**
  * Returns the stores that a reset must write: the store that the members will read, and every store that already holds
- * offsets. With dual commit the larger offset wins, so an old offset in another store could undo the reset.
+ * offsets. Members with `dual.commit.enabled` read both ZooKeeper and Kafka and start from the larger offset, so an old
+ * offset left in either store could undo the reset.
  */
 function storesToWrite(
   { storage, usesZookeeper, logger }: ClusterAccess,

@@ -14,8 +14,8 @@ import type { AdminOptions, AdminSettings, OffsetsStorage } from './types';
 
 const DEFAULT_TIMEOUT_MS = 15_000;
 /**
- * The per-server timeout is the call's timeout divided by this number, so that a call can time out on this many
- * servers.
+ * How many unresponsive servers one admin call can wait for, one after another. The timeout for each server is the
+ * call's timeout divided by this number.
  */
 const SILENT_SERVERS = 3;
 

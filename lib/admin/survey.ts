@@ -18,7 +18,10 @@ export interface GroupReport extends Reading {
   readonly verification: Pick<Verification, 'assignor' | 'findings'>;
   /** The topics that the group has offsets or partitions in, or subscribes to, sorted. */
   readonly topics: readonly string[];
-  /** `sources` returned data about the group. `silent` sources returned none, possibly only because they failed. */
+  /**
+   * `sources` lists the sources that returned data about the group. `silent` lists those that returned none and may
+   * have failed, so it is unknown whether they have any.
+   */
   readonly sources: readonly Source[];
   readonly silent: readonly Source[];
 }
@@ -39,7 +42,8 @@ export interface Survey extends Readings {
  */
 export async function surveyGroups(access: ClusterAccess, filter: GroupFilter): Promise<Survey> {
   const atMs = Date.now();
-  // The topic filter is applied later, because verifying the owners needs all topics of a group.
+  // Read the groups without the topic filter, because verifying a group's partition owners needs all of its topics.
+  // `describeAll` applies the filter afterwards.
   const all = await readAllGroups(access, { group: filter.group, readsOwners: true });
   const { records, describe, unlisted, errors } = await describeAll(access, all, filter);
   const reports: GroupReport[] = [];
@@ -73,7 +77,8 @@ async function reportOf(
   if (record.zookeeper !== null) sources.push('zookeeper');
   if (record.kafka !== null) sources.push('kafka');
   if (partitions.some(({ logEndOffset }) => logEndOffset !== null)) sources.push('logs');
-  // If all of the group's partitions were deleted, missing end offsets do not indicate a failure.
+  // Missing end offsets suggest that the partition leaders failed to answer, but only if some of the group's partitions
+  // still exist.
   const hasLogs = partitions.some((at) => orNull(access.metadata)?.has(at) !== false);
   const verification = await orError(verificationOf(access, record));
   const topics = [...new Set([...partitions.map(({ topic }) => topic), ...subscribedTopics(record)])].sort();

@@ -22,8 +22,8 @@ export function looksLikeTotal(cells: readonly string[], fields: readonly string
 }
 
 /**
- * Detects rows of totals that `looksLikeTotal` cannot, by comparing each row's number with the sum of the offsets above
- * it.
+ * Detects rows of totals in an offsets file, by comparing each row's number with the sum of the offsets above it. This
+ * catches rows that `looksLikeTotal` misses, because it looks at only one row.
  */
 export class RunningTotals {
   #total = 0;
@@ -54,12 +54,13 @@ export class RunningTotals {
   }
 
   /**
-   * True if the topic cell may be the label of a total. A label in another language is recognized by an empty partition
-   * cell, or by characters that are illegal in topic names.
+   * True if the topic cell may hold a label such as "Total" rather than a topic name. Labels in other languages are not
+   * known, so they are guessed: either the partition cell is empty, or the text is not a legal topic name.
    */
   #mayBeLabel(topic: string, partition: string): boolean {
     if (isTotalLabel(topic)) return !this.#realTopics.has(topic);
-    // Require at least two rows above. After only one, a row with the same offset is more likely a typo than a total.
+    // Require at least two data rows above this one. The sum of a single row is just its offset, and a malformed row
+    // that repeats that offset is more likely a typo than a total.
     return this.#rows > 1 && (partition === '' || (topic !== '' && !isLegalTopicName(topic)));
   }
 }

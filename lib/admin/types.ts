@@ -9,8 +9,8 @@ export type AdminSettings = Partial<ConnectorSettings>;
 /** Options of a `GroupAdmin`. Aborting `signal` makes running calls reject with its reason, and ends watches. */
 export interface AdminOptions extends ConnectorOptions {
   /**
-   * The timeout of one call, in milliseconds. A server that does not respond within a third of it is considered down.
-   * Default: 15,000.
+   * The timeout of one `GroupAdmin` call, in milliseconds. A server that does not respond within a third of this time
+   * is considered down. Default: 15,000.
    */
   readonly timeoutMs?: number;
   /** Called when a call starts a step, and when it finishes items of that step. */
@@ -50,8 +50,8 @@ export interface GroupSummary {
   /** The name of the group. */
   readonly group: string;
   /**
-   * Where the group's membership is managed. `both` means that it has members in ZooKeeper and at the coordinator,
-   * which consume the same messages twice.
+   * Where the group's membership is managed. `both` means that some members are in ZooKeeper and others are at the
+   * coordinator. The two sets do not know of each other, so messages are consumed twice.
    */
   readonly kind: 'zookeeper' | 'coordinator' | 'both';
   /**
@@ -204,7 +204,10 @@ export interface Verification {
   readonly migrationPhase: MigrationPhase | null;
   /** True if there are neither findings nor errors. */
   readonly ok: boolean;
-  /** The assignor's name (in ZooKeeper groups, the best match for the owners). Null if no owners were checked. */
+  /**
+   * The name of the group's assignor, or null if the partition owners were not checked. ZooKeeper does not record the
+   * assignor, so for a ZooKeeper group this is the one whose result is closest to the actual owners.
+   */
   readonly assignor: string | null;
   /** How many partitions the members subscribe to. */
   readonly partitions: number;
@@ -267,7 +270,7 @@ export interface OffsetReset {
   readonly partitions: readonly OffsetChange[];
 }
 
-/** An offset to delete. A partition is listed once for each store. */
+/** A committed offset to delete. If both ZooKeeper and Kafka hold an offset for a partition, each has its own entry. */
 export interface DeletedOffset extends TopicPartition {
   /** The name of the group. */
   readonly group: string;
@@ -335,12 +338,13 @@ export interface WaitOptions {
 }
 
 /**
- * A member of a migrating group. While the coordinator is rebalancing, only the members registered in ZooKeeper are
- * known.
+ * A member of a group that is migrating between ZooKeeper and the coordinator. While the group is rebalancing at the
+ * coordinator, only the members that are registered in ZooKeeper can be listed.
  */
 export interface MigrationMember {
   /**
-   * The member's consumer id. For a member that is only at the coordinator and is not migrating, this is its member id.
+   * The member's ZooKeeper consumer id. A member that joined directly at the coordinator, without
+   * `group.membership=migrating`, has no such id, so this is its member id instead.
    */
   readonly consumerId: string;
   /** True if the member is registered in ZooKeeper. */
@@ -348,8 +352,9 @@ export interface MigrationMember {
   /** True if the member has joined the group at the coordinator. */
   readonly isAtCoordinator: boolean;
   /**
-   * True if the member has `group.membership=migrating`. Once a KIP-848 member has joined, the coordinator no longer
-   * reveals this, and all members with the classic protocol are assumed to be migrating.
+   * True if the member has `group.membership=migrating`. Once a member with `group.protocol=consumer` (KIP-848) has
+   * joined the group, the coordinator no longer reveals which members have that setting. All members that use the
+   * classic protocol are then assumed to have it.
    */
   readonly isMigrating: boolean;
   /**
@@ -380,19 +385,22 @@ export interface MigrationStatus {
   /** Where the group is meant to be: in ZooKeeper or at the coordinator. */
   readonly goal: 'zookeeper' | 'coordinator';
   /**
-   * The store that holds the authoritative offsets. With `both`, the larger of the two offsets applies. Null if no
-   * migrating member has declared its store yet.
+   * The store that holds the authoritative offsets. With `both`, the larger of a partition's two offsets applies. Null
+   * until a member with `group.membership=migrating` has reported which store it uses.
    */
   readonly validStore: OffsetsStorage | 'both' | null;
-  /** The reason why the last switch was cancelled. Null if it was not, or if a new switch has been requested since. */
+  /**
+   * Why the last switch between ZooKeeper and the coordinator was cancelled. Null if it was not cancelled, or if a new
+   * switch has been requested since.
+   */
   readonly calledOff: string | null;
   /** What the next step of the migration is waiting for, or null if it is not waiting. */
   readonly waitingFor: string | null;
   /** The members in ZooKeeper and at the coordinator. */
   readonly members: readonly MigrationMember[];
   /**
-   * The reasons why the next switch would be refused: `switchToCoordinator` before the group has switched, and
-   * `switchToZookeeper` afterwards.
+   * The reasons why the group cannot switch at the moment. While the group is in ZooKeeper, they apply to
+   * `switchToCoordinator`. Once it is at the coordinator, they apply to `switchToZookeeper`.
    */
   readonly obstacles: readonly string[];
   /** The committed offsets of each partition in both stores. */

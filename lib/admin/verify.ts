@@ -61,8 +61,9 @@ function absentTopics(record: GroupRecord, metadata: MetadataCache | null): Find
 }
 
 /**
- * Finds unlocked partitions and leftover ZooKeeper members in a group that has switched to the coordinator. Only the
- * migration's locks stop members in ZooKeeper from consuming the same partitions.
+ * Checks a group that has switched from ZooKeeper to the coordinator. The migration locks each partition's owner znode,
+ * because nothing else stops a member in ZooKeeper from consuming that partition a second time. This reports partitions
+ * without a lock, and members that were left behind in ZooKeeper.
  */
 function gapsAfterSwitch(record: GroupRecord, metadata: MetadataCache | null): Finding[] {
   const { zookeeper, kafka } = record;
@@ -116,8 +117,8 @@ async function checkOwners(record: GroupRecord, metadata: MetadataCache | null):
 }
 
 /**
- * Checks that each partition of a coordinator group has exactly one owner. The coordinator stores the assignor's actual
- * output, but that may be outdated or wrong.
+ * Checks that each partition of a coordinator group is assigned to exactly one member. The coordinator stores what the
+ * assignor produced, but that can miss partitions that were added since, or the assignor can be faulty.
  */
 function checkAssignments(group: GroupInKafka, metadata: MetadataCache): Owners {
   const { state, assignor, members, isConverted = false } = group;

@@ -49,7 +49,8 @@ export async function withCluster<T>(
   loadSocketSource(); // Load the socket code now, so that loading does not count against the timeout.
   const ending = new AbortController();
   const { signal } = ending;
-  // Each broker and each call adds a listener. That is not a leak, so turn off Node's warning.
+  // Every broker and every running admin call adds a listener to one of these signals. Many listeners are normal here,
+  // so turn off Node's warning about a listener leak.
   setMaxListeners(Infinity, signal, setup.signal);
   const { config, logger, connect, serverTimeoutMs } = setup;
   const cluster = new Cluster({ config, logger, events: new Events(logger) }, { connect, serverTimeoutMs });
@@ -79,7 +80,10 @@ export async function withCluster<T>(
   }
 }
 
-/** Reports the start of a step to `onProgress`. Returns a function to call with the number of newly finished items. */
+/**
+ * Tells `onProgress` that a step with `total` items has started. Returns a function for reporting further progress,
+ * which takes the number of items finished since its last call.
+ */
 export function progressOf(
   { onProgress }: AdminSetup,
   step: string,
@@ -94,7 +98,8 @@ async function openZookeeper({ openSession, logger, signal }: AdminSetup): Promi
   const ignore = (): void => undefined;
   const session = await orError(openSession({ logger, signal, onWatch: ignore, onState: ignore }, null));
   if (!ConnectorError.is(session)) return new ZookeeperReader(session, signal);
-  // Admin calls derive `zookeeper.connection.timeout.ms` from `timeoutMs`, so the error should name `timeoutMs`.
+  // The error may advise on `zookeeper.connection.timeout.ms`, but admin calls compute that setting from `timeoutMs`.
+  // Name `timeoutMs` instead, because that is what the user can change.
   const text = session.message.replace('zookeeper.connection.timeout.ms', 'timeoutMs (--timeout)');
   throw new ConnectorError(session.code, text, { ...session.context, cause: session.cause });
 }

@@ -63,8 +63,9 @@ async function logOffsets(
       onOffset: (at, offset) => offsets.set(keyOf(at), offset),
       onError: (at, error) => {
         if (!ConnectorError.is(error)) throw error;
-        // Report null only if the leader itself answered without an error code. An error without a broker means that
-        // the partition has no leader, and the metadata may give no error code for that either.
+        // Store null ("no offset") only if the partition's leader answered with neither an offset nor an error code.
+        // Checking the code is not enough, because the error for a partition without a leader can have the code NONE as
+        // well. That error names no broker.
         const isFromLeader = error.context.broker !== undefined;
         offsets.set(keyOf(at), isFromLeader && error.context.brokerCode === NONE ? null : error);
       },

@@ -46,7 +46,8 @@ async function searchAt(
   questions: readonly MessageQuestion[],
   report: (finished: number) => void,
 ): Promise<void> {
-  // `leader` can be an error here, because leadership may have changed since the end offsets were read.
+  // `leader` is an error if the partition has no leader. That can happen even though its end offset was just read,
+  // because it may have lost its leader since then.
   const versions = ConnectorError.is(leader) ? leader : await orError(pool.versionsOf(leader));
   if (ConnectorError.is(versions)) {
     for (const { resolve } of questions) resolve(versions);
@@ -61,8 +62,8 @@ async function searchAt(
     codecs,
     fetch: (args: FetchArguments) => orError(pool.request(broker, fetchRequest(args))),
   };
-  // Messages in an open transaction also count as unread. A read_committed search stops before them, so those
-  // partitions get a second, read_uncommitted search.
+  // Search with read_committed first, to skip aborted messages. That search stops at an open transaction, but the
+  // messages of such a transaction count as unread. Where it stops, a second search continues with read_uncommitted.
   const open: MessageQuestion[] = [];
   const committed = questions.map((question): MessageQuestion => ({
     ...question,

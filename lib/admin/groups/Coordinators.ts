@@ -55,9 +55,9 @@ export class Coordinators {
   /**
    * Returns the coordinator of a group, or null if the brokers do not know the group.
    *
-   * FindCoordinator makes brokers create the offsets topic, and a read-only call must not change the cluster. If that
-   * topic is not in the metadata, it is either absent or hidden by ACLs, so the group is looked up with ListGroups
-   * instead.
+   * FindCoordinator makes the brokers create `__consumer_offsets` if it is missing, and a read-only call must not
+   * change the cluster. So unless the metadata shows that topic, the group is looked up with ListGroups instead. The
+   * group may exist even then, because ACLs can hide the topic.
    */
   async of(group: string): Promise<BrokerEndpoint | null> {
     if (this.#hasOffsetsTopic && this.#listing === undefined) return this.find(group);
@@ -69,9 +69,9 @@ export class Coordinators {
   }
 
   /**
-   * Returns an authorization error if the client may not describe the group, and otherwise null. Brokers omit such
-   * groups from ListGroups, so an unlisted group may still exist. Any broker can answer, because it checks the
-   * permission before it checks whether it is the coordinator.
+   * Returns an authorization error if the client may not describe the group, and otherwise null. This tells a forbidden
+   * group from a missing one, since ListGroups omits both. The DescribeGroups request can go to any broker, because a
+   * broker checks the permission before it checks whether it is the group's coordinator.
    */
   async refusalOf(group: string): Promise<ConnectorError | null> {
     if (this.#hasOffsetsTopic || !this.#canList) return null;
@@ -102,7 +102,7 @@ export class Coordinators {
     return this.#cluster.metadata.versions?.of(LIST_GROUPS) !== null;
   }
 
-  /** Brokers before Kafka 0.10.2 list only groups that have members. */
+  /** True if ListGroups returns only groups that have members, as it does before Kafka 0.10.2. */
   get #listsOnlyActive(): boolean {
     return this.#cluster.metadata.versions?.of(OFFSET_FETCH) === 1;
   }
@@ -143,8 +143,8 @@ export function groupError(
   if (brokerCode === GROUP_AUTHORIZATION_FAILED) {
     text += `: the client needs ${PERMISSIONS[request] ?? 'Describe'} permission for the group`;
   }
-  // Brokers reveal a group's assignments and offsets only to a client that may describe the topics. OffsetDelete needs
-  // Read instead, and its caller says so.
+  // Brokers reveal a group's assignments and offsets only to a client with Describe permission for the topics, so add
+  // that advice. OffsetDelete needs Read permission instead, and the code that sends it adds its own advice.
   if (brokerCode === TOPIC_AUTHORIZATION_FAILED && request !== 'OffsetDelete')
     text += ': the client needs Describe permission for every topic that the group reads';
   return new ConnectorError('BROKER_ERROR', text, { broker, brokerCode });

@@ -22,7 +22,7 @@ import { groupError, type Coordinators } from './Coordinators';
 import type { Scope, StoredOffset } from './zookeeperGroup';
 
 const GROUPS_PER_REQUEST = 200;
-/** How often to retry while a newly elected coordinator is not ready yet. */
+/** How many times to retry a request while a newly elected coordinator is not ready yet. */
 const RETRIES = 4;
 const BACKOFF = { firstMs: 100, maxMs: 800 };
 const NO_MEMBERS: CoordinatedMembers = { state: 'Empty', assignor: '', members: [], isManaged: false };
@@ -121,9 +121,9 @@ async function readAt(
 }
 
 /**
- * Chooses the topics to name in OffsetFetch, because brokers before 0.10.2 return only the offsets that a request
- * names. When all groups are listed, asking for every topic would be too expensive, so only each group's known topics
- * are used.
+ * Chooses the topics to name in OffsetFetch. Brokers before 0.10.2 return only the offsets that a request names. For a
+ * single group, every topic in the cluster is named. That would be too expensive when listing all groups, so only the
+ * topics that the group is `known` to use are named then.
  */
 function likelyTopics({ isOverview, topic }: Scope, known: readonly string[]): readonly string[] | 'all' {
   if (topic !== undefined) return [topic];

@@ -12,8 +12,8 @@ import type { GroupRecord } from './readGroups';
  */
 export function phaseOf({ zookeeper, kafka, hasNodes }: GroupRecord): MigrationPhase | null {
   if (zookeeper?.migration != null) return zookeeper.migration.state.phase;
-  // If the group has znodes but no migration state, members have used ZooKeeper again since the migration. The phase
-  // recorded in Kafka is then outdated.
+  // The group has no migration znode. If it has other znodes, members have gone back to ZooKeeper since the migration
+  // finished, and the phase recorded in Kafka's offset metadata is outdated.
   return hasNodes === true ? null : (kafka?.mark ?? null);
 }
 
@@ -31,14 +31,18 @@ export function validStoreOf(record: GroupRecord): Store | null {
   if (migration == null) return phaseOf(record) === null ? null : 'kafka';
   const { phase, store, nodeVersion } = migration.state;
   if (phase !== 'zookeeper') return store;
-  // Prefer the store that the live members declare, because their settings may have changed. Until a command updates
-  // it, the migration znode only holds the store of the first migrating member.
+  // Prefer the offset store that the live members are configured with, if they all agree. Their settings may have
+  // changed since the store was recorded in the migration znode. Fall back on the znode only if it has been updated
+  // since its creation, because at first it just holds the setting of the member that created it.
   const [declared, other] = new Set(migration.members.flatMap(({ readiness }) => readiness?.store ?? []));
   if (declared !== undefined && other === undefined) return declared;
   return nodeVersion > 0 ? store : null;
 }
 
-/** True in the intermediate phases of a switch, which the members advance whenever they are running. */
+/**
+ * True if the group is partway through a switch from ZooKeeper to the coordinator, or back. Running members move the
+ * group on from these phases by themselves.
+ */
 export function isUnderWay(phase: MigrationPhase | null): boolean {
   return phase !== null && phase !== 'zookeeper' && phase !== 'coordinator' && phase !== 'finished';
 }
@@ -48,7 +52,8 @@ export function notMigrating({ zookeeper }: GroupRecord): string[] {
   const live =
     zookeeper?.registrations.filter(({ isLive }) => isLive).map(({ consumerId }) => consumerId) ?? [];
   const members = zookeeper?.migration?.members;
-  // The two lists are read separately. A member that is in only one of them has left in between, and is ignored.
+  // `live` and `members` come from separate reads of ZooKeeper. Ignore an id that is missing from `members`, because
+  // that member left between the two reads.
   return live.filter((id) => members?.some((one) => one.consumerId === id && one.readiness === null) ?? true);
 }
 
@@ -56,8 +61,9 @@ export function notMigrating({ zookeeper }: GroupRecord): string[] {
 export function onlyAtCoordinator(record: GroupRecord): GroupInKafka['members'] {
   const members = record.kafka?.members ?? [];
   const migrating = record.zookeeper?.migration?.members.filter(({ readiness }) => readiness !== null) ?? [];
-  // During a rebalance, the coordinator does not report the subscriptions that identify migrating members. If a switch
-  // is in progress, assume that all members are migrating.
+  // Migrating members are recognized by their subscription data, which the coordinator does not report during a
+  // rebalance. If the group is in the middle of a switch to or from the coordinator, assume that all of the
+  // coordinator's members are migrating.
   if (coordinatedGroupOf(record).members === null)
     return migrating.length > 0 && isUnderWay(phaseOf(record)) ? [] : members;
   return members.filter((one) => !migrating.some(({ consumerId }) => consumerId === one.consumerId));

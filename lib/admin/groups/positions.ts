@@ -20,9 +20,9 @@ export interface Position extends StoredOffset {
 export type Positions = readonly [Position, ...Position[]];
 
 /**
- * Returns the store that holds the authoritative offsets, or null if neither `offsets.storage` nor a migration
- * determines it. Once a migration has left the phase `zookeeper`, it overrides `offsets.storage`, as it does for the
- * members.
+ * Returns the store that holds the group's authoritative offsets, or null if neither `offsets.storage` nor a migration
+ * determines it. While the migration is in its initial phase, `zookeeper`, the setting takes precedence. In every other
+ * phase, the migration's store does. The group's members follow the same rule.
  */
 export function storeOf(record: GroupRecord, storage: OffsetsStorage | null): Store | null {
   const valid = validStoreOf(record);
@@ -43,8 +43,8 @@ export function positionsOf(
   storage: OffsetsStorage | null,
 ): ReadonlyMap<string, Positions> {
   const store = storeOf(record, storage);
-  // After the switch, Kafka's offsets take precedence. ZooKeeper's copy is the fallback for offsets that Kafka has
-  // deleted.
+  // Once the group has switched to the coordinator, the offsets in Kafka take precedence. The copy in ZooKeeper is used
+  // only for partitions whose offset Kafka has deleted.
   if (hasMoved(phaseOf(record)))
     return new Map([...positionsIn(record, 'zookeeper'), ...positionsIn(record, 'kafka')]);
   if (store !== 'both') return positionsIn(record, store);
@@ -73,8 +73,8 @@ export function positionsIn(
   for (const [key, [inZookeeper, inKafka]] of positions) {
     if (inKafka === undefined) continue;
     if (inZookeeper.offset === inKafka.offset) positions.set(key, [{ ...inKafka, store: 'both' }]);
-    // Kafka's offset comes first in a coordinator group, whose members read only Kafka. Otherwise the larger offset
-    // comes first, as with dual commit.
+    // Put the offset that members would start from first. Members of a coordinator group read only Kafka's offset. For
+    // other groups, take the larger offset, as members with `dual.commit.enabled` do.
     else if (kindOf(record) === 'coordinator' || rankOf(inKafka) > rankOf(inZookeeper))
       positions.set(key, [inKafka, inZookeeper]);
   }
@@ -98,7 +98,8 @@ export function assertStoresAgree(positions: readonly Positions[]): void {
  */
 export function kindOf(record: GroupRecord): 'zookeeper' | 'coordinator' | 'both' {
   const { zookeeper, kafka, hasNodes } = record;
-  // After the switch, the migration's locks stop any members that are left in ZooKeeper from consuming.
+  // Once the group has switched to the coordinator, members that remain in ZooKeeper do not count. They cannot consume,
+  // because the migration has locked the owner znodes of all partitions.
   if (hasMoved(phaseOf(record))) return 'coordinator';
   const isRegistered = zookeeper?.registrations.some(({ isLive }) => isLive) === true;
   if (isRegistered) return onlyAtCoordinator(record).length > 0 ? 'both' : 'zookeeper';

@@ -17,21 +17,24 @@ export async function removeGroupNodes(
   const { root, ids, migration } = new GroupPaths(group);
   // The group has no live members, so all these registrations are stale.
   await inParallel(registrations, ({ path }) => session.remove(path));
-  // Remove `ids` first. If a member has registered in the meantime, this fails before any offset is deleted.
+  // Remove the `ids` znode before the rest. If a member has just registered under it, the removal fails, and no offset
+  // is deleted.
   await session.remove(ids);
   const folders = await childrenOf(session, [root]);
   await removeTrees(
     session,
     folders.filter((path) => path !== ids && path !== migration),
   );
-  // Remove the migration znode last, because it is needed to interpret the remaining znodes if this is interrupted.
+  // Remove the migration znode last. If the deletion is interrupted, later commands need the migration state to
+  // interpret the znodes that remain.
   await removeTrees(session, [migration]);
   await session.remove(root);
 }
 
 /**
- * Deletes the offset znodes of these partitions. It also deletes their topics' parent znodes if they are empty, because
- * a migration would otherwise need permissions for those topics.
+ * Deletes the offset znodes of these partitions. It then deletes the group's `offsets/TOPIC` and `owners/TOPIC` znodes
+ * if they are empty. Otherwise, a later migration would treat those topics as in use, and would need permissions for
+ * them.
  */
 export async function removeOffsetNodes(
   session: ZookeeperSession,
@@ -44,9 +47,12 @@ export async function removeOffsetNodes(
 }
 
 /**
- * Deletes the empty per-topic znodes of topics whose last offsets were just deleted from Kafka. Members treat the
- * creation time of `owners/TOPIC` as the time of the group's first commit. If that znode stayed, members with
- * `auto.offset.reset=largest` would replay all messages since then.
+ * Deletes the group's `owners/TOPIC` and `offsets/TOPIC` znodes if they are empty. Call it after deleting a topic's
+ * last offsets from Kafka.
+ *
+ * Members take the creation time of `owners/TOPIC` as the time when the group first committed in that topic. If the
+ * znode remained, members with `auto.offset.reset=largest` would replay all messages since that time instead of
+ * starting at the end.
  */
 export async function removeTracesOfOffsets(
   { zookeeper, logger }: ClusterAccess,

@@ -19,9 +19,9 @@ import { membersOf, readGroup, type GroupRecord } from './readGroups';
 const BACKOFF_MS = 200;
 
 /**
- * Writes the offsets of a stopped group, and reads them back. Kafka is written first, because its coordinator refuses
- * the commit if a member has joined, in which case nothing has changed. ZooKeeper has no such protection, so the group
- * is checked for members again afterwards.
+ * Writes the offsets of a stopped group, and reads them back to check them. A member may join at any moment. Kafka is
+ * written first, because the coordinator then refuses the commit before anything has changed. ZooKeeper accepts the
+ * write regardless, so the group is checked for members again afterwards.
  */
 export async function writeOffsets(
   access: ClusterAccess,

@@ -112,8 +112,9 @@ export async function readZookeeperGroup(
     partitionsBelow(zookeeper, paths.offsets, committedTopics),
   ]);
   const live = new Set(registrations.filter(({ isLive }) => isLive).map(({ consumerId }) => consumerId));
-  // Locks are legitimate as soon as a switch is requested, because it may have locked the partitions after the
-  // migration state was read.
+  // A migration locks partitions by creating their owner znodes. Treat such locks as valid as soon as a switch to the
+  // coordinator has been requested, even if the phase is still `zookeeper`. The switch may have advanced and created
+  // them since the phase was read.
   const needsLocks =
     migration !== null && (migration.state.phase !== 'zookeeper' || migration.state.goal !== 'zookeeper');
   const [subscribed, owners, offsets] = await Promise.all([
@@ -178,7 +179,8 @@ async function readOwner(
   if (owner.isLock)
     return { ...owner, staleness: needsLocks ? null : 'it is a lock, but the group has not switched' };
   if (isPersistent) return { ...owner, staleness: 'it belongs to no session' };
-  // The owner may be a plain consumer id, because kafka-node writes it without a thread number.
+  // An owner znode normally holds a thread id, which is a consumer id plus a thread number. The kafka-node client
+  // writes only the consumer id, so accept both forms.
   const isMember = live.has(consumerOfThread(threadId)) || live.has(threadId);
   return { ...owner, staleness: isMember ? null : 'its owner is not a member of the group' };
 }
@@ -195,8 +197,8 @@ async function readOffset(
 }
 
 /**
- * Returns the group's subscriptions. Stale registrations are included, because the members assign partitions to them
- * too.
+ * Returns the group's subscriptions, decoded from the members' registration znodes. Stale znodes, which belong to no
+ * running process, are included, because live members count them when they compute the assignment.
  */
 async function subscribedBy(
   { metadata, signal }: ClusterAccess,
@@ -206,8 +208,8 @@ async function subscribedBy(
   const registrations = new Map<string, Registration>(
     nodes.map(({ consumerId, data, path }) => [consumerId, decodeRegistration(data, path)]),
   );
-  // Registrations do not record `exclude.internal.topics`, so an internal topic counts as excluded unless it has an
-  // owner.
+  // Registration znodes do not record the `exclude.internal.topics` setting. Assume that the members exclude an
+  // internal topic, unless one of its partitions has an owner znode.
   const excluded = internalTopics.filter((name) => !owned.some(({ topic }) => topic === name));
   const subscriptions = new GroupSubscriptions(registrations, excluded, signal);
   const topics = await subscriptions.topics(subscriptions.hasFilters ? (orNull(metadata)?.topics ?? []) : []);

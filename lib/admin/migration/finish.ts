@@ -50,8 +50,9 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   const { zookeeper, kafka } = record;
   const isEmpty = (kafka?.members.length ?? 0) === 0;
   if (zookeeper?.migration == null) {
-    // There is no migration znode. Either an earlier call got as far as deleting it, or a member with the old settings
-    // has recreated the group's znodes since.
+    // The group has no migration znode. If it has other znodes, there are two possible reasons. An earlier call was
+    // interrupted just after deleting the migration znode, or a member that is still configured for ZooKeeper has
+    // recreated them after the migration finished.
     if (zookeeper === null) return null;
     const ahead = await withKafkaGroup(access, group, async (one) =>
       aheadInZookeeper(nodes, await one.offsets()),
@@ -68,20 +69,22 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   if (state.phase !== 'finished') {
     if (isEmpty) {
       if (!(await holdState(nodes, state))) return 'the last member to leave ZooKeeper';
-      // Commit the offsets before changing the phase, so that a failure still leaves the group able to switch back. The
-      // metadata says `coordinator`, which is still correct if a concurrent `migrate back` updates the state first.
+      // Commit the offsets to Kafka before setting the phase to `finished`. If the commit fails, the group can then
+      // still switch back to ZooKeeper. The offset metadata records the phase `coordinator` rather than `finished`,
+      // because a concurrent `migrate back` may yet prevent the migration from finishing.
       await markOffsets(access, nodes, record, MARKS.coordinator);
     }
     if (!(await nodes.update(state, { phase: 'finished', calledOff: null }))) return 'another command';
   }
-  // Take the steward role (the exclusive right to advance the migration), so that no member creates locks or offsets
-  // while the znodes are deleted.
+  // Take the steward role, which is the exclusive right to advance the migration. This keeps members from writing
+  // partition locks or offsets to ZooKeeper while the group's znodes are being deleted.
   if (!(await nodes.claimSteward()) || zookeeper.registrations.some(({ isLive }) => isLive))
     return 'the members to leave ZooKeeper';
   if (isEmpty) await markOffsets(access, nodes, record, MARKS.finished);
   else if (kafka?.mark !== 'finished') {
-    // Once the znodes are deleted, only the offset metadata shows that the migration is finished. Wait for migrating
-    // members to write it. Members that are not migrating never do, and their commits erase the earlier metadata.
+    // Once the znodes are deleted, the only record that the migration is finished is the metadata of the offsets in
+    // Kafka. Wait for members with `group.membership=migrating` to commit that metadata. If there are none, only warn:
+    // other members never write it, and their commits erase what was there.
     if (!marking.isOver && snapshot.status.members.some(({ isMigrating }) => isMigrating))
       return 'the members to mark their offsets';
     access.logger.warn(

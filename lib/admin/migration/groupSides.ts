@@ -12,17 +12,17 @@ export function nodesOf({ zookeeper }: ClusterAccess, group: string): MigrationN
 }
 
 /**
- * Takes the steward role (the exclusive right to advance the migration) until the session ends, so that the group
- * cannot switch back while offset metadata is written. Returns false if another process has the role, or if the
- * migration state has changed since it was read.
+ * Keeps the group from switching back to ZooKeeper while the caller writes offset metadata. To do so, it takes the
+ * steward role (the exclusive right to advance the migration), which lasts until the ZooKeeper session ends. Returns
+ * false if another process has the role, or if the migration state has changed since the caller read it.
  */
 export async function holdState(nodes: MigrationNodes, { nodeVersion }: RecordedState): Promise<boolean> {
   return (await nodes.claimSteward()) && (await nodes.read())?.nodeVersion === nodeVersion;
 }
 
 /**
- * Runs `work` with a client for the group's coordinator, then closes the client. Note that its first request makes the
- * brokers create the offsets topic.
+ * Runs `work` with a client for the group's coordinator, then closes the client. The client's first request makes the
+ * brokers create `__consumer_offsets` if that topic does not exist yet.
  */
 export async function withKafkaGroup<T>(
   { cluster, signal }: ClusterAccess,

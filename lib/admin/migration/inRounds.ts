@@ -14,8 +14,9 @@ const BACKOFF = { firstMs: 50, maxMs: 1_000 };
 type Round<T> = (access: ClusterAccess, isOver: () => boolean) => Promise<T | string>;
 
 /**
- * Retries `round` until it returns a result. Each attempt has its own connections and timeout, so the wait survives an
- * outage. An error is thrown only if it needs an operator's action, or if the deadline has passed.
+ * Calls `round` repeatedly until it returns a result rather than a string. Each attempt has its own connections and
+ * timeout, so the retries continue through an outage. An attempt's error is rethrown only if a retry cannot fix it, or
+ * if the deadline has passed.
  */
 export async function inRounds<T extends object>(
   setup: AdminSetup,

@@ -52,8 +52,9 @@ export function migrationStatus(setup: AdminSetup, group: string, waitMs = 0): P
 }
 
 /**
- * Returns the status for the caller. It logs a warning if the group has switched back to ZooKeeper and Kafka will
- * eventually expire the offsets that it still uses.
+ * Returns the status from the snapshot, and may log a warning first. The warning is for a group that has switched back
+ * to ZooKeeper but stores offsets in Kafka. Kafka will eventually expire those offsets, because the group has no
+ * members at the coordinator.
  */
 export function reported(
   { logger, metadata }: ClusterAccess,
@@ -122,8 +123,8 @@ export function snapshotOf(
 }
 
 /**
- * Returns the offset store that the members' settings select while the group is in ZooKeeper. All members must agree on
- * it.
+ * Returns the offset store that the members are configured to use while their membership is managed in ZooKeeper. The
+ * group can switch to the coordinator only if all members use the same store.
  */
 export function homeOf(record: GroupRecord): Store {
   const state = record.zookeeper?.migration?.state;
@@ -140,7 +141,8 @@ async function unrecordedPhase(
   if (hasNodes === null && kafka?.mark != null) return kafka.mark;
   const nodes = nodesOf(access, group);
   if (hasNodes !== false && zookeeper === null) assertComplete(record);
-  // Avoid the coordinator lookup below if possible, because it would make a read-only call create the offsets topic.
+  // Return early if possible. `withKafkaGroup` looks up the coordinator, which can make the brokers create
+  // `__consumer_offsets`, and reading the status should not change the cluster.
   if (kafka === null && (zookeeper?.topicsWithNodes.length !== 0 || record.errors.length === 0))
     return 'zookeeper';
   return withKafkaGroup(access, group, (one) =>
@@ -170,13 +172,14 @@ function obstaclesOf({ metadata }: ClusterAccess, record: GroupRecord, phase: Mi
     atCoordinator.push(passing("the coordinator's group is rebalancing, so its members are unknown"));
   if (hasMoved(phase)) return atCoordinator;
 
-  // Check the broker version here, because members cannot detect Kafka 0.8: it just closes their connection.
+  // Check here that the brokers are new enough for a migration. The members cannot report this for Kafka 0.8, because
+  // such a broker just closes the connection when it gets a request that it does not know.
   const versions = orNull(metadata)?.versions;
   if (versions != null && !canMigrate(versions)) return [lasting('the brokers are older than Kafka 0.10.2')];
 
   const members = registeredIn(record);
-  // After an earlier switch, having no members may be temporary: members register again when they return from the
-  // coordinator.
+  // If a switch has been requested before, ZooKeeper may be without members only for a moment. The members may be on
+  // their way back from the coordinator, and about to register again.
   const mayRegister = (record.zookeeper?.migration?.state.nodeVersion ?? 0) > 0;
   const none = { text: 'the group has no members in ZooKeeper', isTransient: mayRegister };
   return [

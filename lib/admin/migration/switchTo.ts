@@ -18,8 +18,8 @@ const SIDE_NAMES: Readonly<Record<GroupSide, string>> = {
 };
 
 /**
- * Starts a switch by writing the goal to the migration znode. The members carry out the switch, so it continues even if
- * this process exits.
+ * Starts moving a group between ZooKeeper and the coordinator, by writing the destination (`goal`) to the migration
+ * znode. The members carry out the move, so it continues even if this process exits.
  */
 export async function switchTo(
   setup: AdminSetup,
@@ -28,7 +28,7 @@ export async function switchTo(
   waitMs: number | undefined,
 ): Promise<MigrationStatus> {
   const waiting = new Deadline(waitMs ?? 0);
-  // Wait for less than the call's timeout, to leave time for a final attempt.
+  // Stop retrying before the call's timeout expires, to leave time for a final attempt.
   const retryLimitMs = setup.timeoutMs - setup.serverTimeoutMs;
   const what = `the switch of group ${excerpt(group)} ${SIDE_NAMES[goal]}`;
   let obstructed: Deadline | undefined;
@@ -86,8 +86,8 @@ export async function switchTo(
 }
 
 /**
- * Waits while the members are carrying out the switch. It polls only the migration znodes, because reading the whole
- * group would slow the members down while consumption is paused.
+ * Waits while the members switch between ZooKeeper and the coordinator. It rereads only the migration znodes. Reading
+ * the whole group would slow the switch down, and consumption is paused during a switch.
  */
 async function whileUnderWay(
   setup: AdminSetup,
@@ -125,9 +125,9 @@ function isAbandoned({ record, status: { phase, goal, members } }: StatusSnapsho
 }
 
 /**
- * Carries out the switch back to ZooKeeper in place of the members. Returns false if another process is the steward
- * (the one process that may advance the migration). The role is tied to the ZooKeeper session, so it is released even
- * if this process is killed.
+ * Moves the group from the coordinator back to ZooKeeper when no member is running to do it. This needs the steward
+ * role, which is the exclusive right to advance the migration. Returns false if another process has that role. The role
+ * ends with the ZooKeeper session, so it is released even if this process is killed.
  */
 async function standIn(access: ClusterAccess, group: string): Promise<boolean> {
   const { config, logger, signal, cluster, serverTimeoutMs } = access;
