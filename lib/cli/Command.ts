@@ -19,7 +19,7 @@ export interface Invocation {
   readonly settings: Readonly<Record<string, unknown>>;
   readonly admin: (options?: AdminOptions) => GroupAdmin;
   readonly terminal: Terminal;
-  /** Aborted on Ctrl-C, and when printing finds that the pipe of standard output has been closed. */
+  /** Aborted on Ctrl-C, or when printing fails because the process that reads standard output has closed the pipe. */
   readonly signal: AbortSignal;
 }
 

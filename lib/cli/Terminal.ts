@@ -36,8 +36,8 @@ export class Terminal {
     error: (message, fields) => this.noteProblem(`Error: ${messageLine(message, fields)}`),
   };
   /**
-   * Holds the streams object rather than `stdin` itself, because Node opens standard input when that property is first
-   * read.
+   * The object that provides `stdin`. The property is not read until it is needed, because Node opens standard input as
+   * soon as `process.stdin` is accessed.
    */
   readonly #streams: Pick<Streams, 'stdin'>;
   readonly #stdout: Output;
@@ -53,7 +53,8 @@ export class Terminal {
     this.#streams = streams;
     this.#stdout = stdout;
     this.#stderr = stderr;
-    // Ignore `error` events, which would crash the process. `write` reports the same error by rejecting.
+    // An `error` event without a listener would crash the process, so add one that does nothing. A failed write to
+    // standard output is still reported, because `write` rejects.
     for (const output of [stdout, stderr]) output.on('error', () => undefined);
   }
 
@@ -104,7 +105,10 @@ export class Terminal {
     this.#stderr.write(`${wrapped(printable(line), widthOf(this.#stderr)).join('\n')}\n`);
   }
 
-  /** Prints an error or warning from the library, adding the command-line option to each setting that it names. */
+  /**
+   * Prints an error or warning from the library. If the text names an address setting, the matching command-line option
+   * is added, as in `zookeeper.connect (--zookeeper)`.
+   */
   noteProblem(line: string): void {
     this.note(withOptionNames(line));
   }
@@ -136,8 +140,8 @@ export class Terminal {
   }
 
   /**
-   * Writes text to standard output. Unlike `write`, it does not reject if the reader has closed the pipe, as `head`
-   * does.
+   * Writes text to standard output. The reading process may close the pipe early, as `head` does. Unlike `write`, this
+   * method does not reject in that case.
    */
   async #show(text: string): Promise<void> {
     if (this.closedPipe.aborted) return;

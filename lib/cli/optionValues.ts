@@ -80,8 +80,8 @@ export function startPosition(text: string): Start {
   const number = Math.abs(Number(text));
   if (/^-?\d+$/.test(text) && Number.isSafeInteger(number))
     return text.startsWith('-') ? { last: number } : { offset: number };
-  // Reject what looks like a time in seconds. Read as milliseconds, it would be in January 1970 and select all
-  // messages.
+  // `s@` takes a Unix time in milliseconds. Reject a number that looks like seconds, because it would mean a time in
+  // January 1970 and so select all messages.
   if (/^s@\d{9,10}$/.test(text)) throw invalidValue('offset', text, `milliseconds, not seconds: ${text}000`);
   const timeMs = text.startsWith('s@') ? timeIn(text.slice(2)) : Number.NaN;
   if (!Number.isNaN(timeMs)) return { timeMs: Math.max(0, timeMs) };

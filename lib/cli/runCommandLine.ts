@@ -42,8 +42,8 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map([
 ]);
 
 /**
- * Maps the options that select an action in kafka-consumer-groups.sh to the equivalent commands, for a hint in the
- * error message.
+ * Maps the action options of kafka-consumer-groups.sh to the equivalent `zkconsumer` commands. If a user passes one of
+ * these options, the error message suggests the command.
  */
 const JVM_COMMANDS = new Map([
   ['--list', 'groups'],
@@ -62,8 +62,9 @@ export async function runCommandLine(
 ): Promise<number> {
   const terminal = new Terminal(streams);
   try {
-    // A closed output pipe aborts the command, which ends `--watch`. Other commands have finished their work by the
-    // time they print, so they keep their exit code.
+    // Abort the command if the reader of standard output closes the pipe, so that `--watch` does not run forever.
+    // Without `--watch`, a command has finished its work by the time it prints, so the abort does not change its exit
+    // code.
     return await untilAnyAborted([signal, terminal.closedPipe], (ending) => run(args, terminal, ending));
   } catch (error) {
     if (signal.aborted && error === signal.reason) return EXIT.interrupted;

@@ -39,8 +39,11 @@ export function seekAtStart(
 }
 
 /**
- * Returns a filter that drops each partition's messages until `start` is reached. It must be called in offset order.
- * Seeking alone is not enough, because an offset or time may lie beyond the current end of the log.
+ * Returns a filter that drops each partition's messages until `start` is reached. The filter must see a partition's
+ * messages in offset order.
+ *
+ * Seeking to `start` is not enough if that offset or time lies beyond the current end of the log. The seek then stops
+ * at the end, and the next messages to arrive may still be before `start`.
  */
 export function fromStart(start: Start): (message: Message) => boolean {
   if (typeof start === 'string' || 'last' in start) return () => true;
@@ -58,8 +61,8 @@ async function seekAll(
   partitions: readonly TopicPartition[],
   start: Start,
 ): Promise<void> {
-  // Seek one partition of each topic first, which looks up all leaders of that topic. If all seeks ran at once, each
-  // would repeat that lookup.
+  // Seek in two batches: first one partition of each topic, then the rest. The first seek in a topic looks up the
+  // leaders of all its partitions. If all seeks ran at once, each would repeat that lookup.
   const topics = [...groupBy(partitions, ({ topic }) => topic).values()];
   const rounds = [topics.map(([first]) => first), topics.flatMap((all) => all.slice(1))];
   /**

@@ -4,17 +4,17 @@ import { shortened, textWidth, wrapped } from './textWidth';
 
 export interface Column<Row> {
   readonly title: string;
-  /** A shorter title for narrow terminals. `overflow` and `dropped` also apply only if the table is too wide. */
+  /** A shorter title, which is used if the table is too wide for the terminal. */
   readonly shortTitle?: string;
   /**
-   * How to handle text that does not fit: print it on a line `above` its row (for names), print it `shortened` (for
-   * ids), or print it `below` the row (for remarks in the last column). If this is omitted, the column is never
-   * narrowed.
+   * What to do with a cell's text if the table is too wide for the terminal and the text does not fit. `above` prints
+   * it on its own line above the row, which suits names. `shortened` cuts out its middle, which suits ids. `below`
+   * prints it below the row, which suits remarks in the last column. If this is omitted, the column is never narrowed.
    */
   readonly overflow?: 'above' | 'shortened' | 'below';
   /**
-   * When the column may be dropped to save space: `first` as soon as all its values are the same, or `last` as a last
-   * resort.
+   * Allows dropping the column if the table is too wide for the terminal. With `first`, it is dropped before anything
+   * else is tried, but only if all its values are the same. With `last`, it is dropped as a last resort.
    */
   readonly dropped?: 'first' | 'last';
   readonly isNumber?: true;
@@ -32,8 +32,8 @@ interface Filled extends Omit<Column<never>, 'cell'> {
 }
 
 /**
- * In output of unlimited width, a cell wider than this does not widen its column. It only shifts the rest of its own
- * row.
+ * The limit on a column's width when the output is a pipe or file. A wider cell is printed in full, but does not widen
+ * its column. It only pushes the rest of its own row to the right.
  */
 const MAX_WIDTH = 100;
 const MIN_WIDTHS = { above: 10, shortened: 13, below: 0 };
@@ -93,16 +93,17 @@ function columnsWithin(width: number, all: readonly Filled[]): readonly Filled[]
 }
 
 /**
- * Computes the column widths. Each column gets its minimum, and the remaining space goes to names first, then remarks,
- * then ids.
+ * Computes the column widths. Each column first gets its minimum width. The remaining space is handed out by the
+ * columns' `overflow` setting: first to `above` (names), then to `below` (remarks), then to `shortened` (ids).
  */
 function widthsWithin(width: number, columns: readonly Filled[]): number[] {
   const widths = new Map(columns.map((column) => [column, minWidth(column)]));
   for (const kind of ['above', 'below', 'shortened']) {
     for (const column of columns.filter(({ overflow }) => overflow === kind)) {
       const room = minWidth(column) + Math.max(0, width - totalOf([...widths.values()]));
-      // Widen a column only as far as the longest text that fits completely. The rest of the space is more useful to
-      // the next column.
+      // Widen the column only to the longest of its texts that fits into `room`. Longer texts go on a separate line
+      // anyway, so any further space is better left to the next column. A `shortened` column keeps its texts in the
+      // row, so it takes as much of `room` as it can use.
       const fitting = column.texts.map(textWidth).filter((one) => kind === 'shortened' || one <= room);
       const wanted = fitting.reduce((max, one) => Math.max(max, one), minWidth(column));
       widths.set(column, width === Infinity ? fullWidth(column) : Math.min(wanted, room));

@@ -24,7 +24,8 @@ export function wrapped(text: string, width: number): string[] {
 }
 
 /**
- * Shortens text to `width` by replacing its middle with an ellipsis, because ids differ at their start or at their end.
+ * Shortens text to `width` by replacing its middle with an ellipsis. Both ends are kept, because that is where similar
+ * ids differ.
  */
 export function shortened(text: string, width: number): string {
   if (textWidth(text) <= width) return text;

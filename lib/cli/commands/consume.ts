@@ -11,8 +11,8 @@ import { startPosition, topicNames, wholeNumber, type Start } from '../optionVal
 import { fromStart, seekAtStart } from '../startPosition';
 
 /**
- * Overrides for running without `--group`. They unset all group settings, so that any consumer's properties file can be
- * used.
+ * The settings to override when `consume` runs without `--group`. All settings that require a group are unset, so that
+ * the properties file of a group consumer can be used unchanged.
  */
 const WITHOUT_GROUP = {
   ...Object.fromEntries(
@@ -114,8 +114,8 @@ function settingsOf({ settings, values }: Invocation): ConnectorSettings {
 }
 
 /**
- * Returns a function that prints the messages of one stream. A message counts as processed, and so is committed, only
- * if it was written.
+ * Returns a function that prints the messages of one stream. A message's offset can be committed only after the message
+ * has been written to standard output.
  */
 function printer(
   { values, terminal }: Invocation,

@@ -29,8 +29,8 @@ const PROTOCOL: Column<GroupSummary> = {
 const VERDICT: Column<GroupSummary> = { title: 'VERDICT', cell: ({ verdict }) => verdict };
 
 /**
- * The output of one update: `lines` go to standard output unless `--json` is given, and `notes` always go to standard
- * error.
+ * The text that a command prints, either once or on each refresh of `--watch`. `lines` go to standard output unless
+ * `--json` is given. `notes` always go to standard error.
  */
 interface Page {
   readonly lines: readonly string[];
@@ -153,8 +153,8 @@ function groupPage(description: GroupDescription, { values, terminal }: Invocati
 }
 
 /**
- * Returns notes that list the members still on the classic protocol in a KIP-848 group, and the static members that are
- * down.
+ * Returns notes about two kinds of members: those that use the classic protocol in a KIP-848 group, and static members
+ * that have shut down.
  */
 function memberNotes({ protocol, consumers }: GroupDescription): string[] {
   const namesOf = (members: typeof consumers): string =>

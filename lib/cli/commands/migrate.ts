@@ -55,7 +55,8 @@ export const migrateStatus: Command = {
       ...(members.length === 0 ? [] : ['', ...tableLines(MEMBERS, members, terminal.width)]),
       ...(offsets.length === 0 ? [] : ['', ...tableLines(OFFSETS, offsets, terminal.width)]),
     ];
-    // Do not show obstacles during a switch, because members are then expected to join and leave.
+    // List the reasons that would block the next switch between ZooKeeper and the coordinator only if no switch is
+    // running. During one, members join and leave as a matter of course, which would show up as such reasons.
     const refusal = status.phase === status.goal ? refusalLines(status) : [];
     await print(status, invocation, [...tables, ...fitted(refusal, terminal.width)]);
     if (status.ok) return EXIT.ok;

@@ -21,8 +21,8 @@ const DEFAULT_HOST = '127.0.0.1';
 const DEFAULT_PORT = '9308';
 const DEFAULT_INTERVAL = '5';
 /**
- * The largest allowed `--interval`. The charts cover only an hour, so a larger value was probably meant as
- * milliseconds.
+ * The largest allowed `--interval`. The monitor's charts cover only an hour, so a longer interval is of little use. A
+ * user who gives a larger number probably meant milliseconds.
  */
 const MAX_INTERVAL_SECONDS = 900;
 

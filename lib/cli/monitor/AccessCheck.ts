@@ -49,8 +49,9 @@ export class AccessCheck {
 
   /**
    * True if the Host header names this server. The check prevents DNS rebinding, in which a web site points its own
-   * host name at this server and reads the responses in a visitor's browser. IP addresses cannot be abused that way.
-   * The port is not checked, because tunnels and containers change it.
+   * host name at this server and reads the responses in a visitor's browser. That attack needs a host name, so IP
+   * addresses do not have to be on the list of allowed names. The port is not checked, because tunnels and containers
+   * change it.
    */
   #isOwn(header: string): boolean {
     const [, inBrackets, plain = ''] = /^(?:\[([^\]]+)]|([^:]+))(?::\d*)?$/.exec(header.toLowerCase()) ?? [];

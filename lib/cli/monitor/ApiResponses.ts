@@ -18,8 +18,8 @@ export function plainReply(status: number, text: string, headers: Reply['headers
 }
 
 /**
- * The responses of the JSON API and of `/metrics` for one poll of the cluster. Unlike the web page, they never fall
- * back on data from an earlier poll.
+ * The responses of the JSON API and of `/metrics`, built from one reading of the cluster. If that reading failed, they
+ * report the failure. Only the monitor's web page falls back on older data.
  */
 export class ApiResponses {
   readonly #result: Survey | ConnectorError;

@@ -10,16 +10,16 @@ import { needsHelp, type Events, type GroupsView, type Status } from './views';
 const CHART_POINTS = 360;
 const SPARKLINE_POINTS = 60;
 
-/** The state behind the monitor's web page: the groups from the latest polls, with their history. */
+/** The state behind the monitor's web page: the most recently read data of each group, and its history. */
 export class Board {
   readonly #setup: Pick<Status, 'cluster' | 'intervalMs'>;
   readonly #groups = new Map<string, TrackedGroup>();
   /**
-   * When the first successful poll arrived. It uses the monotonic clock, so that changing the system time cannot
-   * reorder the charts.
+   * When the cluster was first read successfully. The points of the lag charts are placed relative to this time. It
+   * uses the monotonic clock, so that a change of the system time cannot put them out of order.
    */
   #firstRoundMs: MonotonicMs | undefined;
-  /** The last successful poll, or null before the first one. */
+  /** The result of the last successful reading of the cluster, or null before the first one. */
   #round: Round | null = null;
   #failure: string | null = null;
 

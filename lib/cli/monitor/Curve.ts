@@ -7,14 +7,14 @@ export interface Span extends TimeAxis {
   /** `capacity` is the maximum number of points, and `length` is the number in use. */
   readonly capacity: number;
   readonly length: number;
-  /** The number of steps from the start of the monitor to the first point. */
+  /** How many time steps lie between the start of the monitor and the oldest point of the chart. */
   readonly first: number;
 }
 
 /**
- * Returns the time range of a chart when the monitor has run for `ageMs`. The step starts at about the poll interval,
- * so that the chart shows something in the first minutes. It doubles whenever all points are in use, until they cover
- * an hour.
+ * Returns the time range of a lag chart after the monitor has run for `ageMs`. The chart has up to `capacity` points.
+ * At first they are about `intervalMs` apart, so that the chart is useful within minutes. Whenever the chart is full,
+ * the distance between points doubles, until the chart covers an hour.
  */
 export function spanAt(nowMs: number, ageMs: number, capacity: number, intervalMs: number): Span {
   let stepMs = HISTORY_MS / capacity;
@@ -28,7 +28,7 @@ export function spanAt(nowMs: number, ageMs: number, capacity: number, intervalM
 export class Curve {
   readonly #lags: Float32Array;
   #span: Span;
-  /** True if the previous poll had a value for the lag. */
+  /** True if the lag was known the last time that the monitor tried to read it. */
   #isUnbroken = false;
 
   constructor(span: Span) {
@@ -45,18 +45,22 @@ export class Curve {
   record(span: Span, lag: number | null): void {
     const previous = this.#moveTo(span);
     const last = span.length - 1;
-    // If a poll took longer than a step, fill the skipped points, so that they do not look like an outage.
+    // If reading the cluster took longer than one time step, some points were skipped. Fill them with the current lag,
+    // so that the gap does not look like an outage.
     if (lag !== null && this.#isUnbroken) this.#lags.fill(lag, Math.max(0, previous + 1), last);
     if (lag !== null) this.#raise(last, lag);
     this.#isUnbroken = lag !== null;
   }
 
-  /** Records that a poll failed, which leaves a gap in the curve. */
+  /** Records that the lag could not be read, which leaves a gap in the curve. */
   interrupt(): void {
     this.#isUnbroken = false;
   }
 
-  /** Shifts or merges the points to fit a new span. Returns the new index of the point that was the newest. */
+  /**
+   * Adapts the stored points to a new time range. It shifts them if the range has moved on, and merges them if the time
+   * step has grown. Returns the new index of the most recent stored point.
+   */
   #moveTo(span: Span): number {
     const { first, length, stepMs } = this.#span;
     const indexOf = (n: number): number => Math.floor(((first + n) * stepMs) / span.stepMs) - span.first;

@@ -2,10 +2,13 @@ import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
 import type { Terminal } from '../Terminal';
 
-/** Reports on standard error when errors begin and end. An error that persists across polls is reported only once. */
+/**
+ * Prints a note on standard error when the monitor meets a new error while reading the cluster, and when all errors
+ * have cleared. An error that recurs in consecutive readings is printed only once.
+ */
 export class ErrorNotes {
   readonly #terminal: Terminal;
-  /** The errors of the last successful poll, normalized by `gistOf`. */
+  /** The errors from the last reading of the cluster that returned data, normalized by `gistOf`. */
   #known = new Set<string>();
   #isWell = true;
 
@@ -14,13 +17,14 @@ export class ErrorNotes {
   }
 
   update(result: Survey | ConnectorError): void {
-    // A failed poll is not reported here, because `watchCluster` already logs it.
+    // If the cluster could not be read at all, `result` is an error. Do not print it, because `watchCluster` has
+    // already logged it.
     const isWell = !ConnectorError.is(result) && this.#noteNew(result.errors);
     if (isWell && !this.#isWell) this.#terminal.note('All figures are up to date again.');
     this.#isWell = isWell;
   }
 
-  /** Prints the errors that are new since the last successful poll. Returns true if `errors` is empty. */
+  /** Prints those of `errors` that were not passed to the previous call. Returns true if `errors` is empty. */
   #noteNew(errors: readonly string[]): boolean {
     const added = errors.filter((error) => !this.#known.has(gistOf(error)));
     this.#terminal.noteErrors(added, '/api/groups');
@@ -30,8 +34,8 @@ export class ErrorNotes {
 }
 
 /**
- * Normalizes an error message for comparison. Between polls, the same error can mention different durations and list
- * its servers in a different order.
+ * Normalizes an error message, so that a recurring error is recognized. From one occurrence to the next, the message
+ * can mention different durations and list servers in a different order.
  */
 function gistOf(error: string): string {
   return [...new Set(error.replace(/\d+ ms/g, '').match(/[^\s;,]+/g))].sort().join(' ');

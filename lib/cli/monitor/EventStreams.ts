@@ -4,7 +4,10 @@ import type { Board } from './Board';
 import { STATUS_INTERVAL_MS, type Events } from './views';
 
 const MAX_STREAMS = 200;
-/** A browser that has not read an event within this time is disconnected. It reconnects when its tab runs again. */
+/**
+ * A browser that has not read an event within this time is disconnected. If its tab was only suspended, it reconnects
+ * when the tab wakes up.
+ */
 const STUCK_MS = 60_000;
 /** Tells browsers how many milliseconds to wait before they reconnect. */
 const PREAMBLE = 'retry: 2000\n\n';
@@ -13,20 +16,21 @@ interface Stream {
   readonly output: Writable;
   /** The group that the browser is showing, or null for the list of all groups. */
   readonly group: string | null;
-  /** True if the latest view has not been sent to this browser yet. */
+  /** True if this browser has not yet been sent the latest data for the page that it shows. */
   isBehind: boolean;
   /** The timer that disconnects a stuck browser. It is set while a write is pending, and null otherwise. */
   deadline: NodeJS.Timeout | null;
 }
 
 /**
- * Sends updates to browsers as server-sent events. Each view is encoded once per poll. Nothing is queued for a slow
- * browser: when it has read one update, it gets the latest one.
+ * Sends the monitor's data to browsers as server-sent events. Each update is encoded once, and shared by all browsers
+ * that show the same page. Updates are not queued for a slow browser. When it has finished reading one, it gets the
+ * latest, and skips any in between.
  */
 export class EventStreams {
   readonly #board: Board;
   readonly #streams = new Set<Stream>();
-  /** The encoded views of the current poll, keyed by group name (null for the list of groups). */
+  /** A cache of encoded events with the latest data, keyed by group name. The key null is for the list of groups. */
   readonly #encoded = new Map<string | null, Buffer>();
   readonly #pulse = setInterval(() => this.#sendAll(), STATUS_INTERVAL_MS);
 
@@ -48,9 +52,9 @@ export class EventStreams {
   }
 
   /**
-   * Sends the result of a poll to all browsers.
+   * Notifies all browsers after an attempt to read the cluster.
    *
-   * @param hasFigures - false if the poll failed, in which case only the status is sent
+   * @param hasFigures - false if the attempt failed. Browsers then get a `status` event, but no new data about groups.
    */
   publish(hasFigures: boolean): void {
     if (hasFigures) {
@@ -90,7 +94,8 @@ export class EventStreams {
     const view = group === null ? this.#board.groupsView() : this.#board.groupView(group);
     if (view === null) return null;
     const event = encode(group === null ? 'groups' : 'group', view);
-    // Cache only groups that exist, because requests can name any number of groups that do not.
+    // Do not cache the event for a group that does not exist. Clients could otherwise grow the cache without limit by
+    // requesting made-up names.
     if (!('exists' in view) || view.exists) this.#encoded.set(group, event);
     return event;
   }

@@ -50,14 +50,17 @@ interface Parts {
   readonly logger: Logger;
 }
 
-/** Serves the results of polling the cluster over HTTP. An HTTP request never triggers a request to the cluster. */
+/**
+ * The HTTP server of the monitor. It serves data that is read from the cluster at regular intervals. An HTTP request
+ * never triggers a request to the cluster.
+ */
 export class MonitorServer {
   readonly #parts: Parts;
   readonly #server: Server;
   readonly #streams: EventStreams;
-  /** The API responses for the latest poll. Null until the first poll has ended. */
+  /** The API responses for the latest reading of the cluster. Null until the first attempt to read it has ended. */
   #api: ApiResponses | null = null;
-  /** Callbacks of the API requests that are waiting for the first poll. */
+  /** Callbacks of the API requests that are waiting for the first reading of the cluster. */
   readonly #waiting = new Set<(api: ApiResponses) => void>();
 
   constructor(parts: Parts) {
@@ -100,8 +103,8 @@ export class MonitorServer {
   }
 
   #handle({ method, headers, url = '' }: IncomingMessage, response: ServerResponse): void {
-    // Parse the target by hand, because `URL` would remove groups named `.` or `..` from the path. The host in an
-    // absolute target overrides the Host header.
+    // Parse the request's URL by hand. The `URL` class would remove the path segments `.` and `..`, which can be group
+    // names. If the request line has an absolute URL, its host overrides the Host header.
     const [, host = headers.host, given = '', query] =
       /^(?:https?:\/\/([^/?]*))?([^?]*)(.*)$/is.exec(url) ?? [];
     const path = given || '/';
@@ -157,7 +160,10 @@ function acceptsGzip({ headers }: IncomingMessage): boolean {
   return found !== null && Number(found[1] ?? 1) > 0;
 }
 
-/** A cache of gzipped bodies. Responses for the same poll share a buffer, so each body is compressed only once. */
+/**
+ * A cache of gzipped response bodies, keyed by the uncompressed buffer. Responses with the same data share that buffer,
+ * so it is compressed only once.
+ */
 const compressed = new WeakMap<Buffer, Buffer>();
 
 function gzipped(body: Reply['body']): Buffer {

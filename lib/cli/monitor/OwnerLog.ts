@@ -56,8 +56,8 @@ function newMembers(before: Owners, now: Owners): string[] {
 
 function movesOf(before: Owners, now: Owners): Move[] {
   const owners = new Map(before.partitions.map((row) => [keyOf(row), row.owner]));
-  // A partition without a committed offset disappears from the group when its owner leaves. Treat that as a move to no
-  // owner.
+  // A partition without a committed offset can disappear from the group's description when its owner leaves. Record
+  // that as a change from its previous owner to no owner.
   const dropped = without(before.partitions, now.partitions).map((row) => ({ ...row, owner: null }));
   const moved = [...now.partitions, ...dropped].flatMap((row) => {
     const from = owners.get(keyOf(row)) ?? null;

@@ -12,7 +12,7 @@ import { sparklineOf, type GroupRow, type GroupView, type PartitionRow, type Tim
 const MAX_ERRORS = 20;
 const MAX_FINDINGS = 100;
 
-/** A successful poll of the cluster. */
+/** One successful reading of all groups in the cluster, with the time ranges that the charts have at that moment. */
 export interface Round {
   readonly survey: Survey;
   /** The time ranges of a group's large chart (`fine`) and of the sparklines (`coarse`). */
@@ -21,13 +21,13 @@ export interface Round {
 }
 
 /**
- * A group with its history. If a server that has its data stops responding, the last known data is kept for up to an
- * hour.
+ * A group as the monitor shows it, with its history. If ZooKeeper or the brokers stop providing the group's data, the
+ * last known data is kept for up to an hour.
  */
 export class TrackedGroup {
   #report: GroupReport;
   #readAtMs: number;
-  /** The errors that explain why the data is stale. Null if the data comes from the latest poll. */
+  /** The errors that prevented updating the group's data. Null if the last reading of the cluster updated it. */
   #staleness: readonly string[] | null = null;
   readonly #chart: Curve;
   readonly #sparkline: Curve;
@@ -43,9 +43,9 @@ export class TrackedGroup {
   }
 
   /**
-   * Updates the group with the result of a poll.
+   * Updates the group after the cluster has been read.
    *
-   * @param report - undefined if the poll did not find the group
+   * @param report - the group's new data, or undefined if the group was not found
    * @returns false if the group no longer exists
    */
   update(report: GroupReport | undefined, round: Round): boolean {
@@ -66,7 +66,7 @@ export class TrackedGroup {
     return true;
   }
 
-  /** Records that a poll failed, which leaves a gap in all of the group's curves. */
+  /** Records that the cluster could not be read, which leaves a gap in all of the group's lag charts. */
   interrupt(): void {
     this.#chart.interrupt();
     this.#sparkline.interrupt();
@@ -111,7 +111,8 @@ export class TrackedGroup {
       partitions: [...groupBy(partitions, keyOf)]
         .sort(([, [a]], [, [b]]) => urgencyOf(b) - urgencyOf(a) || (b.lag ?? -1) - (a.lag ?? -1))
         .flatMap(([key, rows]) =>
-          // If a partition has two rows, only the first gets the curve, because it has the offset that is in effect.
+          // A partition has two rows if ZooKeeper and Kafka hold different offsets. Only the first row gets the lag
+          // history, because it has the offset that the members use.
           rows.map((row, n) =>
             partitionRow(row, owners.get(row.owner), n === 0 ? this.#partitions.get(key) : undefined),
           ),
@@ -154,8 +155,8 @@ export function shownErrors(errors: readonly string[]): string[] {
 }
 
 /**
- * True if report `one` has data from ZooKeeper or the coordinator that `other` failed to get. The members of such
- * reports must not be compared, because an outage would look like members leaving and joining.
+ * True if `one` has data from ZooKeeper or the coordinator, and `other` failed to get data from that same source. The
+ * member lists of two such reports must not be compared, because the outage would look like members leaving or joining.
  */
 function seesMore(one: GroupReport, other: GroupReport): boolean {
   return one.sources.some((source) => source !== 'logs' && other.silent.includes(source));
@@ -169,7 +170,8 @@ function catchUpSeconds({ lag, trend, verdict }: GroupSummary): number | null {
 }
 
 function urgencyOf({ marks }: PartitionDescription): number {
-  // Count the flags rather than test for any, because in a group without members every partition is flagged as unowned.
+  // The more problem flags a partition has, the more urgent it is. A yes-or-no test would not rank the partitions of a
+  // group without members, because all of them are flagged `unowned`.
   return marks.filter((mark) => mark !== 'stale-offset' && mark !== 'stores-differ').length;
 }
 

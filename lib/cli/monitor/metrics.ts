@@ -38,9 +38,10 @@ type Add = (name: Name, labels: string, value: number | null) => void;
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 /**
- * Formats the result of a poll in the Prometheus text format.
+ * Formats the monitor's latest data in the Prometheus text format.
  *
- * @param survey - null after a failed poll. Older data is not served, because it would hide a growing lag from alerts.
+ * @param survey - null if the cluster could not be read. Older data is not served in that case, because it would hide a
+ * growing lag from alerts.
  */
 export function metricsOf(survey: Survey | null): string {
   const lines = new Map<string, string[]>(Object.keys(HELP).map((name) => [name, []]));

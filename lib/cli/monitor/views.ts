@@ -9,8 +9,8 @@ import type { Finding, GroupSummary, MemberDescription, PartitionDescription } f
  */
 
 /**
- * The query parameter that selects a group, as in `/?group=NAME`. The name is not part of the path, because browsers
- * would remove the names `.` and `..` from it.
+ * The query parameter that selects a group, as in `/?group=NAME`. A path such as `/groups/NAME` would not work for
+ * groups named `.` or `..`, because browsers remove those path segments.
  */
 export const GROUP_PARAMETER = 'group';
 /** The path of the server-sent events. It also takes `GROUP_PARAMETER`, to select the view. */
@@ -39,9 +39,9 @@ export interface Status {
    * filter.
    */
   readonly cluster: string;
-  /** The error message if the last poll failed completely, and otherwise null. */
+  /** The error message if the last attempt to read the cluster failed completely, and otherwise null. */
   readonly failure: string | null;
-  /** The errors that made some data of the last poll missing or stale. At most 20 are listed. */
+  /** The errors that left some data missing or stale when the cluster was last read. At most 20 are listed. */
   readonly errors: readonly string[];
 }
 
@@ -62,24 +62,24 @@ export interface GroupRow extends GroupSummary {
   readonly topics: readonly string[];
   /** The topics that a running group has offsets in, but that no member subscribes to. */
   readonly unsubscribed: readonly string[];
-  /** True if the group's lag is only what arrives between two commits. The trend is then meaningless. */
+  /**
+   * True if the group keeps up, so that its lag consists only of the messages that arrived since its last commit.
+   * `trend` is meaningless in that case.
+   */
   readonly isKeepingUp: boolean;
   /**
-   * The seconds until the lag reaches 0 at the current trend. It is 0 if there is no lag, and otherwise null unless the
-   * group is catching up.
+   * The estimated seconds until the lag reaches 0, at the current `trend`. It is 0 if there is no lag. It is null if
+   * the group has lag and is not catching up.
    */
   readonly catchUpSeconds: number | null;
   /**
-   * The numbers of partitions that are flagged `unowned` and `standing-still` (stalled), and the number of findings of
-   * `verify`.
+   * `unowned` counts the partitions without an owner, and `stalled` those whose next commit is overdue. `findings`
+   * counts the problems that `zkconsumer verify` would report.
    */
   readonly unowned: number;
   readonly stalled: number;
   readonly findings: number;
-  /**
-   * If the group cannot be read at the moment, the time at which its data was last read. Null if the data is from the
-   * latest poll.
-   */
+  /** If the group cannot be read at the moment, the time at which it was last read. Null if its data is up to date. */
   readonly staleSinceMs: number | null;
   readonly curve: Sparkline;
 }
@@ -95,7 +95,7 @@ export function needsHelp({ verdict, outOfRange, unowned, state }: GroupRow): bo
 }
 
 export interface GroupsView {
-  /** The groups, in the worst condition first. */
+  /** The groups. Those in the worst condition come first. */
   readonly groups: readonly GroupRow[];
   readonly axis: TimeAxis;
 }
@@ -127,7 +127,7 @@ export interface Owner {
   readonly member: number | null;
 }
 
-/** The changes to a group's members and partition owners between two polls. */
+/** The changes to a group's members and partition owners between two consecutive readings of the cluster. */
 export interface OwnerChange {
   readonly atMs: number;
   /** The ids of the members that joined, and of those that left. */
@@ -164,7 +164,7 @@ export interface GroupView {
   /** The changes of members and owners in the last hour, newest first. */
   readonly changes: readonly OwnerChange[];
   readonly assignor: string | null;
-  /** The first 100 findings of `verify`. `summary.findings` has the total number. */
+  /** The first 100 problems that `zkconsumer verify` would report. `summary.findings` has the total number. */
   readonly findings: readonly Finding[];
   /** Where the group's offsets are; null if it has none. */
   readonly store: PartitionDescription['store'];
@@ -181,8 +181,8 @@ export interface MissingGroup {
 }
 
 /**
- * Sparklines are encoded with the characters `0` (code 48) to `o`, which stand for 64 levels from no lag to the
- * maximum.
+ * A sparkline encodes each point as one character. The 64 characters from `0` (code 48) to `o` stand for the levels
+ * from no lag to the largest lag. A space stands for an unknown lag.
  */
 const LOWEST = 48;
 const TOP_LEVEL = 63;

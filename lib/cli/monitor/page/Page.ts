@@ -57,7 +57,10 @@ export class Page {
     if (this.#figures.hasView) this.#navigation.arrive();
   }
 
-  /** Renders the header and warnings around the view. It runs every second, because they show the age of the data. */
+  /**
+   * Renders the page header and the warnings that surround the main content. This method runs every second, because
+   * both show how old the data is.
+   */
   #drawFrame(): void {
     const figures = this.#figures;
     const main = h(

@@ -44,7 +44,10 @@ export function groupView(view: GroupView, route: Route, nowMs: number, { chart,
   ];
 }
 
-/** Renders a reduced page for a group from its row in the list of groups, for when its details are not available. */
+/**
+ * Renders a reduced page for a group whose details are not available. It uses only the group's summary from the list of
+ * groups.
+ */
 export function groupOutline(summary: GroupRow, nowMs: number): Child[] {
   return [
     groupTitle(summary.group, [state(summary), ...badges(summary, nowMs)]),

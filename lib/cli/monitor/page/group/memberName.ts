@@ -1,6 +1,9 @@
 import { h, type Markup } from '../dom/markup';
 
-/** Splits an id into its start and its last six characters, which are what distinguishes threads and random ids. */
+/**
+ * Splits off the last six characters of a member id or thread id. Similar ids differ in that part, which holds a thread
+ * number or the end of a random string.
+ */
 const HEAD_AND_TAIL = /^(.*?)(.{0,6})$/su;
 
 /** Renders the id of a member or consumer thread. */

@@ -11,7 +11,10 @@ import { memberName } from './memberName';
 import type { Partition } from './partitions';
 import { legend, tiles } from './tiles';
 
-/** The maximum number of partition tiles, divided among the member cards. More would make rendering slow. */
+/**
+ * The maximum number of partitions that are drawn as tiles on a page. Each member on the page gets an equal share. More
+ * tiles would make rendering slow.
+ */
 const TILES_SHOWN = 120;
 
 /** Renders a card for each member, with a tile for each of its partitions. */

@@ -101,7 +101,8 @@ function subject(partition: Partition): Child[] {
 function ownerLink({ owner, member }: Partition, group: string, route: Route): Child {
   if (owner === null) return UNKNOWN;
   const href = urlOf(withSearch(route, member ?? owner), 'partitions');
-  // Set aria-label, because screen readers would read the two parts of the rendered name as separate words.
+  // The name is rendered in two parts so that its middle can be cut off. Screen readers would read them as separate
+  // words, so give them the whole name in `aria-label`.
   return h('a', { href, 'aria-label': owner }, shrinkingMemberName(owner, group));
 }
 

@@ -55,7 +55,8 @@ export function searchPartitions(
     return partitions.filter(({ member }) => member === search);
   }
   return wordsOf(search).reduce((left, word) => {
-    // A number matches only the partition number, because most owner names contain every digit somewhere.
+    // Compare a numeric search word only with the partition number. Searching owner names for it would match almost
+    // everything, because they contain long runs of digits.
     if (/^\d+$/.test(word)) return left.filter(({ partition }) => partition === Number(word));
     return left.filter(
       ({ topic, partition, owner }) =>

@@ -6,9 +6,11 @@ import type { Partition } from './partitions';
 const TOPICS_SHOWN = 4;
 
 /**
- * Renders a member's partitions as tiles, grouped by topic. Each tile is filled in proportion to its lag.
+ * Renders a member's partitions as tiles, grouped by topic. Each tile is filled in proportion to its partition's lag.
  *
- * @param partitions - sorted worst first, because only the first `room` are shown
+ * @param partitions - the most urgent partitions must come first, because the rest may not be shown
+ * @param fullLag - the lag at which a tile is completely filled
+ * @param room - the maximum number of tiles
  */
 export function tiles(partitions: readonly Partition[], fullLag: number, room: number): Child[] {
   const worst = partitions.slice(0, room);

@@ -15,7 +15,7 @@ export const GROUP_KEYS: SortKeys<GroupRow> = {
   group: ({ group }) => group,
   lag: ({ lag }) => lag,
   age: ({ lagSeconds }) => lagSeconds,
-  // Sort by position, because the server already sends the groups in order, worst first.
+  // The "outlook" column sorts by the row's index, because the server sends the groups in the worst condition first.
   outlook: (_, index) => index,
   members: ({ members }) => members,
   state: (group) => group.state,

@@ -40,7 +40,8 @@ export class Feed {
 
   #connect(): void {
     this.#close();
-    // Hidden tabs stay disconnected, because browsers allow only six connections to each server.
+    // Do not connect while the tab is hidden. Each tab would hold a connection open, and browsers allow only six
+    // connections to a server across all tabs.
     if (document.hidden) return;
     void this.#read(new AbortController());
   }

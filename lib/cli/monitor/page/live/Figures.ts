@@ -1,7 +1,9 @@
 import type { Events, GroupRow, Status } from '../../views';
 import type { Ending, FeedEvent } from './Feed';
 
-/** The data is shown as late once it is older than two poll intervals plus this margin. */
+/**
+ * The page warns that its data is late once the data is older than twice the server's update interval plus this margin.
+ */
 const LATE_MARGIN_MS = 15_000;
 /** How many visited groups are cached, to be shown while the server is unreachable. */
 const KEPT_GROUPS = 10;
@@ -19,8 +21,8 @@ export class Figures {
   groups: Events['groups'] | null = null;
   group: Events['group'] | null = null;
   /**
-   * The group's cached row from the list of groups. It is set only if the server has no data to send and no full view
-   * is cached.
+   * The summary of the selected group, taken from the cached list of groups. It is a last resort: it is set only if the
+   * server cannot provide the group's details and they are not cached either.
    */
   outline: GroupRow | null = null;
   /** The name of the group being shown, or null for the list of groups. */
@@ -43,7 +45,8 @@ export class Figures {
     if (event.name !== 'status') return;
     this.status = event.data;
     const { nowMs, readAtMs } = event.data;
-    // A server that has just restarted has no data yet. Keep the old time, because the page still shows the old data.
+    // `readAtMs` is null if the server has just restarted and has not read the cluster yet. Keep the previous time in
+    // that case, because the page continues to show the previous data.
     if (readAtMs !== null) this.#readAtMs = Date.now() - (nowMs - readAtMs);
   }
 

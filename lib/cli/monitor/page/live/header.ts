@@ -47,7 +47,8 @@ export function warnings({ status, condition, ageMs, group }: Figures): Child[] 
       : h(
           'div.notice',
           { 'data-tone': condition === 'late' ? 'warning' : 'bad' },
-          // Only this part is an alert for screen readers, because the age in the rest changes every second.
+          // Mark only the warning itself as an alert. The text after it contains the age of the data, so screen readers
+          // would announce it again every second.
           h('strong', { role: 'alert' }, warning),
           `${age} ${condition === 'refused' ? 'Reload the page to enter it.' : 'The page recovers by itself.'}`,
           condition === 'unreachable' ? h('p.detail', {}, status?.failure ?? '') : null,

@@ -23,8 +23,8 @@ const OUTLOOKS: Readonly<Record<Verdict, readonly [string, Tone]>> = {
 };
 
 /**
- * Renders the group's state. It has no color, because a color would suggest health, and a stable group can still be
- * stuck.
+ * Renders the group's state, such as "Stable", without a color. A color would suggest that the state shows the group's
+ * health, but a stable group can be stuck.
  */
 export function state(group: GroupRow): Markup {
   return h('span.state', {}, group.state);
@@ -47,7 +47,8 @@ export function outlook({ verdict, isKeepingUp, lag, isLagComplete, catchUpSecon
 }
 
 /**
- * Formats the lag trend. The trend fluctuates with each commit, so the text is empty unless it agrees with the verdict.
+ * Formats the rate at which the group's lag changes. That rate fluctuates with each commit, so it can contradict the
+ * group's `verdict`, such as `catching-up`. Returns an empty string unless both point in the same direction.
  */
 export function trendText({ trend, verdict, isKeepingUp }: GroupRow): string {
   if (trend === null || isKeepingUp || verdict === 'behind') return '';
@@ -58,7 +59,8 @@ export function trendText({ trend, verdict, isKeepingUp }: GroupRow): string {
 export function badges(group: GroupRow, nowMs: number): Child[] {
   const { staleSinceMs, unowned, stalled, findings, migrationPhase, unsubscribed, outOfRange, verdict } =
     group;
-  // Omit the badges about owners and findings for an empty group, which is expected to have no owners.
+  // A group without members is expected to have no partition owners. So show the badges for unowned partitions and
+  // other ownership problems only if the group is running.
   const isRunning = group.state !== 'Empty';
   return [
     staleSinceMs === null

@@ -5,7 +5,10 @@ import { urlOf, type List, type Route } from '../route';
 /** The number of items per page of each list. Paging keeps rendering fast on a large cluster. */
 const PAGE_SIZES: Readonly<Record<List, number>> = { groups: 25, members: 12, partitions: 24, changes: 10 };
 
-/** Returns the items on the page of a list that the URL selects, and the links to the previous and next page. */
+/**
+ * Splits a list into pages. Returns the items of the page that the URL selects, and the links to the previous and next
+ * page.
+ */
 export function pageOf<Item>(
   list: List,
   all: readonly Item[],

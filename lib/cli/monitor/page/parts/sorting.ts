@@ -2,8 +2,8 @@ import { h, type Markup } from '../dom/markup';
 import { urlOf, type List, type Route } from '../route';
 
 /**
- * The sort keys of a table. Each maps a value of the URL's `sort` parameter to a function that gives a row's sort
- * value.
+ * The ways in which a table can be sorted. Each key is a value of the URL's `sort` parameter. Its function returns the
+ * value to sort a row by.
  */
 export type SortKeys<Row> = Readonly<Record<string, (row: Row, index: number) => string | number | null>>;
 

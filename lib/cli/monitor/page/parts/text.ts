@@ -14,7 +14,10 @@ export function badge(text: string, tone: Tone, explanation: string | null = nul
   return h('span.badge', { 'data-tone': tone, title: explanation }, text);
 }
 
-/** Renders a label next to a value. It is visible only on narrow screens, where it replaces the column's title. */
+/**
+ * Renders a label next to a value in a table. The label is visible only on narrow screens, where it takes the place of
+ * the column's title.
+ */
 export function unit(text: string): Markup {
   return h('span.unit', { 'aria-hidden': 'true' }, text);
 }
