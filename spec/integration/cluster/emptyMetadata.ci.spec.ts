@@ -1,4 +1,5 @@
 import { GroupAdmin } from '../../../lib/admin';
+import { startCluster, type Started } from '../../support/cluster/startCluster';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
@@ -10,10 +11,11 @@ import {
   untilEach,
   untilValue,
 } from '../../support/group/everyKind';
+import { TestGroup } from '../../support/group/TestGroup';
 import { columnsOf, LONG_TIMEOUT, zkconsumer } from '../../support/zkconsumer';
 import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { EMPTY_METADATA, emptyMetadata } from '../support/rewrites';
-import { startScene, type Scene } from '../support/scene';
+import { bootstrapOnKafka4, TAPPED } from '../support/tappedCluster';
 
 const OLD = numbered(10, 'old');
 const READINGS = [
@@ -26,26 +28,32 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
     it.concurrent.each(KINDS_OF_TIER)(
       'do not make a new %s group with "largest" read old messages',
       async (kind) => {
-        await using scene = await startScene({
+        await using cluster = await startCluster(TAPPED);
+        await using group = await TestGroup.on(cluster, {
+          topics: { t: 1 },
           properties: { 'auto.offset.reset': 'largest', 'metadata.max.age.ms': 1_000 },
         });
-        scene.cluster.produce('t', OLD);
-        const empty = emptyMetadata(scene.taps.of(1), keepBrokers, 3);
-        const members = [await joinAs(scene.group, kind, 'g', reading)];
+        cluster.produce('t', OLD);
+        const empty = emptyMetadata(cluster.taps.of(1), keepBrokers, 3);
+        const members = [await joinAs(group, kind, 'g', reading)];
         await untilEach(
           members,
           'a position',
           ({ connector }) => typeof connector.ownedPartitions()[0]?.nextOffset === 'number',
         );
-        scene.cluster.produce('t', ['later']);
+        cluster.produce('t', ['later']);
         expect(await outcomesOf(members, 'later')).toEqual(alike(members, { values: ['later'] }));
         expect(empty.count).toBe(3);
       },
     );
 
     it.concurrent('do not do that either if it lasts until the group looks for its coordinator', async () => {
-      await using scene = await startScene({ properties: { 'auto.offset.reset': 'largest' } });
-      const { cluster, group, taps } = scene;
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, {
+        topics: { t: 1 },
+        properties: { 'auto.offset.reset': 'largest' },
+      });
+      const { taps } = cluster;
       cluster.produce('t', OLD);
       cluster.clearMetadata(1, { keepBrokers });
       const joining = joinAs(group, 'coordinator', 'g', reading);
@@ -63,26 +71,31 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
       ['4', 'zookeeper'],
     ] as const)('do not take the partitions from a running member (%s, %s)', async (kafka, kind) => {
       const properties = { 'auto.commit.enable': false, 'metadata.max.age.ms': 1_000 };
-      await using scene = await startScene({ kafka, properties });
-      scene.cluster.produce('t', OLD);
-      const member = await joinAs(scene.group, kind, 'g', reading);
+      await using cluster = await startCluster({ ...TAPPED, kafka });
+      await using group = await TestGroup.on(cluster, {
+        topics: { t: 1 },
+        properties: { ...bootstrapOnKafka4(cluster), ...properties },
+      });
+      cluster.produce('t', OLD);
+      const member = await joinAs(group, kind, 'g', reading);
       await untilValue([member], 'old9');
-      const tap = scene.taps.of(1);
+      const tap = cluster.taps.of(1);
       const empty = emptyMetadata(tap, keepBrokers, 2);
-      await scene.group.until('the empty responses', () => empty.count === 2);
+      await group.until('the empty responses', () => empty.count === 2);
       const asked = tap.metadataRequests.length;
-      await scene.group.until('the next look', () => tap.metadataRequests.length > asked);
-      scene.cluster.produce('t', ['later']);
+      await group.until('the next look', () => tap.metadataRequests.length > asked);
+      cluster.produce('t', ['later']);
       expect(await outcomesOf([member], 'later')).toEqual(alike([member], { values: [...OLD, 'later'] }));
       expect(member.eventsOf('partitions:released')).toEqual([]);
     });
 
     it.concurrent('do not make the leader of a group assign nothing', async () => {
-      await using scene = await startScene({ topics: { t: 2 } });
-      const leader = await joinAs(scene.group, 'coordinator', 'g', reading);
-      const tap = scene.taps.of(1);
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: { t: 2 } });
+      const leader = await joinAs(group, 'coordinator', 'g', reading);
+      const tap = cluster.taps.of(1);
       const sync = tap.hold('JoinGroup', 'member0');
-      const joining = joinAs(scene.group, 'coordinator', 'g', reading);
+      const joining = joinAs(group, 'coordinator', 'g', reading);
       await sync.arrived;
       const empty = emptyMetadata(tap, keepBrokers, 2);
       sync.release();
@@ -94,8 +107,9 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
   });
 
   it.concurrent.each(['0.8', '3.9'] as const)('after its restart ends no loop (%s)', async (kafka) => {
-    await using scene = await startScene({ kafka });
-    const { cluster, group, taps } = scene;
+    await using cluster = await startCluster({ ...TAPPED, kafka });
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+    const { taps } = cluster;
     cluster.produce('t', OLD);
     const members = await joinEach(group, kafka === '0.8' ? ['zookeeper'] : KINDS_OF_TIER, 'g');
     await untilValue(members, 'old9');
@@ -110,8 +124,12 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
   });
 
   it.concurrent('is passed over for another broker', async () => {
-    await using scene = await startScene({ brokers: 2, properties: { 'auto.offset.reset': 'largest' } });
-    const { cluster, group, taps } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+    await using group = await TestGroup.on(cluster, {
+      topics: { t: 1 },
+      properties: { 'auto.offset.reset': 'largest' },
+    });
+    const { taps } = cluster;
     cluster.produce('t', OLD);
     cluster.clearMetadata(2, { keepBrokers });
     const servers = [2, ...(keepBrokers ? [] : [1])].map((id) => taps.of(id).proxy.address).join();
@@ -131,19 +149,20 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
   describe.each(BOTH_MEMBERSHIPS)('does not hide the lag of a %s group', (kind) => {
     const name = `g-${kind}`;
 
-    async function withLag(): Promise<Scene> {
-      const scene = await startScene();
-      scene.cluster.produce('t', ['read']);
-      const members = await joinEach(scene.group, [kind], 'g');
+    /** The group reads one message and stops. Ten more follow. */
+    async function leaveLag(group: TestGroup<Started>): Promise<void> {
+      group.cluster.produce('t', ['read']);
+      const members = await joinEach(group, [kind], 'g');
       await untilValue(members, 'read');
       await stopEach(members);
-      scene.cluster.produce('t', OLD);
-      return scene;
+      group.cluster.produce('t', OLD);
     }
 
     it.concurrent('from GroupAdmin', async () => {
-      await using scene = await withLag();
-      const { zookeeperConnect, bootstrapServers } = scene.group;
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+      await leaveLag(group);
+      const { zookeeperConnect, bootstrapServers } = group;
       const settings =
         kind === 'zookeeper'
           ? { 'zookeeper.connect': zookeeperConnect }
@@ -157,19 +176,21 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
         ],
       ] as const;
       for (const [call, result] of calls) {
-        const empty = emptyMetadata(scene.taps.of(1), keepBrokers, 2);
+        const empty = emptyMetadata(cluster.taps.of(1), keepBrokers, 2);
         expect(await call(new GroupAdmin(settings, LONG_TIMEOUT))).toMatchObject(result);
         expect(empty.count).toBe(2);
       }
     });
 
     it.concurrent('from zkconsumer', async () => {
-      await using scene = await withLag();
-      const { zookeeperConnect, bootstrapServers } = scene.group;
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+      await leaveLag(group);
+      const { zookeeperConnect, bootstrapServers } = group;
       const address =
         kind === 'zookeeper' ? `--zookeeper ${zookeeperConnect}` : `--bootstrap-server ${bootstrapServers}`;
       for (const command of ['groups', `describe --group ${name}`]) {
-        const empty = emptyMetadata(scene.taps.of(1), keepBrokers, 1);
+        const empty = emptyMetadata(cluster.taps.of(1), keepBrokers, 1);
         const printed = await zkconsumer(`${command} ${address}`);
         expect([printed.code, columnsOf(printed, 'LAG')[0], empty.count]).toEqual([0, '10', 1]);
       }
@@ -179,11 +200,10 @@ describe.each(EMPTY_METADATA)('a broker that knows $knows', ({ keepBrokers }) =>
 
 describe('zkconsumer', () => {
   it.concurrent('fails if the only broker knows nothing until the time is over', async () => {
-    await using scene = await startScene();
-    const empty = emptyMetadata(scene.taps.of(1), false, Infinity);
-    const { code } = await zkconsumer(
-      `groups --bootstrap-server ${scene.group.bootstrapServers} --timeout 1000`,
-    );
+    await using cluster = await startCluster(TAPPED);
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+    const empty = emptyMetadata(cluster.taps.of(1), false, Infinity);
+    const { code } = await zkconsumer(`groups --bootstrap-server ${group.bootstrapServers} --timeout 1000`);
     expect(code).not.toBe(0);
     expect(empty.count).toBeGreaterThan(0);
   });

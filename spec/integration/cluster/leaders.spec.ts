@@ -1,3 +1,4 @@
+import { startCluster } from '../../support/cluster/startCluster';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
@@ -7,11 +8,12 @@ import {
   untilValue,
   WITH_OFFSETS_IN_KAFKA,
 } from '../../support/group/everyKind';
+import { TestGroup } from '../../support/group/TestGroup';
 import { KINDS_OF_TIER } from '../support/kindsOfTier';
-import { startScene } from '../support/scene';
+import { bootstrapOnKafka4, TAPPED } from '../support/tappedCluster';
 
 const [OLD, NEW] = [numbered(10, 'old'), numbered(5, 'new')];
-const ON_2_AND_3 = { brokers: 3, topics: { t: { assignment: [[2, 3]] } } };
+const ON_2_AND_3 = { t: { assignment: [[2, 3]] } };
 const OFTEN = { 'metadata.max.age.ms': 1_000 };
 const RACKS = { 'broker.rack': 'near' };
 
@@ -22,13 +24,11 @@ describe.each([
   it.concurrent.each(['1.1', '3.9', '4'] as const)(
     'leaves a deposed leader that still responds (%s)',
     async (kafka) => {
-      await using scene = await startScene({
-        kafka,
-        ...ON_2_AND_3,
-        brokerProperties: RACKS,
-        properties: { ...OFTEN, ...properties },
+      await using cluster = await startCluster({ ...TAPPED, kafka, brokers: 3, brokerProperties: RACKS });
+      await using group = await TestGroup.on(cluster, {
+        topics: ON_2_AND_3,
+        properties: { ...bootstrapOnKafka4(cluster), ...OFTEN, ...properties },
       });
-      const { cluster, group } = scene;
       cluster.produce('t', OLD);
       const members = await joinEach(group, KINDS_OF_TIER, 'g');
       await untilValue(members, 'old9');
@@ -39,8 +39,9 @@ describe.each([
   );
 
   it.concurrent('follows a clean election, although the former leader would serve it', async () => {
-    await using scene = await startScene({ ...ON_2_AND_3, brokerProperties: RACKS, properties });
-    const { cluster, group, taps } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 3, brokerProperties: RACKS });
+    await using group = await TestGroup.on(cluster, { topics: ON_2_AND_3, properties });
+    const { taps } = cluster;
     cluster.produce('t', OLD);
     const members = await joinEach(group, KINDS_OF_TIER, 'g');
     await untilValue(members, 'old9');
@@ -55,8 +56,9 @@ describe.each([
 
 describe('a deposed leader that a member asks first', () => {
   it.concurrent('does not reset a position that comes from its successor', async () => {
-    await using scene = await startScene(ON_2_AND_3);
-    const { cluster, group, taps } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 3 });
+    await using group = await TestGroup.on(cluster, { topics: ON_2_AND_3 });
+    const { taps } = cluster;
     cluster.produce('t', OLD);
     cluster.isolateBroker(2);
     cluster.produce('t', NEW);
@@ -72,8 +74,9 @@ describe('a deposed leader that a member asks first', () => {
   });
 
   it.concurrent('does not reset an offset from ZooKeeper either, which has no epoch', async () => {
-    await using scene = await startScene(ON_2_AND_3);
-    const { cluster, group, taps } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 3 });
+    await using group = await TestGroup.on(cluster, { topics: ON_2_AND_3 });
+    const { taps } = cluster;
     cluster.produce('t', OLD);
     cluster.isolateBroker(2);
     cluster.produce('t', NEW);

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import path from 'node:path';
 
 import { UNSTABLE_OFFSET_COMMIT } from '../../../lib/kafka/protocol/errorCodes';
+import { startCluster } from '../../support/cluster/startCluster';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
@@ -17,6 +18,7 @@ import {
   untilValue,
   WITH_OFFSETS_IN_KAFKA,
 } from '../../support/group/everyKind';
+import { TestGroup } from '../../support/group/TestGroup';
 import { keywords, withKeywords } from '../../support/keywords';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
@@ -24,8 +26,10 @@ import type { KafkaTap, Rewrite } from '../../support/proxy/KafkaTap';
 import { WAIT_LIMIT_MS, withDeadline } from '../../support/waitFor';
 import { idleFetchBytes } from '../support/idleFetchBytes';
 import { KINDS_OF_TIER } from '../support/kindsOfTier';
+import { clusterIdOf, redirect } from '../support/replacedCluster';
 import { changeStored, EMPTY_METADATA } from '../support/rewrites';
-import { clusterIdOf, committedTo, redirect, startScene } from '../support/scene';
+import { committedTo } from '../support/storedOffsets';
+import { TAPPED } from '../support/tappedCluster';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const OLD = numbered(10, 'old');
@@ -54,8 +58,11 @@ describe('a lasting fault:', () => {
   it.concurrent.each(EMPTY_METADATA)(
     'an unknown topic is shown in the log and in health(), and read again later (they know $knows)',
     async ({ keepBrokers }) => {
-      await using scene = await startScene({ properties: { 'session.timeout.ms': 45_000 } });
-      const { cluster, group } = scene;
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, {
+        topics: { t: 1 },
+        properties: { 'session.timeout.ms': 45_000 },
+      });
       cluster.produce('t', OLD);
       // Without commits, a member that gave up its partition would read it again.
       const members = await joinEach(group, KINDS_OF_TIER, 'g', {
@@ -73,11 +80,11 @@ describe('a lasting fault:', () => {
   );
 
   it.concurrent('an unknown topic ends no loop over a filter if it was deleted', async () => {
-    await using scene = await startScene({
+    await using cluster = await startCluster(TAPPED);
+    await using group = await TestGroup.on(cluster, {
       topics: { t: 1, t2: 1 },
       properties: { 'metadata.max.age.ms': LONG_MS },
     });
-    const { cluster, group } = scene;
     cluster.produce('t2', ['first']);
     const members = await joinEach(group, EVERY_KIND, 'g', { filter: { whitelist: 't.*' } });
     await untilValue(members, 'first');
@@ -91,10 +98,11 @@ describe('a lasting fault:', () => {
   it.concurrent(
     'an unknown topic ends no loop that reads it by name, which goes on when it is created again',
     async () => {
-      await using scene = await startScene({
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, {
+        topics: { t: 1 },
         properties: { 'metadata.max.age.ms': 2_000, 'auto.offset.reset': 'largest' },
       });
-      const { cluster, group } = scene;
       const members = await joinEach(group, EVERY_KIND, 'g');
       await untilPositioned(members);
       cluster.produce('t', OLD);
@@ -115,27 +123,28 @@ describe('a lasting fault:', () => {
   it.concurrent(
     'a stored position with an epoch that no broker has reached only delays its partition',
     async () => {
-      await using scene = await startScene();
-      scene.cluster.produce('t', OLD);
-      const ahead = changeStored(scene.taps.of(1), (stored) => ({
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+      cluster.produce('t', OLD);
+      const ahead = changeStored(cluster.taps.of(1), (stored) => ({
         ...stored,
         committedOffset: 7,
         committedLeaderEpoch: 5,
       }));
-      const members = await joinEach(scene.group, WITH_OFFSETS_IN_KAFKA, 'g');
+      const members = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g');
       expect(await outcomesOf(members, 'old9')).toEqual(alike(members, { values: OLD.slice(7) }));
       expect(ahead.count).toBeGreaterThanOrEqual(members.length);
       await stopEach(members);
-      expect(committedTo(scene.cluster, 'g-coordinator')).toMatchObject({ offset: 10, leaderEpoch: 0 });
+      expect(committedTo(cluster, 'g-coordinator')).toMatchObject({ offset: 10, leaderEpoch: 0 });
     },
   );
 
   it.concurrent.each(WITH_OFFSETS_IN_KAFKA)(
     'an offset in an open transaction holds up only its own partition, until the transaction ends (%s)',
     async (kind) => {
-      await using scene = await startScene({ topics: { t: 2 } });
-      const { cluster, group } = scene;
-      const tap = scene.taps.of(1);
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: { t: 2 } });
+      const tap = cluster.taps.of(1);
       cluster.produce('t', [
         ...OLD.map((value) => ({ value, partition: 0 })),
         { value: 'free', partition: 1 },
@@ -159,31 +168,37 @@ describe('a lasting fault:', () => {
   it.concurrent(
     'an offset in an open transaction is not overwritten by a member with "largest" that stops while it waits',
     async () => {
-      await using scene = await startScene({ properties: { 'auto.offset.reset': 'largest' } });
-      scene.cluster.produce('t', OLD);
-      const unstable = holdUp(scene.taps.of(1));
-      const members = await joinEach(scene.group, WITH_OFFSETS_IN_KAFKA, 'g');
-      await scene.group.until('further attempts', () => unstable.count >= 2 * members.length);
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, {
+        topics: { t: 1 },
+        properties: { 'auto.offset.reset': 'largest' },
+      });
+      cluster.produce('t', OLD);
+      const unstable = holdUp(cluster.taps.of(1));
+      const members = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g');
+      await group.until('further attempts', () => unstable.count >= 2 * members.length);
       await stopEach(members);
-      expect(scene.taps.of(1).requests('OffsetCommit')).toEqual([]);
+      expect(cluster.taps.of(1).requests('OffsetCommit')).toEqual([]);
     },
   );
 
   it.concurrent(
     'a cluster of which only bootstrap.servers remains counts as replaced once another one has responded there for some time',
     async () => {
-      await using green = await startScene();
-      await using blue = await startScene();
+      await using green = await startCluster(TAPPED);
+      green.createTopic('t');
+      await using blue = await startCluster(TAPPED);
+      await using group = await TestGroup.on(blue, { topics: { t: 1 } });
       await using front = await FaultProxy.to(blue.taps.of(1).proxy);
       const fresh = numbered(13, 'green');
-      blue.cluster.produce('t', OLD);
-      green.cluster.produce('t', fresh);
+      blue.produce('t', OLD);
+      green.produce('t', fresh);
       const members = [
-        await joinAs(blue.group, 'coordinator', 'g', { properties: { 'bootstrap.servers': front.address } }),
+        await joinAs(group, 'coordinator', 'g', { properties: { 'bootstrap.servers': front.address } }),
       ];
       await untilValue(members, 'old9');
       const replaced = [{ from: clusterIdOf(blue), to: clusterIdOf(green) }];
-      await blue.cluster.stopBroker(1);
+      await blue.stopBroker(1);
       redirect(front, green.taps.of(1).proxy);
       expect(await outcomesOf(members, 'green12')).toEqual(
         alike(members, { values: [...OLD, ...fresh], replaced }),
@@ -196,19 +211,21 @@ describe('a lasting fault:', () => {
   it.concurrent(
     'a cluster of which only bootstrap.servers remains does not count as replaced if its broker is back soon',
     async () => {
-      await using green = await startScene();
-      await using blue = await startScene();
+      await using green = await startCluster(TAPPED);
+      green.createTopic('t');
+      await using blue = await startCluster(TAPPED);
+      await using group = await TestGroup.on(blue, { topics: { t: 1 } });
       await using front = await FaultProxy.to(blue.taps.of(1).proxy);
-      blue.cluster.produce('t', OLD);
+      blue.produce('t', OLD);
       const members = [
-        await joinAs(blue.group, 'coordinator', 'g', { properties: { 'bootstrap.servers': front.address } }),
+        await joinAs(group, 'coordinator', 'g', { properties: { 'bootstrap.servers': front.address } }),
       ];
       await untilValue(members, 'old9');
-      await blue.cluster.stopBroker(1);
+      await blue.stopBroker(1);
       redirect(front, green.taps.of(1).proxy);
-      await blue.group.until('a look at the other cluster', () => green.taps.metadataRequests.length > 0);
-      await blue.cluster.startBroker(1);
-      blue.cluster.produce('t', ['later']);
+      await group.until('a look at the other cluster', () => green.taps.metadataRequests.length > 0);
+      await blue.startBroker(1);
+      blue.produce('t', ['later']);
       expect(await outcomesOf(members, 'later')).toEqual(alike(members, { values: [...OLD, 'later'] }));
     },
   );
@@ -222,9 +239,10 @@ describe('an idle fetch of 10,000 partitions', () => {
 
 describe('a script that uses GroupAdmin', () => {
   it('ends by itself after calls that succeed and fail', async () => {
-    await using scene = await startScene({ brokers: 2, topics: { t: 2 } });
-    await stopEach(await joinEach(scene.group, KINDS_OF_TIER, 'g'));
-    const settings = { 'zookeeper.connect': scene.cluster.zookeeperConnect };
+    await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { topics: { t: 2 } });
+    await stopEach(await joinEach(group, KINDS_OF_TIER, 'g'));
+    const settings = { 'zookeeper.connect': cluster.zookeeperConnect };
     const code = `
       const { GroupAdmin } = require('./lib/admin/index.ts');
       (async () => {

@@ -1,15 +1,15 @@
 import { connect, type Socket } from 'node:net';
 
 import { ZookeeperConsumerConnector, type ConnectorConfig } from '../../../lib';
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { waitFor } from '../../support/waitFor';
-import { committedTo } from '../support/scene';
+import { committedTo } from '../support/storedOffsets';
 
 const TOPIC = [{ topic: 't' }];
 
 /** A reader without a group, which sends nothing while it is paused. */
 async function readerWith(settings: Pick<ConnectorConfig, 'connections.max.idle.ms' | 'fetch.wait.max.ms'>) {
-  const cluster = await EmbeddedCluster.start({ topics: { t: 1 } });
+  const cluster = await startCluster({ topics: { t: 1 } });
   const sockets: Socket[] = [];
   const connector = new ZookeeperConsumerConnector(
     {

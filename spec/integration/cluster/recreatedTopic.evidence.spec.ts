@@ -1,4 +1,5 @@
 import { NO_UUID } from '../../../lib/kafka/protocol/encoding/types';
+import { startCluster, type Started } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
@@ -11,16 +12,18 @@ import {
   untilEach,
   untilValue,
 } from '../../support/group/everyKind';
+import { TestGroup } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
 import { KINDS_OF_TIER } from '../support/kindsOfTier';
-import { committedTo, startScene, storedIn, type Scene } from '../support/scene';
+import { committedTo, storedIn } from '../support/storedOffsets';
+import { bootstrapOnKafka4, TAPPED } from '../support/tappedCluster';
 
 const [OLD, NEW] = [numbered(10, 'old'), numbered(20, 'new')];
 const T0 = { topic: 't', partition: 0 };
 const OFTEN = { 'metadata.max.age.ms': 1_000 };
 
 /** Faster than any client can look. */
-function recreate({ cluster }: Scene, partitions = 1): void {
+function recreate(cluster: Started, partitions = 1): void {
   cluster.deleteTopic('t');
   cluster.createTopic('t', { partitions });
   cluster.produce(
@@ -36,20 +39,24 @@ describe('a topic that is replaced between two requests', () => {
     { kafka: '3.9', kinds: EVERY_KIND },
     { kafka: '4', kinds: EVERY_KIND },
   ] as const)('is read from its first message on Kafka $kafka', async ({ kafka, kinds }) => {
-    await using scene = await startScene({ kafka, properties: { 'auto.offset.reset': 'largest' } });
-    const members = await joinEach(scene.group, kinds, 'g');
+    await using cluster = await startCluster({ ...TAPPED, kafka });
+    await using group = await TestGroup.on(cluster, {
+      topics: { t: 1 },
+      properties: { ...bootstrapOnKafka4(cluster), 'auto.offset.reset': 'largest' },
+    });
+    const members = await joinEach(group, kinds, 'g');
     await untilEach(
       members,
       'a position',
       ({ connector }) => connector.ownedPartitions()[0]?.nextOffset === 0,
     );
-    scene.cluster.produce('t', OLD);
+    cluster.produce('t', OLD);
     await untilValue(members, 'old9');
-    recreate(scene);
-    await scene.group.until('its first message', () =>
+    recreate(cluster);
+    await group.until('its first message', () =>
       members.every(({ messages }) => messages.some(({ value }) => value === 'new0')),
     );
-    scene.cluster.produce('t', ['last']);
+    cluster.produce('t', ['last']);
     const outcomes = await outcomesOf(members, 'last');
     // Without topic ids, a fetch at the old offset may be served before ZooKeeper's notification arrives.
     const hasIds = kafka === '3.9' || kafka === '4';
@@ -62,44 +69,44 @@ describe('a topic that is replaced between two requests', () => {
   it.concurrent.each(EVERY_KIND)(
     'keeps no old offset in KRaft mode if its paused member stops (%s)',
     async (kind) => {
-      await using scene = await startScene({ kafka: '4', properties: OFTEN });
-      scene.cluster.produce('t', OLD);
-      const member = await joinAs(scene.group, kind, 'g');
+      await using cluster = await startCluster({ ...TAPPED, kafka: '4' });
+      await using group = await TestGroup.on(cluster, {
+        topics: { t: 1 },
+        properties: { ...bootstrapOnKafka4(cluster), ...OFTEN },
+      });
+      cluster.produce('t', OLD);
+      const member = await joinAs(group, kind, 'g');
       await untilValue([member], 'old9');
       member.connector.pause([T0]);
       await member.connector.commitOffsets();
-      recreate(scene);
-      await scene.group.until('the event', () => member.eventsOf('topic:recreated').length > 0);
+      recreate(cluster);
+      await group.until('the event', () => member.eventsOf('topic:recreated').length > 0);
       await member.stop();
-      const next = [await joinAs(scene.group, kind, 'g')];
+      const next = [await joinAs(group, kind, 'g')];
       expect(await outcomesOf(next, 'new19')).toEqual(alike(next, { values: NEW }));
     },
   );
 
   // In turn: a commit waits only a second for its check, so no other cluster may keep this process busy.
   it.each(EVERY_KIND)('gets no old offset while only one broker can report its new id (%s)', async (kind) => {
-    await using scene = await startScene({
-      kafka: '4',
-      brokers: 2,
+    await using cluster = await startCluster({ ...TAPPED, kafka: '4', brokers: 2 });
+    await using group = await TestGroup.on(cluster, {
       topics: { t: { assignment: [[1]] } },
-      properties: { 'auto.commit.enable': false },
+      properties: { ...bootstrapOnKafka4(cluster), 'auto.commit.enable': false },
     });
-    scene.cluster.produce('t', OLD);
-    const member = await joinAs(scene.group, kind, 'g');
+    cluster.produce('t', OLD);
+    const member = await joinAs(group, kind, 'g');
     await untilValue([member], 'old9');
     member.connector.pause([T0]);
     const stored = (): number =>
-      Math.max(
-        Number(storedIn(scene.cluster, `g-${kind}`) ?? 0),
-        committedTo(scene.cluster, `g-${kind}`)?.offset ?? 0,
-      );
-    scene.taps.of(2).isRefusing = true;
-    recreate(scene);
+      Math.max(Number(storedIn(cluster, `g-${kind}`) ?? 0), committedTo(cluster, `g-${kind}`)?.offset ?? 0);
+    cluster.taps.of(2).isRefusing = true;
+    recreate(cluster);
     // It fails, or is ignored if the member has waited long enough to believe the one broker.
     await Promise.allSettled([member.connector.commitOffsets()]);
     expect(stored()).toBe(0);
 
-    scene.taps.of(2).isRefusing = false;
+    cluster.taps.of(2).isRefusing = false;
     member.connector.resume([T0]);
     await untilValue([member], 'new19');
     await member.connector.commitOffsets();
@@ -109,60 +116,67 @@ describe('a topic that is replaced between two requests', () => {
   it.concurrent.each(['zookeeper', 'dual'] as const)(
     'is not read again in KRaft mode by a member that notices it late (%s)',
     async (kind) => {
-      await using scene = await startScene({ kafka: '4' });
-      scene.cluster.produce('t', OLD);
-      const owner = await joinAs(scene.group, kind, 'g', { name: 'a' });
-      const idle = [await joinAs(scene.group, kind, 'g', { name: 'b' })];
+      await using cluster = await startCluster({ ...TAPPED, kafka: '4' });
+      await using group = await TestGroup.on(cluster, {
+        topics: { t: 1 },
+        properties: bootstrapOnKafka4(cluster),
+      });
+      cluster.produce('t', OLD);
+      const owner = await joinAs(group, kind, 'g', { name: 'a' });
+      const idle = [await joinAs(group, kind, 'g', { name: 'b' })];
       await untilValue([owner], 'old9');
-      recreate(scene);
+      recreate(cluster);
       await untilValue([owner], 'new19');
       await owner.stop();
-      scene.cluster.produce('t', ['last']);
+      cluster.produce('t', ['last']);
       await untilValue(idle, 'last');
       expect(idle[0]?.messages.map(({ value }) => value)).toEqual(['last']);
     },
   );
 
   it.concurrent('is read completely after a stop if Kafka 0.9 has kept the old offsets, too', async () => {
-    await using scene = await startScene({ kafka: '0.9' });
-    scene.cluster.produce('t', OLD);
-    const stopped = await joinEach(scene.group, ['dual'], 'g');
+    await using cluster = await startCluster({ ...TAPPED, kafka: '0.9' });
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+    cluster.produce('t', OLD);
+    const stopped = await joinEach(group, ['dual'], 'g');
     await untilValue(stopped, 'old9');
     await stopEach(stopped);
-    recreate(scene);
-    const next = await joinEach(scene.group, ['dual'], 'g');
+    recreate(cluster);
+    const next = await joinEach(group, ['dual'], 'g');
     expect(await outcomesOf(next, 'new19')).toEqual(alike(next, { values: NEW, recreated: ['t'] }));
   });
 
   it.concurrent('is read although its leader epochs are lower than those of the old one', async () => {
-    await using scene = await startScene({ brokers: 2, topics: { t: { assignment: [[1, 2]] } } });
-    for (const leader of [2, 1, 2]) scene.cluster.moveLeader('t', 0, leader);
-    scene.cluster.produce('t', OLD);
-    const members = await joinEach(scene.group, EVERY_KIND, 'g');
+    await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { topics: { t: { assignment: [[1, 2]] } } });
+    for (const leader of [2, 1, 2]) cluster.moveLeader('t', 0, leader);
+    cluster.produce('t', OLD);
+    const members = await joinEach(group, EVERY_KIND, 'g');
     await untilValue(members, 'old9');
-    recreate(scene);
+    recreate(cluster);
     expect(await outcomesOf(members, 'new19')).toEqual(
       alike(members, { values: [...OLD, ...NEW], recreated: ['t'] }),
     );
     await stopEach(members);
-    expect(committedTo(scene.cluster, 'g-coordinator')).toMatchObject({ offset: NEW.length, leaderEpoch: 0 });
+    expect(committedTo(cluster, 'g-coordinator')).toMatchObject({ offset: NEW.length, leaderEpoch: 0 });
   });
 
   it.concurrent.each([1, 3])(
     'is read completely if it has %d partitions instead of 2',
     async (partitions) => {
-      await using scene = await startScene({
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, {
         topics: { t: 2 },
         properties: { ...OFTEN, 'auto.offset.reset': 'largest' },
       });
-      const members = await joinEach(scene.group, KINDS_OF_TIER, 'g');
-      scene.cluster.produce(
+      const members = await joinEach(group, KINDS_OF_TIER, 'g');
+      cluster.produce(
         't',
         OLD.map((value) => ({ value, partition: 0 })),
       );
       await untilValue(members, 'old9');
-      recreate(scene, partitions);
-      scene.cluster.produce('t', [{ value: 'last', partition: partitions - 1 }]);
+      recreate(cluster, partitions);
+      cluster.produce('t', [{ value: 'last', partition: partitions - 1 }]);
       await untilValue(members, 'new19');
       for (const { values, errors } of Object.values(await outcomesOf(members, 'last')))
         expect({ values: values.toSorted(), errors }).toEqual({
@@ -175,30 +189,35 @@ describe('a topic that is replaced between two requests', () => {
   it.concurrent.each(['3.9', '4'] as const)(
     'gets no commit of an old message that is still being processed (%s)',
     async (kafka) => {
-      await using scene = await startScene({ kafka });
-      scene.cluster.produce('t', OLD);
-      const member = await joinAs(scene.group, 'coordinator', 'g', { consume: false });
+      await using cluster = await startCluster({ ...TAPPED, kafka });
+      await using group = await TestGroup.on(cluster, {
+        topics: { t: 1 },
+        properties: bootstrapOnKafka4(cluster),
+      });
+      cluster.produce('t', OLD);
+      const member = await joinAs(group, 'coordinator', 'g', { consume: false });
       for await (const { value } of member.stream()) {
         if (String(value) !== 'old9') continue;
         member.connector.pause([T0]);
-        recreate(scene);
+        recreate(cluster);
         await Promise.allSettled([member.stream().commitOffsets()]);
         break;
       }
       await member.stop();
-      const next = [await joinAs(scene.group, 'coordinator', 'g')];
+      const next = [await joinAs(group, 'coordinator', 'g')];
       expect(await outcomesOf(next, 'new19')).toEqual(alike(next, { values: NEW }));
     },
   );
 
   it.concurrent('ends no loop of a coordinator group on brokers without topic ids', async () => {
-    await using scene = await startScene({ kafka: '1.1' });
-    scene.cluster.produce('t', [...OLD, ...NEW, 'end']);
-    const members = await joinEach(scene.group, ['coordinator'], 'g');
+    await using cluster = await startCluster({ ...TAPPED, kafka: '1.1' });
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+    cluster.produce('t', [...OLD, ...NEW, 'end']);
+    const members = await joinEach(group, ['coordinator'], 'g');
     await untilValue(members, 'end');
-    scene.cluster.deleteTopic('t');
-    scene.cluster.createTopic('t');
-    scene.cluster.produce('t', ['again']);
+    cluster.deleteTopic('t');
+    cluster.createTopic('t');
+    cluster.produce('t', ['again']);
     expect(await outcomesOf(members, 'again')).toEqual(
       alike(members, { values: [...OLD, ...NEW, 'end', 'again'], outOfRange: [{ from: 31, to: 0 }] }),
     );
@@ -207,12 +226,8 @@ describe('a topic that is replaced between two requests', () => {
 
 describe('a topic does not count as recreated', () => {
   it.concurrent.each(['0.8', '3.9'] as const)('after a reassignment (%s)', async (kafka) => {
-    await using scene = await startScene({
-      kafka,
-      brokers: 2,
-      topics: { t: { assignment: [[1, 2]] }, other: 1 },
-    });
-    const { cluster, group } = scene;
+    await using cluster = await startCluster({ ...TAPPED, kafka, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { topics: { t: { assignment: [[1, 2]] }, other: 1 } });
     cluster.produce('t', OLD);
     const running = await joinEach(group, ['zookeeper'], 'running');
     const stopped = await joinEach(group, ['zookeeper'], 'restarted');
@@ -231,9 +246,9 @@ describe('a topic does not count as recreated', () => {
   });
 
   it.concurrent('when it gets its first id in an upgrade', async () => {
-    await using scene = await startScene({ properties: OFTEN });
-    const { cluster, group } = scene;
-    const tap = scene.taps.of(1);
+    await using cluster = await startCluster(TAPPED);
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 }, properties: OFTEN });
+    const tap = cluster.taps.of(1);
     const withoutIds = tap.rewrite('Metadata', (response) => ({
       ...response,
       topics: response.topics.map((topic) => ({ ...topic, topicId: NO_UUID })),
@@ -262,8 +277,8 @@ describe('a topic does not count as recreated', () => {
   ])(
     'in a copy of the data of ZooKeeper that wrote the offsets before $copied',
     async ({ isParentNewer }) => {
-      await using scene = await startScene({ topics: {} });
-      const { cluster, group } = scene;
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: {} });
       await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
       await zookeeper.mkdirp('/consumers/g-zookeeper/offsets/t');
       await zookeeper.create('/consumers/g-zookeeper/offsets/t/0', '7');

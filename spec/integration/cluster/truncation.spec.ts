@@ -1,4 +1,5 @@
 import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { numbered } from '../../support/group/embeddedGroup';
 import {
   alike,
@@ -11,13 +12,15 @@ import {
   untilValue,
   WITH_OFFSETS_IN_KAFKA,
 } from '../../support/group/everyKind';
+import { TestGroup } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { KINDS_OF_TIER } from '../support/kindsOfTier';
-import { committedTo, startScene, storedIn } from '../support/scene';
+import { committedTo, storedIn } from '../support/storedOffsets';
+import { bootstrapOnKafka4, TAPPED } from '../support/tappedCluster';
 
 const T0 = { topic: 't', partition: 0 };
-const REPLICATED = { brokers: 2, topics: { t: { assignment: [[1, 2]] } } };
+const REPLICATED = { t: { assignment: [[1, 2]] } };
 const [KEPT, GONE] = [numbered(10, 'kept'), numbered(5, 'gone')];
 const TRUNCATED = [{ ...T0, from: 15, to: 10 }];
 
@@ -41,12 +44,11 @@ describe.each([
   ({ kafka, count, reset }) => {
     it.concurrent('running, paused and restarted members continue where the logs diverge', async () => {
       const fresh = [...numbered(count, 'new'), 'last'];
-      await using scene = await startScene({
-        kafka,
-        ...REPLICATED,
-        properties: { 'auto.offset.reset': reset },
+      await using cluster = await startCluster({ ...TAPPED, kafka, brokers: 2 });
+      await using group = await TestGroup.on(cluster, {
+        topics: REPLICATED,
+        properties: { ...bootstrapOnKafka4(cluster), 'auto.offset.reset': reset },
       });
-      const { cluster, group } = scene;
       const running = await joinEach(group, EVERY_KIND, 'running');
       const paused = await joinEach(group, KINDS_OF_TIER, 'paused');
       const stopped = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'restarted');
@@ -75,20 +77,21 @@ describe.each([
 
 describe('a truncated log', () => {
   it.concurrent('is noticed if the same broker leads again', async () => {
-    await using scene = await startScene();
-    const members = await joinEach(scene.group, KINDS_OF_TIER, 'g');
-    produceOld(scene.cluster);
+    await using cluster = await startCluster(TAPPED);
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+    const members = await joinEach(group, KINDS_OF_TIER, 'g');
+    produceOld(cluster);
     await untilValue(members, 'gone4');
-    scene.cluster.electUncleanLeader('t', 0, 1, KEPT.length);
-    scene.cluster.produce('t', numbered(8, 'new'));
+    cluster.electUncleanLeader('t', 0, 1, KEPT.length);
+    cluster.produce('t', numbered(8, 'new'));
     expect(await outcomesOf(members, 'new7')).toEqual(
       alike(members, { values: [...KEPT, ...GONE, ...numbered(8, 'new')], truncated: TRUNCATED }),
     );
   });
 
   it.concurrent('is noticed several elections later', async () => {
-    await using scene = await startScene(REPLICATED);
-    const { cluster, group } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { topics: REPLICATED });
     produceOld(cluster);
     const stopped = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g');
     await untilValue(stopped, 'gone4');
@@ -103,8 +106,8 @@ describe('a truncated log', () => {
   });
 
   it.concurrent('does not concern a member that has not read the lost messages', async () => {
-    await using scene = await startScene(REPLICATED);
-    const { cluster, group } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { topics: REPLICATED });
     produceOld(cluster);
     const stopped = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g', { consume: false });
     await Promise.all(stopped.map((member) => readUpTo(member, 'gone0')));
@@ -118,8 +121,8 @@ describe('a truncated log', () => {
   it.concurrent.each(EVERY_KIND)(
     'is read again by the next owner if only the fetcher had noticed it (%s)',
     async (kind) => {
-      await using scene = await startScene(REPLICATED);
-      const { cluster, group } = scene;
+      await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+      await using group = await TestGroup.on(cluster, { topics: REPLICATED });
       produceOld(cluster);
       const slow = await joinAs(group, kind, 'g', { consume: false });
       await readUpTo(slow, 'gone3');
@@ -137,8 +140,11 @@ describe('a truncated log', () => {
   );
 
   it.concurrent.each(EVERY_KIND)('keeps no manual commit of a lost message (%s)', async (kind) => {
-    await using scene = await startScene({ ...REPLICATED, properties: { 'auto.commit.enable': false } });
-    const { cluster, group } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+    await using group = await TestGroup.on(cluster, {
+      topics: REPLICATED,
+      properties: { 'auto.commit.enable': false },
+    });
     produceOld(cluster);
     const member = await joinAs(group, kind, 'g');
     await untilValue([member], 'gone4');
@@ -154,8 +160,8 @@ describe('a truncated log', () => {
   });
 
   it.concurrent('lowers the stored offset, also in ZooKeeper', async () => {
-    await using scene = await startScene(REPLICATED);
-    const { cluster, group } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { topics: REPLICATED });
     produceOld(cluster);
     const members = await joinEach(group, EVERY_KIND, 'g');
     await untilValue(members, 'gone4');
@@ -174,12 +180,13 @@ describe('a truncated log', () => {
   });
 
   it.concurrent('is left to auto.offset.reset by brokers that do not tell their epochs', async () => {
-    await using scene = await startScene({ kafka: '1.1', ...REPLICATED });
-    produceOld(scene.cluster);
-    const members = await joinEach(scene.group, KINDS_OF_TIER, 'g');
+    await using cluster = await startCluster({ ...TAPPED, kafka: '1.1', brokers: 2 });
+    await using group = await TestGroup.on(cluster, { topics: REPLICATED });
+    produceOld(cluster);
+    const members = await joinEach(group, KINDS_OF_TIER, 'g');
     await untilValue(members, 'gone4');
-    scene.cluster.electUncleanLeader('t', 0, 2, KEPT.length);
-    scene.cluster.produce('t', ['new']);
+    cluster.electUncleanLeader('t', 0, 2, KEPT.length);
+    cluster.produce('t', ['new']);
     expect(await outcomesOf(members, 'new')).toEqual(
       alike(members, { values: [...KEPT, ...GONE, ...KEPT, 'new'], outOfRange: [{ from: 15, to: 0 }] }),
     );
@@ -190,8 +197,8 @@ describe('a commit to Kafka', () => {
   it.concurrent.each(WITH_OFFSETS_IN_KAFKA)(
     'has the epoch of the last processed message (%s)',
     async (kind) => {
-      await using scene = await startScene(REPLICATED);
-      const { cluster, group } = scene;
+      await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+      await using group = await TestGroup.on(cluster, { topics: REPLICATED });
       cluster.produce('t', ['a', 'b']);
       cluster.moveLeader('t', 0, 2);
       cluster.produce('t', ['c']);
@@ -208,8 +215,8 @@ describe('a commit to Kafka', () => {
   );
 
   it.concurrent('keeps the stored epoch if a restarted member has read nothing', async () => {
-    await using scene = await startScene(REPLICATED);
-    const { cluster, group } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { topics: REPLICATED });
     produceOld(cluster);
     const first = await joinEach(group, WITH_OFFSETS_IN_KAFKA, 'g');
     await untilValue(first, 'gone4');

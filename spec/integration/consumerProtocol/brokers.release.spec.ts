@@ -4,17 +4,18 @@ import { startCluster } from '../../support/cluster/startCluster';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { GroupOffsets } from '../../support/GroupOffsets';
 import { produceValues } from '../../support/produceValues';
-import { LATEST, QUICK_HEARTBEATS, useKafka4 } from '../support/ConsumerScene';
-import { goneFrom } from '../support/CoordinatedScene';
-import { redirect } from '../support/scene';
+import { describeGroup } from '../support/consumerProtocol';
+import { consumerGroup, LATEST, QUICK_HEARTBEATS, tappedKafka4 } from '../support/coordinatorOptions';
+import { joinTwo, untilValues } from '../support/groupSteps';
+import { rewriteFor } from '../support/groupTap';
+import { goneFrom, lostIn } from '../support/partitionLists';
+import { redirect } from '../support/replacedCluster';
 
 describe.each(KAFKA_4)('on Kafka %s with default settings, members with the consumer protocol', (kafka) => {
-  const newScene = useKafka4(kafka, {});
-
   it('start with their partitions, and hand over without a loss or a repeat', async () => {
-    await using scene = await newScene({ properties: LATEST });
-    const { group } = scene;
-    const [first, second] = [scene.prepare(), scene.prepare()];
+    await using cluster = await startCluster(tappedKafka4(kafka, {}));
+    await using group = await TestGroup.on(cluster, consumerGroup({ properties: LATEST }));
+    const [first, second] = [group.prepare(), group.prepare()];
     await group.countFromNow(async () => {
       await first.start();
     });
@@ -29,16 +30,17 @@ describe.each(KAFKA_4)('on Kafka %s with default settings, members with the cons
 });
 
 describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafka) => {
-  // With quicker heartbeats than those of the classic member, the wait for its partitions could earn a warning.
-  const newScene = useKafka4(kafka, { 'group.initial.rebalance.delay.ms': '3000' });
-
   it('lets a classic member finish the first rebalance of their group, and then converts it', async () => {
-    await using scene = await newScene({ load: false });
-    const { group, tap } = scene;
-    const classic = scene.prepare({ properties: { 'group.protocol': 'classic' } });
-    const member = scene.prepare();
+    // With quicker heartbeats than those of the classic member, the wait for its partitions could earn a warning.
+    await using cluster = await startCluster(
+      tappedKafka4(kafka, { 'group.initial.rebalance.delay.ms': '3000' }),
+    );
+    await using group = await TestGroup.on(cluster, consumerGroup({ load: false }));
+    const tap = cluster.taps.of(1);
+    const classic = group.prepare({ properties: { 'group.protocol': 'classic' } });
+    const member = group.prepare();
     const joinErrors: number[] = [];
-    scene.rewrite(classic, 'JoinGroup', ({ errorCode }) => void joinErrors.push(errorCode));
+    rewriteFor(group, classic, 'JoinGroup', ({ errorCode }) => void joinErrors.push(errorCode));
     const starting = classic.start();
     await group.until('a join with a member id', () =>
       tap.requests('JoinGroup', classic.consumerId).some(({ memberId }) => memberId !== ''),
@@ -52,12 +54,10 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
 });
 
 describe.each(KAFKA_4)('on Kafka %s, members with the consumer protocol', (kafka) => {
-  const newScene = useKafka4(kafka);
-
   it('keep their partitions while their only broker restarts', async () => {
-    await using scene = await newScene();
-    const { group, cluster } = scene;
-    const members = await scene.pair();
+    await using cluster = await startCluster(tappedKafka4(kafka));
+    await using group = await TestGroup.on(cluster, consumerGroup());
+    const members = await joinTwo(group);
     const released = members.map((member) => goneFrom(member, 'released'));
     await group.whileQuiet(async () => {
       await cluster.stopBroker(1);
@@ -70,8 +70,8 @@ describe.each(KAFKA_4)('on Kafka %s, members with the consumer protocol', (kafka
       members.every(({ connector }) => connector.state === 'running'),
     );
     await group.settle();
-    expect([members.map((member) => goneFrom(member, 'released')), scene.lost]).toEqual([released, []]);
-    await scene.join();
+    expect([members.map((member) => goneFrom(member, 'released')), lostIn(group)]).toEqual([released, []]);
+    await group.join();
     await group.settle();
     expect(await group.end()).toEqual(FLAWLESS);
   });
@@ -110,18 +110,17 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
 describe.each(KAFKA_4)(
   'when a cluster of Kafka %s is replaced, a member with the consumer protocol',
   (kafka) => {
-    const newScene = useKafka4(kafka);
-
     it('joins the new one, and keeps no position of the old one', async () => {
-      await using scene = await newScene({ load: false, partitions: 1 });
-      const { group, tap } = scene;
+      await using cluster = await startCluster(tappedKafka4(kafka));
+      await using group = await TestGroup.on(cluster, consumerGroup({ load: false, partitions: 1 }));
+      const tap = cluster.taps.of(1);
       const advertised = { 'advertised.listeners': `PLAINTEXT://${tap.proxy.address}` };
-      const member = await scene.join({ properties: { 'auto.commit.interval.ms': 50 } });
-      await produceValues(scene.cluster, group.topic, ['a', 'b', 'c']);
-      await scene.received(['c']);
+      const member = await group.join({ properties: { 'auto.commit.interval.ms': 50 } });
+      await produceValues(cluster, group.topic, ['a', 'b', 'c']);
+      await untilValues(group, ['c']);
 
       // Its address leads nowhere until the new cluster is there.
-      await scene.cluster.stopBroker(1);
+      await cluster.stopBroker(1);
       const next = await startCluster({
         on: 'both',
         kraft: true,
@@ -134,9 +133,9 @@ describe.each(KAFKA_4)(
       group.defer(() => next.stop());
       await next.createTopic(group.topic);
       await produceValues(next, group.topic, ['d', 'e', 'f', 'g']);
-      expect(await scene.received(['g'])).toEqual(['a', 'b', 'c', 'd', 'e', 'f', 'g']);
+      expect(await untilValues(group, ['g'])).toEqual(['a', 'b', 'c', 'd', 'e', 'f', 'g']);
       expect(member.eventsOf('cluster:replaced')).toHaveLength(1);
-      expect((await scene.describe()).members).toHaveLength(1);
+      expect((await describeGroup(group)).members).toHaveLength(1);
     });
   },
 );

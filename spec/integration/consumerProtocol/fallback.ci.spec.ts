@@ -1,16 +1,33 @@
 import { UNSUPPORTED_VERSION } from '../../../lib/kafka/protocol/errorCodes';
 import { lostSessions } from '../../support/checker/excuses';
 import { KAFKA_4 } from '../../support/cluster/clusterKinds';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { startCluster, type Started } from '../../support/cluster/startCluster';
+import type { Brokers } from '../../support/cluster/TestCluster';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
-import { HEARTBEAT, LATEST, QUICK_HEARTBEATS, useKafka4 } from '../support/ConsumerScene';
-import { goneFrom, strategies, useCoordinator } from '../support/CoordinatedScene';
+import { dropHeartbeats, expel, HEARTBEAT, heartbeatsOf } from '../support/consumerProtocol';
+import {
+  consumerGroup,
+  cooperativeGroup,
+  LATEST,
+  QUICK_HEARTBEATS,
+  strategies,
+  tappedKafka,
+  tappedKafka4,
+} from '../support/coordinatorOptions';
+import { joinTwo, produceToEach, untilLost, untilValues } from '../support/groupSteps';
+import { rewriteFor } from '../support/groupTap';
+import { goneFrom } from '../support/partitionLists';
 
 const QUICK = { 'heartbeat.interval.ms': 50 };
 const CLASSIC = { properties: { 'group.protocol': 'classic' } } as const;
 
 describe('on Kafka 3.9, a member with group.protocol=consumer', () => {
-  const newScene = useCoordinator('3.9.1');
+  let cluster: Started<Brokers>;
+  beforeAll(async () => {
+    cluster = await startCluster(tappedKafka('3.9.1'));
+  });
+  afterAll(() => cluster.stop());
 
   it.each([
     ['range', 4],
@@ -18,42 +35,52 @@ describe('on Kafka 3.9, a member with group.protocol=consumer', () => {
   ])(
     'uses classic, warns, and with %s releases %s of 4 partitions for a newcomer',
     async (strategy, count) => {
-      await using scene = await newScene({
-        properties: { 'group.protocol': 'consumer', ...strategies(strategy) },
-      });
-      const [first] = await scene.pair();
+      await using group = await TestGroup.on(
+        cluster,
+        cooperativeGroup({ properties: { 'group.protocol': 'consumer', ...strategies(strategy) } }),
+      );
+      const [first] = await joinTwo(group);
       expect(first.logged.warnings).toEqual([withKeywords('uses classic … Kafka 4.0')]);
-      expect([goneFrom(first, 'released').length, await scene.group.flaws()]).toEqual([count, FLAWLESS]);
+      expect([goneFrom(first, 'released').length, await group.flaws()]).toEqual([count, FLAWLESS]);
     },
   );
 
   it('skips nothing that is written after it has its streams', async () => {
-    await using scene = await newScene({ properties: { 'group.protocol': 'consumer', ...LATEST } });
-    await scene.group.countFromNow(async () => {
-      await scene.join();
+    await using group = await TestGroup.on(
+      cluster,
+      cooperativeGroup({ properties: { 'group.protocol': 'consumer', ...LATEST } }),
+    );
+    await group.countFromNow(async () => {
+      await group.join();
     });
-    await scene.group.settle();
-    expect(await scene.group.flaws()).toEqual(FLAWLESS);
+    await group.settle();
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 });
 
 describe.each(KAFKA_4)(
   'on Kafka %s with the consumer protocol switched off, a member that asks for it',
   (kafka) => {
-    const newScene = useKafka4(kafka, {
-      ...QUICK_HEARTBEATS,
-      'group.coordinator.rebalance.protocols': 'classic',
+    let cluster: Started<Brokers>;
+    beforeAll(async () => {
+      cluster = await startCluster(
+        tappedKafka4(kafka, {
+          ...QUICK_HEARTBEATS,
+          'group.coordinator.rebalance.protocols': 'classic',
+        }),
+      );
     });
+    afterAll(() => cluster.stop());
 
     it.each([
       ['dynamic', LATEST],
       ['static', { 'group.instance.id': 'one' }],
     ])('uses classic, and warns, if it is %s', async (_, properties) => {
-      await using scene = await newScene({ load: false, properties });
-      const member = await scene.join();
+      await using group = await TestGroup.on(cluster, consumerGroup({ load: false, properties }));
+      const member = await group.join();
       expect(member.logged.warnings).toEqual([withKeywords('uses classic … UNSUPPORTED_VERSION')]);
-      const values = await scene.write('a');
-      expect(await scene.received(values)).toEqual(values);
+      const values = await produceToEach(group, 'a');
+      expect(await untilValues(group, values)).toEqual(values);
     });
   },
 );
@@ -61,31 +88,37 @@ describe.each(KAFKA_4)(
 describe.each(KAFKA_4)(
   'on Kafka %s without conversion of groups, a member with group.protocol=consumer',
   (kafka) => {
-    const newScene = useKafka4(kafka, { ...QUICK_HEARTBEATS, 'group.consumer.migration.policy': 'disabled' });
+    let cluster: Started<Brokers>;
+    beforeAll(async () => {
+      cluster = await startCluster(
+        tappedKafka4(kafka, { ...QUICK_HEARTBEATS, 'group.consumer.migration.policy': 'disabled' }),
+      );
+    });
+    afterAll(() => cluster.stop());
 
     it('uses classic in a classic group, and warns', async () => {
-      await using scene = await newScene({ properties: QUICK });
-      await scene.join(CLASSIC);
-      const member = await scene.join();
-      await scene.group.settle();
+      await using group = await TestGroup.on(cluster, consumerGroup({ properties: QUICK }));
+      await group.join(CLASSIC);
+      const member = await group.join();
+      await group.settle();
       expect(member.logged.warnings).toEqual([withKeywords('uses classic … GROUP_ID_NOT_FOUND')]);
-      expect(await scene.group.end()).toEqual(FLAWLESS);
+      expect(await group.end()).toEqual(FLAWLESS);
     });
 
     it('turns to classic, and is then eager, if the group has become a classic one while it was away', async () => {
-      await using scene = await newScene({ properties: QUICK });
-      const { group } = scene;
-      const member = await scene.join();
+      await using group = await TestGroup.on(cluster, consumerGroup({ properties: QUICK }));
+      const tap = cluster.taps.of(1);
+      const member = await group.join();
       await group.settle();
-      const heal = scene.dropHeartbeats(member);
-      const sent = scene.heartbeatsOf(member).length;
-      await group.until('a dropped heartbeat', () => scene.heartbeatsOf(member).length > sent);
+      const heal = dropHeartbeats(group, member);
+      const sent = heartbeatsOf(group, member).length;
+      await group.until('a dropped heartbeat', () => heartbeatsOf(group, member).length > sent);
       member.stream().pause();
-      await scene.expel(member);
-      const other = await scene.join(CLASSIC);
+      await expel(group, member);
+      const other = await group.join(CLASSIC);
       heal();
-      scene.tap.proxy.cut();
-      await scene.untilLost(member);
+      tap.proxy.cut();
+      await untilLost(group, member);
       member.stream().resume();
       await group.settle();
       expect(member.logged.warnings).toContainEqual(withKeywords('uses classic … GROUP_ID_NOT_FOUND'));
@@ -99,14 +132,14 @@ describe.each(KAFKA_4)(
     });
 
     it('turns to classic when the protocol is switched off while it runs', async () => {
-      await using scene = await newScene({ properties: QUICK });
-      const member = await scene.join();
-      scene.rewrite(member, HEARTBEAT, () => ({ errorCode: UNSUPPORTED_VERSION }));
-      await scene.untilLost(member);
-      await scene.group.settle();
+      await using group = await TestGroup.on(cluster, consumerGroup({ properties: QUICK }));
+      const member = await group.join();
+      rewriteFor(group, member, HEARTBEAT, () => ({ errorCode: UNSUPPORTED_VERSION }));
+      await untilLost(group, member);
+      await group.settle();
       expect(member.logged.warnings).toContainEqual(withKeywords('uses classic … UNSUPPORTED_VERSION'));
-      scene.group.excuse(lostSessions(member));
-      expect(await scene.group.flaws()).toEqual(FLAWLESS);
+      group.excuse(lostSessions(member));
+      expect(await group.flaws()).toEqual(FLAWLESS);
     });
   },
 );

@@ -4,30 +4,48 @@ import { NO_UUID } from '../../../lib/kafka/protocol/encoding/types';
 import { NONE, STALE_MEMBER_EPOCH } from '../../../lib/kafka/protocol/errorCodes';
 import { partitionOf } from '../../support/checker/deliveries';
 import { KAFKA_4 } from '../../support/cluster/clusterKinds';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { startCluster, type Started } from '../../support/cluster/startCluster';
+import type { Brokers } from '../../support/cluster/TestCluster';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
-import { COOPERATIVE_LISTENER, HEARTBEAT, LATEST, useKafka4 } from '../support/ConsumerScene';
-import { goneFrom, namesOf, without } from '../support/CoordinatedScene';
+import { claimsOf } from '../support/classicProtocol';
+import {
+  delayAssignment,
+  describeGroup,
+  HEARTBEAT,
+  heartbeatsOf,
+  listedBy,
+} from '../support/consumerProtocol';
+import { consumerGroup, LATEST, tappedKafka4 } from '../support/coordinatorOptions';
+import { addTopic, produceToEach, untilDelivered, untilValues } from '../support/groupSteps';
+import { rewriteFor } from '../support/groupTap';
+import { goneFrom, lostIn, namesOf, without } from '../support/partitionLists';
+
+/** A member with a rebalance listener uses the consumer protocol only with this setting. */
+const COOPERATIVE_LISTENER = { 'rebalance.protocol': 'cooperative' } as const;
 
 const named = (byTopic: ReadonlyMap<string, { keys(): Iterable<number> }>): string[] =>
   namesOf([...byTopic].flatMap(([topic, ids]) => [...ids.keys()].map((partition) => ({ topic, partition }))));
 
 describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafka) => {
-  const newScene = useKafka4(kafka);
+  let cluster: Started<Brokers>;
+  beforeAll(async () => {
+    cluster = await startCluster(tappedKafka4(kafka));
+  });
+  afterAll(() => cluster.stop());
 
   it('stops only the partitions that move, and tells its listener and its events only about those', async () => {
-    await using scene = await newScene({ properties: COOPERATIVE_LISTENER });
-    const { group, tap } = scene;
+    await using group = await TestGroup.on(cluster, consumerGroup({ properties: COOPERATIVE_LISTENER }));
+    const tap = cluster.taps.of(1);
     const calls: unknown[] = [];
-    const member = await scene.join({
-      topics: { [group.topic]: 2 },
-      listener: () => ({
-        beforeReleasingPartitions: (going) => void calls.push(['releasing', named(going)]),
-        beforeStartingFetchers: (_, coming) => void calls.push(['starting', named(coming)]),
-      }),
+    const member = group.prepare({ topics: { [group.topic]: 2 } });
+    member.connector.setConsumerRebalanceListener({
+      beforeReleasingPartitions: (going) => void calls.push(['releasing', named(going)]),
+      beforeStartingFetchers: (_, coming) => void calls.push(['starting', named(coming)]),
     });
+    await member.start();
     const [all, threads] = [member.owned, member.threads];
-    const other = await scene.join();
+    const other = await group.join();
     await group.settle();
     const [kept, moved] = [member.owned, other.owned];
     await group.leave(other);
@@ -52,16 +70,18 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     expect(tap.requests('JoinGroup', member.consumerId)).toEqual([]);
     expect([member.connector.health().problems, member.logged.warnings]).toEqual([[], []]);
     expect(await group.end()).toEqual(FLAWLESS);
-    expect((await scene.describe()).members).toEqual([]);
+    expect((await describeGroup(group)).members).toEqual([]);
   });
 
   it('uses classic if it has a listener that may expect all partitions, and warns', async () => {
-    await using scene = await newScene({ load: false });
-    const member = await scene.join({ listener: () => ({ beforeStartingFetchers: () => undefined }) });
+    await using group = await TestGroup.on(cluster, consumerGroup({ load: false }));
+    const member = group.prepare();
+    member.connector.setConsumerRebalanceListener({ beforeStartingFetchers: () => undefined });
+    await member.start();
     expect(member.logged.warnings).toEqual([
       withKeywords('uses classic … listener … rebalance.protocol=cooperative'),
     ]);
-    expect([member.owned.length, scene.claimsOf(member).at(-1), scene.heartbeatsOf(member)]).toEqual([
+    expect([member.owned.length, claimsOf(group, member).at(-1), heartbeatsOf(group, member)]).toEqual([
       4,
       [],
       [],
@@ -69,23 +89,23 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
   });
 
   it('lists revoked partitions until their last commit is stored, and reads only the others meanwhile', async () => {
-    await using scene = await newScene();
-    const { group, tap } = scene;
-    const member = await scene.join({ handle: () => delay(2) });
+    await using group = await TestGroup.on(cluster, consumerGroup());
+    const tap = cluster.taps.of(1);
+    const member = await group.join({ handle: () => delay(2) });
     await group.settle();
     member.stream().pause();
     await group.until('a full queue', () => member.connector.metrics()['fetch-queue-size'] >= 2);
     member.stream().resume();
     const commit = tap.hold('OffsetCommit', member.consumerId);
-    const other = scene.prepare();
+    const other = group.prepare();
     const joining = other.start();
     await commit.arrived;
 
     const from = member.messages.length;
-    const { members } = await scene.describe();
+    const { members } = await describeGroup(group);
     const kept = namesOf(members.find(({ clientId }) => clientId === member.consumerId)?.target ?? []);
-    await scene.untilDelivered(member, kept);
-    expect([kept.length, await scene.listedBy(member), other.owned]).toEqual([2, 4, []]);
+    await untilDelivered(group, member, kept);
+    expect([kept.length, await listedBy(group, member), other.owned]).toEqual([2, 4, []]);
     commit.release();
     await group.settle(member, await joining);
     expect(without(member.messages.slice(from).map(partitionOf), kept)).toEqual([]);
@@ -93,34 +113,36 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
   });
 
   it('lists partitions that it has been given but has not started yet', async () => {
-    await using scene = await newScene();
-    const { group, tap } = scene;
-    const [slow, other] = [scene.prepare(), scene.prepare()];
+    await using group = await TestGroup.on(cluster, consumerGroup());
+    const tap = cluster.taps.of(1);
+    const [slow, other] = [group.prepare(), group.prepare()];
     const offsets = tap.hold('OffsetFetch', slow.consumerId);
     const joins = [slow.start()];
     await offsets.arrived;
     joins.push(other.start());
     await group.until('the revocation', async () => {
-      return (await scene.describe()).members.some(({ target }) => target.length === 2);
+      return (await describeGroup(group)).members.some(({ target }) => target.length === 2);
     });
-    expect([await scene.listedBy(slow), await scene.listedBy(other)]).toEqual([4, 0]);
+    expect([await listedBy(group, slow), await listedBy(group, other)]).toEqual([4, 0]);
     offsets.release();
     await group.settle(...(await Promise.all(joins)));
     expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('repeats a commit whose epoch has become stale', async () => {
-    await using scene = await newScene({ load: false, properties: { 'auto.commit.enable': false } });
-    const { group } = scene;
-    const member = await scene.join();
-    const { groupEpoch } = await scene.describe();
-    const stale = scene.rewrite(member, HEARTBEAT, (response) =>
+    await using group = await TestGroup.on(
+      cluster,
+      consumerGroup({ load: false, properties: { 'auto.commit.enable': false } }),
+    );
+    const member = await group.join();
+    const { groupEpoch } = await describeGroup(group);
+    const stale = rewriteFor(group, member, HEARTBEAT, (response) =>
       response.memberEpoch === groupEpoch ? undefined : { ...response, memberEpoch: groupEpoch },
     );
-    await scene.join({ topics: { [await scene.addTopic(1)]: 1 } });
+    await group.join({ topics: { [await addTopic(group, 1)]: 1 } });
     await group.until('the next epoch', () => stale.count > 0);
     const codes = new Set<number | undefined>();
-    scene.rewrite(member, 'OffsetCommit', ({ topics }) => {
+    rewriteFor(group, member, 'OffsetCommit', ({ topics }) => {
       codes.add(topics[0]?.partitions[0]?.errorCode);
       stale.stop();
       return undefined;
@@ -128,20 +150,22 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     await member.connector.commitOffsets([{ topic: group.topic, partition: 0, nextOffset: 0 }]);
     // Later releases accept an old epoch for partitions that have stayed.
     expect([...codes]).toEqual(kafka === '4.0.0' ? [STALE_MEMBER_EPOCH, NONE] : [NONE]);
-    expect(scene.lost).toEqual([]);
+    expect(lostIn(group)).toEqual([]);
   });
 
   it('gives up its last partition for an empty assignment, stays healthy, and reads again later', async () => {
-    await using scene = await newScene({ partitions: 1, properties: { 'group.remote.assignor': 'range' } });
-    const { group } = scene;
-    const member = await scene.join();
+    await using group = await TestGroup.on(
+      cluster,
+      consumerGroup({ partitions: 1, properties: { 'group.remote.assignor': 'range' } }),
+    );
+    const member = await group.join();
     await group.settle();
     // This assignor serves static members first.
-    const preferred = await scene.join({ properties: { 'group.instance.id': 'first' } });
+    const preferred = await group.join({ properties: { 'group.instance.id': 'first' } });
     await group.settle();
-    expect([goneFrom(member, 'released'), await scene.listedBy(member)]).toEqual([preferred.owned, 0]);
+    expect([goneFrom(member, 'released'), await listedBy(group, member)]).toEqual([preferred.owned, 0]);
     expect([member.connector.state, member.connector.health().problems]).toEqual(['running', []]);
-    expect((await scene.describe()).assignor).toBe('range');
+    expect((await describeGroup(group)).assignor).toBe('range');
 
     await preferred.connector.removeMessageStreams([group.topic]);
     await group.settle(member);
@@ -150,37 +174,43 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
   });
 
   it('skips nothing that is written after it has its streams, although its assignments come late', async () => {
-    await using scene = await newScene({ load: false, partitions: 2, properties: LATEST });
-    const added = await scene.addTopic(2);
-    await scene.write('old');
-    await scene.write('old', [0, 1], added);
-    const member = scene.prepare();
-    scene.delayAssignment(member);
+    await using group = await TestGroup.on(
+      cluster,
+      consumerGroup({ load: false, partitions: 2, properties: LATEST }),
+    );
+    const added = await addTopic(group, 2);
+    await produceToEach(group, 'old');
+    await produceToEach(group, 'old', [0, 1], added);
+    const member = group.prepare();
+    delayAssignment(group, member);
     await member.start();
     expect(member.owned).toHaveLength(2);
-    const first = await scene.write('a');
-    scene.delayAssignment(member, 2);
+    const first = await produceToEach(group, 'a');
+    delayAssignment(group, member, 2);
     member.consume((await member.connector.addMessageStreams({ [added]: 1 })).get(added));
     expect(member.owned).toHaveLength(4);
-    const values = [...first, ...(await scene.write('b', [0, 1], added))];
-    expect(await scene.received(values)).toEqual(values);
+    const values = [...first, ...(await produceToEach(group, 'b', [0, 1], added))];
+    expect(await untilValues(group, values)).toEqual(values);
     expect(member.logged.warnings).toEqual([withKeywords(`has no offset for ${added}/0, ${added}/1`)]);
   });
 
   it('reads a topic that was created again from its first message, and stores no old position for it', async () => {
-    await using scene = await newScene({ load: false, partitions: 2, properties: LATEST });
-    const { group, cluster, tap } = scene;
-    const member = await scene.join();
-    const old = [...(await scene.write('a')), ...(await scene.write('b'))];
-    await scene.received(old);
+    await using group = await TestGroup.on(
+      cluster,
+      consumerGroup({ load: false, partitions: 2, properties: LATEST }),
+    );
+    const tap = cluster.taps.of(1);
+    const member = await group.join();
+    const old = [...(await produceToEach(group, 'a')), ...(await produceToEach(group, 'b'))];
+    await untilValues(group, old);
     await cluster.deleteTopic(group.topic);
     await cluster.createTopic(group.topic, { partitions: 3 });
-    const fresh = await scene.write('c', [0, 1, 2]);
-    await scene.received(fresh);
+    const fresh = await produceToEach(group, 'c', [0, 1, 2]);
+    await untilValues(group, fresh);
     await group.leave(member);
-    await scene.join();
-    const later = await scene.write('d', [0, 1, 2]);
-    expect(await scene.received(later)).toEqual([...old, ...fresh, ...later]);
+    await group.join();
+    const later = await produceToEach(group, 'd', [0, 1, 2]);
+    expect(await untilValues(group, later)).toEqual([...old, ...fresh, ...later]);
     const { topics = [] } = tap.requests('OffsetCommit', member.consumerId).at(-1) ?? {};
     // Kafka 4.0 takes only names.
     expect(topics.map(({ topicId }) => topicId !== NO_UUID)).toEqual([kafka !== '4.0.0']);

@@ -1,5 +1,7 @@
-import { embeddedGroup, numbered, untilReceived, valuesOf } from '../../support/group/embeddedGroup';
-import { strategies } from '../support/CoordinatedScene';
+import { startCluster } from '../../support/cluster/startCluster';
+import { GROUP_G, numbered, untilReceived, valuesOf } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
+import { strategies } from '../support/coordinatorOptions';
 
 const QUICK = {
   'group.consumer.heartbeat.interval.ms': '100',
@@ -9,12 +11,8 @@ const QUICK = {
 it.each(['range', 'cooperative-sticky'])(
   'a classic member (%s) of a converted group reads a recreated topic only after the brokers have assigned it',
   async (strategy) => {
-    await using group = await embeddedGroup({
-      kafka: '4',
-      topics: { t: 1, other: 1 },
-      brokerProperties: QUICK,
-    });
-    const { cluster } = group;
+    await using cluster = await startCluster({ kafka: '4', brokerProperties: QUICK });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1, other: 1 } });
     await group.join({ topics: { other: 1 }, properties: { 'group.protocol': 'consumer' } });
     // No heartbeat tells it of the change in time.
     const slow = { 'heartbeat.interval.ms': 30_000, 'session.timeout.ms': 100_000 };

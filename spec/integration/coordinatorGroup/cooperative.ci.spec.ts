@@ -4,22 +4,26 @@ import { Kafka, logLevel } from 'kafkajs';
 
 import { disorderOf, partitionOf } from '../../support/checker/deliveries';
 import { committedBy } from '../../support/checker/excuses';
-import { FLAWLESS } from '../../support/group/TestGroup';
+import { cluster, useCluster } from '../../support/cluster/useCluster';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
+import { claimsOf, sharesOf, syncedGeneration } from '../support/classicProtocol';
 import { commitWhileJoining } from '../support/commitWhileJoining';
 import {
   BOTH_STRATEGIES,
   COOPERATIVE,
-  goneFrom,
-  namesOf,
+  cooperativeGroup,
   strategies,
-  useCoordinator,
-  without,
-} from '../support/CoordinatedScene';
+  tappedKafka,
+} from '../support/coordinatorOptions';
+import { gate } from '../support/gate';
+import { joinTwo, untilDelivered } from '../support/groupSteps';
+import { holdRebalance } from '../support/holdRebalance';
+import { goneFrom, lostIn, namesOf, without } from '../support/partitionLists';
 
 const RANGE = strategies('range');
 
-const newScene = useCoordinator('3.9.1');
+useCluster(tappedKafka('3.9.1'));
 
 const changesOf = (member: LocalMember) =>
   member
@@ -33,40 +37,38 @@ const changesOf = (member: LocalMember) =>
 
 describe('partitions that stay with a cooperative member', () => {
   it('are delivered, committed and sought while its join waits', async () => {
-    await using scene = await newScene();
-    const { group } = scene;
-    const member = await scene.join();
-    const holdRebalance = await scene.addLaggard();
-    const rebalance = await holdRebalance(member);
-    const generation = scene.generation;
+    await using group = await TestGroup.on(cluster, cooperativeGroup());
+    const member = await group.join();
+    using rebalance = await holdRebalance(group, member);
+    const generation = syncedGeneration(group);
 
-    await scene.untilDelivered(member, member.owned);
+    await untilDelivered(group, member, member.owned);
     await member.connector.commitOffsets();
     expect([...committedBy(member).values()].filter((offset) => offset > 0)).toHaveLength(4);
     await member.connector.seek({ topic: group.topic, partition: 0, nextOffset: 'earliest' });
     await group.until('the first message again', () => {
       return member.messages.filter(({ partition, offset }) => partition === 0 && offset === 0).length === 2;
     });
-    expect([member.connector.state, scene.generation]).toEqual(['running', generation]);
+    expect([member.connector.state, syncedGeneration(group)]).toEqual(['running', generation]);
 
     rebalance.release();
-    await group.until('the next generation', () => scene.generation > generation);
+    await group.until('the next generation', () => syncedGeneration(group) > generation);
     await group.settle(member);
     expect(disorderOf(member.messages)).toEqual([expect.stringMatching(/\/0: 0 after/)]);
   });
 
   it('keep their streams, pauses, fetched chunks and connection', async () => {
-    await using scene = await newScene({ partitions: 8 });
-    const { group, tap } = scene;
+    await using group = await TestGroup.on(cluster, cooperativeGroup({ partitions: 8 }));
+    const tap = cluster.taps.of(1);
     const { topic } = group;
-    const member = await scene.join({ topics: { [topic]: 3 } });
+    const member = await group.join({ topics: { [topic]: 3 } });
     await group.settle(member);
     const threads = member.threads;
     member.stream(topic, 0).pause();
     await group.until('queued chunks', () => member.connector.metrics()['fetch-queue-size'] >= 2);
     member.connector.pause([3, 7].map((partition) => ({ topic, partition })));
 
-    const other = await scene.join();
+    const other = await group.join();
     const kept = member.owned;
     expect(kept).toHaveLength(4);
     expect(member.threads).toEqual(new Map([...threads].filter(([at]) => kept.includes(at))));
@@ -93,22 +95,22 @@ describe('partitions that stay with a cooperative member', () => {
   });
 
   it('go on while the last commit of the others is slow, and those deliver nothing after it', async () => {
-    await using scene = await newScene();
-    const { group, tap } = scene;
-    const member = await scene.join({ handle: () => delay(2) });
+    await using group = await TestGroup.on(cluster, cooperativeGroup());
+    const tap = cluster.taps.of(1);
+    const member = await group.join({ handle: () => delay(2) });
     await group.settle(member);
     member.stream().pause();
     await group.until('a full queue', () => member.connector.metrics()['fetch-queue-size'] >= 2);
     member.stream().resume();
     const commit = tap.hold('OffsetCommit', member.consumerId);
-    const joining = scene.join();
+    const joining = group.join();
     await commit.arrived;
 
-    const kept = scene.sharesOf(member, member).at(-1) ?? [];
-    const [from, joins] = [member.messages.length, scene.claimsOf(member).length];
+    const kept = sharesOf(group, member, member).at(-1) ?? [];
+    const [from, joins] = [member.messages.length, claimsOf(group, member).length];
     expect(kept).toHaveLength(2);
-    for (let round = 0; round < 3; round += 1) await scene.untilDelivered(member, kept);
-    expect(scene.claimsOf(member)).toHaveLength(joins);
+    for (let round = 0; round < 3; round += 1) await untilDelivered(group, member, kept);
+    expect(claimsOf(group, member)).toHaveLength(joins);
     commit.release();
     await group.settle(member, await joining);
     expect(without(member.messages.slice(from).map(partitionOf), kept)).toEqual([]);
@@ -116,16 +118,19 @@ describe('partitions that stay with a cooperative member', () => {
   });
 
   it('are committed without an error while another partition of their stream is released', async () => {
-    await using scene = await newScene({ properties: { 'auto.commit.enable': false } });
-    const { group, tap } = scene;
-    const member = await scene.join();
+    await using group = await TestGroup.on(
+      cluster,
+      cooperativeGroup({ properties: { 'auto.commit.enable': false } }),
+    );
+    const tap = cluster.taps.of(1);
+    const member = await group.join();
     await group.settle();
     const commit = tap.hold('OffsetCommit', member.consumerId);
     const running = member.stream().commitOffsets();
     await commit.arrived;
-    await scene.untilDelivered(member, member.owned);
+    await untilDelivered(group, member, member.owned);
     const waiting = member.stream().commitOffsets();
-    const joining = scene.join();
+    const joining = group.join();
     await group.until('the stop', () =>
       member.eventsOf('rebalance:step').some(({ step }) => step === 'stop-fetchers'),
     );
@@ -134,15 +139,14 @@ describe('partitions that stay with a cooperative member', () => {
   });
 
   it('delay no rebalance with a message in progress, and its work is not interrupted', async () => {
-    await using scene = await newScene({
-      partitions: 1,
-      properties: { 'rebalance.drain.timeout.ms': 200_000 },
-    });
-    const { group } = scene;
+    await using group = await TestGroup.on(
+      cluster,
+      cooperativeGroup({ partitions: 1, properties: { 'rebalance.drain.timeout.ms': 200_000 } }),
+    );
     const [slow, shared] = [group.topic, `${group.topic}-b`];
     await group.createTopics({ [shared]: 1 });
-    const member = await scene.join({ filter: { whitelist: `${slow}(-b)?` }, consume: false });
-    const work = scene.gate();
+    const member = await group.join({ filter: { whitelist: `${slow}(-b)?` }, consume: false });
+    using work = gate();
     const signals: AbortSignal[] = [];
     const loop = member.stream().forEachBatch(
       ({ topic }, { signal, draining }) => {
@@ -153,43 +157,41 @@ describe('partitions that stay with a cooperative member', () => {
       { concurrency: 2 },
     );
     await group.until('the slow work', () => signals.length > 0);
-    const other = await scene.join({ topics: { [shared]: 1 } });
+    const other = await group.join({ topics: { [shared]: 1 } });
     expect([other.owned, signals.map(({ aborted }) => aborted)]).toEqual([[`${shared}/0`], [false, false]]);
     work.open();
     await Promise.all([member.stop(), loop]);
   });
 
   it('are committed after each message while five members join, each in two generations', async () => {
-    await using scene = await newScene({
-      partitions: 6,
-      load: false,
-      properties: { 'auto.commit.enable': false },
-    });
+    await using group = await TestGroup.on(
+      cluster,
+      cooperativeGroup({ partitions: 6, load: false, properties: { 'auto.commit.enable': false } }),
+    );
     const generations: number[] = [];
-    const flaws = await commitWhileJoining(scene, () => generations.push(scene.generation));
+    const flaws = await commitWhileJoining(group, () => generations.push(syncedGeneration(group)));
     expect(generations).toEqual([1, 3, 5, 7, 9, 11]);
-    expect([flaws, scene.lost]).toEqual([FLAWLESS, []]);
+    expect([flaws, lostIn(group)]).toEqual([FLAWLESS, []]);
   });
 });
 
 describe('a cooperative member', () => {
   it('tells its listener, its events and its metrics only what comes and goes', async () => {
-    await using scene = await newScene();
-    const { group } = scene;
+    await using group = await TestGroup.on(cluster, cooperativeGroup());
     const calls: unknown[] = [];
     const named = (byTopic: ReadonlyMap<string, { keys(): Iterable<number> }>): string[] =>
       namesOf(
         [...byTopic].flatMap(([topic, ids]) => [...ids.keys()].map((partition) => ({ topic, partition }))),
       );
-    const member = await scene.join({
-      listener: () => ({
-        beforeReleasingPartitions: (going) => void calls.push(['releasing', named(going)]),
-        beforeStartingFetchers: (_, coming) => void calls.push(['starting', named(coming)]),
-      }),
+    const member = group.prepare();
+    member.connector.setConsumerRebalanceListener({
+      beforeReleasingPartitions: (going) => void calls.push(['releasing', named(going)]),
+      beforeStartingFetchers: (_, coming) => void calls.push(['starting', named(coming)]),
     });
+    await member.start();
     const all = member.owned;
-    await group.leave(await scene.join({ topics: {} }));
-    const other = await scene.join();
+    await group.leave(await group.join({ topics: {} }));
+    const other = await group.join();
     const [kept, moved] = [member.owned, other.owned];
     await group.leave(other);
     await group.settle(member);
@@ -214,18 +216,18 @@ describe('a cooperative member', () => {
   });
 
   it('that gives up its last partition stays in the group, is healthy, and reads again later', async () => {
-    await using scene = await newScene({ partitions: 1 });
-    const { group } = scene;
+    await using group = await TestGroup.on(cluster, cooperativeGroup({ partitions: 1 }));
+    const tap = cluster.taps.of(1);
     await group.createTopics({ [`${group.topic}-b`]: 1 });
     const topics = { [group.topic]: 1, [`${group.topic}-b`]: 1 };
-    const member = await scene.join({ topics });
+    const member = await group.join({ topics });
     await group.settle(member);
     // Balance cannot take a member's last partition, but another leader may.
-    const empty = scene.tap.rewrite('SyncGroup', (response, { header }) =>
+    const empty = tap.rewrite('SyncGroup', (response, { header }) =>
       header.clientId === member.consumerId ? { ...response, assignment: Buffer.alloc(0) } : undefined,
     );
-    const idle = await scene.join({ topics: {} });
-    await group.until('a join without partitions', () => scene.claimsOf(member).at(-1)?.length === 0);
+    const idle = await group.join({ topics: {} });
+    await group.until('a join without partitions', () => claimsOf(group, member).at(-1)?.length === 0);
     await group.until('the end of the rebalance', () => changesOf(member).length === 2);
     expect([member.owned, member.connector.state]).toEqual([[], 'running']);
     expect(member.connector.health().problems).toEqual([]);
@@ -241,21 +243,20 @@ describe('a cooperative member', () => {
   });
 
   it('that gets no partition starts nevertheless, and takes over when another one leaves', async () => {
-    await using scene = await newScene({ partitions: 1 });
-    const [first, spare] = await scene.pair();
-    expect([spare.owned, spare.connector.state, scene.generation]).toEqual([[], 'running', 2]);
-    await scene.group.leave(first);
-    await scene.group.settle(spare);
-    expect(await scene.group.flaws()).toEqual(FLAWLESS);
+    await using group = await TestGroup.on(cluster, cooperativeGroup({ partitions: 1 }));
+    const [first, spare] = await joinTwo(group);
+    expect([spare.owned, spare.connector.state, syncedGeneration(group)]).toEqual([[], 'running', 2]);
+    await group.leave(first);
+    await group.settle(spare);
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('that is new reads to the end of the partitions that it gets in the second round', async () => {
-    await using scene = await newScene();
-    const { group } = scene;
-    await scene.join({ consume: false });
+    await using group = await TestGroup.on(cluster, cooperativeGroup());
+    await group.join({ consume: false });
     await group.until('a backlog', () => new Set(group.produced.map(partitionOf)).size === 4);
     const backlog = group.produced;
-    const newcomer = await scene.join({ consume: false });
+    const newcomer = await group.join({ consume: false });
     const values: string[] = [];
     for await (const { value } of newcomer.stream().messages({ until: 'end' })) values.push(String(value));
     const own = backlog.filter((message) => newcomer.owned.includes(partitionOf(message)));
@@ -264,11 +265,13 @@ describe('a cooperative member', () => {
   });
 
   it('moves only the partitions of a stream that is silent for max.poll.interval.ms', async () => {
-    await using scene = await newScene({ properties: { 'rebalance.drain.timeout.ms': 500 } });
-    const { group } = scene;
+    await using group = await TestGroup.on(
+      cluster,
+      cooperativeGroup({ properties: { 'rebalance.drain.timeout.ms': 500 } }),
+    );
     const [read, unread] = [group.topic, `${group.topic}-b`];
     await group.createTopics({ [unread]: 2 });
-    const member = await scene.join({
+    const member = await group.join({
       topics: { [read]: 2, [unread]: 1 },
       consume: false,
       properties: { 'max.poll.interval.ms': 1_500 },
@@ -279,7 +282,7 @@ describe('a cooperative member', () => {
     );
     const silent = without(member.owned, kept);
     member.consume([member.stream(read, 0)]);
-    const other = await scene.join({ topics: { [unread]: 1 } });
+    const other = await group.join({ topics: { [unread]: 1 } });
     await group.until('one stream for all that is read', () => {
       return (
         other.owned.length === 2 && [...member.threads.values()].join() === Array(4).fill(threadId).join()
@@ -290,7 +293,7 @@ describe('a cooperative member', () => {
     member.consume([member.stream(read, 1)]);
     await group.until('partitions for both streams', () => new Set(member.threads.values()).size === 2);
     expect(await group.flaws()).toEqual(FLAWLESS);
-    expect(scene.lost).toEqual([]);
+    expect(lostIn(group)).toEqual([]);
   });
 });
 
@@ -298,32 +301,35 @@ describe.each(['cooperative-sticky', 'sticky'])('with %s', (strategy) => {
   const properties = strategies(strategy);
 
   it('a join moves only what the newcomer gets, and a leave only what the leader had', async () => {
-    await using scene = await newScene({ partitions: 10, properties });
-    const members = [await scene.join()];
+    await using group = await TestGroup.on(cluster, cooperativeGroup({ partitions: 10, properties }));
+    const members = [await group.join()];
     const movesBy = async (change: () => Promise<unknown>): Promise<number> => {
       const before = new Map(members.map((member) => [member, member.owned]));
       await change();
-      await scene.group.settle();
+      await group.settle();
       return members.flatMap((member) => without(member.owned, before.get(member) ?? [])).length;
     };
-    const join = async (): Promise<number> => members.push(await scene.join());
+    const join = async (): Promise<number> => members.push(await group.join());
     expect([await movesBy(join), await movesBy(join)]).toEqual([5, 3]);
     const [leader] = members.splice(0, 1) as [LocalMember];
     const ofLeader = leader.owned.length;
-    expect(await movesBy(() => scene.group.leave(leader))).toBe(ofLeader);
-    expect(await scene.group.flaws()).toEqual(FLAWLESS);
-    const isEager = members.flatMap((member) => scene.claimsOf(member).flat()).length === 0;
+    expect(await movesBy(() => group.leave(leader))).toBe(ofLeader);
+    expect(await group.flaws()).toEqual(FLAWLESS);
+    const isEager = members.flatMap((member) => claimsOf(group, member).flat()).length === 0;
     expect(isEager).toBe(strategy === 'sticky');
   });
 });
 
 describe('a group with several strategies', () => {
   it('refuses kafkajs while its members are cooperative, and they read on', async () => {
-    await using scene = await newScene();
-    const { group } = scene;
-    const members = await scene.pair();
-    const [generation, released] = [scene.generation, members.map((member) => goneFrom(member, 'released'))];
-    const kafka = new Kafka({ brokers: [scene.tap.proxy.address], logLevel: logLevel.NOTHING });
+    await using group = await TestGroup.on(cluster, cooperativeGroup());
+    const tap = cluster.taps.of(1);
+    const members = await joinTwo(group);
+    const [generation, released] = [
+      syncedGeneration(group),
+      members.map((member) => goneFrom(member, 'released')),
+    ];
+    const kafka = new Kafka({ brokers: [tap.proxy.address], logLevel: logLevel.NOTHING });
     const consumer = kafka.consumer({ groupId: group.name, retry: { retries: 0 } });
     group.defer(() => consumer.disconnect());
     const crash = new Promise((resolve) =>
@@ -333,39 +339,43 @@ describe('a group with several strategies', () => {
     await consumer.run({ eachMessage: () => Promise.resolve() });
     expect(await crash).toMatchObject({ type: 'INCONSISTENT_GROUP_PROTOCOL' });
     await group.settle();
-    expect([scene.generation, members.map((member) => goneFrom(member, 'released'))]).toEqual([
+    expect([syncedGeneration(group), members.map((member) => goneFrom(member, 'released'))]).toEqual([
       generation,
       released,
     ]);
   });
 
   it('gets no claims from members that list an eager one, so it can fall back to that', async () => {
-    await using scene = await newScene({ partitions: 6, properties: BOTH_STRATEGIES });
+    await using group = await TestGroup.on(
+      cluster,
+      cooperativeGroup({ partitions: 6, properties: BOTH_STRATEGIES }),
+    );
+    const tap = cluster.taps.of(1);
     const protocols = new Set<unknown>();
-    const watch = scene.tap.rewrite('JoinGroup', ({ errorCode, protocolName }) => {
+    const watch = tap.rewrite('JoinGroup', ({ errorCode, protocolName }) => {
       if (errorCode === 0) protocols.add(protocolName);
       return undefined;
     });
-    const members = await scene.pair();
-    await scene.join({ properties: RANGE });
-    await scene.group.settle();
+    const members = await joinTwo(group);
+    await group.join({ properties: RANGE });
+    await group.settle();
     watch.stop();
     expect([...protocols]).toEqual(['cooperative-sticky', 'range']);
-    expect(members.flatMap((member) => scene.claimsOf(member).flat())).toEqual([]);
-    expect(await scene.group.flaws()).toEqual(FLAWLESS);
+    expect(members.flatMap((member) => claimsOf(group, member).flat())).toEqual([]);
+    expect(await group.flaws()).toEqual(FLAWLESS);
   });
 
   it('reads every partition after each step from range to cooperative-sticky and back', async () => {
-    await using scene = await newScene({ properties: RANGE });
-    const members: LocalMember[] = await scene.pair();
+    await using group = await TestGroup.on(cluster, cooperativeGroup({ properties: RANGE }));
+    const members: LocalMember[] = await joinTwo(group);
     for (const properties of [BOTH_STRATEGIES, COOPERATIVE, BOTH_STRATEGIES, RANGE]) {
       for (const member of members.splice(0)) {
-        await scene.group.leave(member);
-        members.push(await scene.join({ properties }));
-        await scene.group.settle();
+        await group.leave(member);
+        members.push(await group.join({ properties }));
+        await group.settle();
       }
     }
-    expect(await scene.group.flaws()).toEqual(FLAWLESS);
-    expect(scene.lost).toEqual([]);
+    expect(await group.flaws()).toEqual(FLAWLESS);
+    expect(lostIn(group)).toEqual([]);
   });
 });

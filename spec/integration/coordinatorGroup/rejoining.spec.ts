@@ -1,17 +1,18 @@
 import { silentLogger } from '../../../lib/common/logger';
 import { encodeAssignment } from '../../../lib/kafka/protocol/consumerProtocol';
+import { startCluster } from '../../support/cluster/startCluster';
 import {
-  embeddedGroup,
   generationOf,
+  GROUP_G,
   memberIdsOf,
   numbered,
-  tappedGroup,
   untilReceived,
   valuesOf,
 } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
 import { waitFor } from '../../support/waitFor';
-import { COOPERATIVE } from '../support/CoordinatedScene';
+import { COOPERATIVE } from '../support/coordinatorOptions';
 
 const ILLEGAL_GENERATION = 22;
 
@@ -29,7 +30,8 @@ describe('a static member that restarts', () => {
     ['one more topic', { topics: { a: 1, b: 1 } }, ['a/1', 'b/0', 'b/1']],
     ['one more topic that another member reads', { topics: { a: 1, c: 1 } }, ['a/1', 'c/1']],
   ])('with %s gets its share of that', async (_, reading, owned) => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { a: 2, b: 2, c: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 2, b: 2, c: 2 } });
     await group.join({ properties: asStatic('one'), topics: { a: 1, c: 1 } });
     await group.leave(await group.join({ properties: asStatic('two') }));
     const restarted = await group.join({ properties: asStatic('two'), ...reading });
@@ -37,14 +39,16 @@ describe('a static member that restarts', () => {
   });
 
   it.concurrent('with another topic gets it at once if it leads', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { a: 1, b: 1 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 1, b: 1 } });
     await group.leave(await group.join({ properties: asStatic('one') }));
     const restarted = await group.join({ properties: asStatic('one'), topics: { b: 1 } });
     expect(restarted.owned).toEqual(['b/0']);
   });
 
   it.concurrent('with the same topics starts no rebalance, even if one does not exist', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { a: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 2 } });
     const two = { properties: asStatic('two'), topics: { absent: 1, a: 1 } };
     await group.join({ properties: asStatic('one') });
     await group.leave(await group.join(two));
@@ -56,7 +60,8 @@ describe('a static member that restarts', () => {
 
 describe('a static member that is gone', () => {
   it('costs the cooperative members one rebalance, even if that outlasts their leases', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { a: 6 } });
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 6 } });
     const properties = { ...COOPERATIVE, 'max.poll.interval.ms': 2_000, 'session.timeout.ms': 300_000 };
     const member = await group.join({ properties });
     await group.leave(await group.join({ properties: { ...properties, 'group.instance.id': 'gone' } }));
@@ -72,10 +77,11 @@ describe('a static member that is gone', () => {
 });
 
 it('a cooperative member whose lease ends between JoinGroup and SyncGroup accepts that assignment', async () => {
-  await using group = await tappedGroup({ kafka: '3.9', topics: { a: 2 } });
+  await using cluster = await startCluster({ kafka: '3.9', taps: true });
+  await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 2 } });
   const member = await group.join({ properties: { ...COOPERATIVE, 'max.poll.interval.ms': 2_000 } });
   const generation = generationOf(group);
-  const response = group.tap.hold('SyncGroup');
+  const response = cluster.taps.of(1).hold('SyncGroup');
   member.connector.on('partitions:lost', () => response.release());
   await member.connector.addMessageStreams({ b: 1 });
   expect([member.owned.length, generationOf(group)]).toEqual([2, generation + 1]);
@@ -86,10 +92,11 @@ describe('a member whose leader keeps assigning a topic that its filter does not
     ['dynamic', {}, 1],
     ['static', { 'group.instance.id': 'one' }, 2],
   ])('warns, and reads only its own topics (%s)', async (_, properties, generation) => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { a: 1, b: 1 } });
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 1, b: 1 } });
     const partitions = ['a', 'b'].map((topic) => ({ topic, partition: 0 }));
     const assignment = encodeAssignment({ partitions, userData: Buffer.alloc(0) });
-    group.tap.rewrite('SyncGroup', (response) => ({ ...response, assignment }));
+    cluster.taps.of(1).rewrite('SyncGroup', (response) => ({ ...response, assignment }));
     const warnings: string[] = [];
     const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
     const member = await group.join({ properties, logger, filter: { whitelist: 'a' } });
@@ -101,7 +108,8 @@ describe('a member whose leader keeps assigning a topic that its filter does not
 
 describe('a member', () => {
   it.concurrent('that loses its session and rejoins the same generation repeats nothing', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 } });
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const leader = await group.join();
     const other = await group.join({ name: 'other' });
     await group.settle(leader, other);
@@ -109,13 +117,13 @@ describe('a member', () => {
     const { partition = 0 } = other.connector.ownedPartitions()[0] ?? {};
     const values = numbered(4);
     const produce = (some: string[]): unknown =>
-      group.cluster.produce(
+      cluster.produce(
         't',
         some.map((value) => ({ value, partition })),
       );
     produce(values.slice(0, 3));
     await other.untilReceived(3);
-    group.tap.hold('Heartbeat', 'other').release(ILLEGAL_GENERATION);
+    cluster.taps.of(1).hold('Heartbeat', 'other').release(ILLEGAL_GENERATION);
     await waitFor(() => other.eventsOf('partitions:lost').length > 0, { description: 'the loss' });
     produce(values.slice(3));
     await untilReceived([other], values);
@@ -124,12 +132,14 @@ describe('a member', () => {
   });
 
   it.concurrent('keeps its session if max.poll.interval.ms is below heartbeat.interval.ms', async () => {
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 1 } });
+    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
     const member = await group.join({
       properties: { 'max.poll.interval.ms': 2_500, 'heartbeat.interval.ms': 3_000 },
     });
     await waitFor(
-      () => group.tap.requests('Heartbeat').length >= 2 || member.eventsOf('session:lost').length > 0,
+      () =>
+        cluster.taps.of(1).requests('Heartbeat').length >= 2 || member.eventsOf('session:lost').length > 0,
       { description: 'two heartbeats' },
     );
     expect(member.eventsOf('session:lost')).toEqual([]);
@@ -137,8 +147,9 @@ describe('a member', () => {
 
   it.concurrent('does not repeat its join while the rebalance waits for another member', async () => {
     const brokerProperties = { 'group.min.session.timeout.ms': '100' };
-    await using group = await tappedGroup({ kafka: '3.9', topics: { t: 2 }, brokerProperties });
-    const { cluster, tap } = group;
+    await using cluster = await startCluster({ kafka: '3.9', brokerProperties, taps: true });
+    await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
+    const tap = cluster.taps.of(1);
     cluster.produce('t', ['slow']);
     const slow = await group.join({ consume: false });
     const loop = slow.stream('t').messages();

@@ -1,11 +1,14 @@
 import { GroupAdmin } from '../../../lib/admin';
+import { startCluster, type Started } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { numbered, valuesOf } from '../../support/group/embeddedGroup';
 import { joinAs, untilValue } from '../../support/group/everyKind';
+import { TestGroup } from '../../support/group/TestGroup';
 import { sessionOf, type LocalMember } from '../../support/members/LocalMember';
-import { QUICK_HEARTBEATS } from '../support/ConsumerScene';
+import { QUICK_HEARTBEATS } from '../support/coordinatorOptions';
 import { KINDS_OF_TIER } from '../support/kindsOfTier';
-import { startScene, storedIn, type Scene } from '../support/scene';
+import { storedIn } from '../support/storedOffsets';
+import { bootstrapOnKafka4, TAPPED } from '../support/tappedCluster';
 
 const LARGEST = { 'auto.offset.reset': 'largest' } as const;
 const AT = { topic: 't', partition: 0 };
@@ -14,17 +17,18 @@ describe.each(['0.8', '4'] as const)(
   'if ZooKeeper loses an offset under a running member (Kafka %s)',
   (kafka) => {
     /** A member that has read 5 messages, and committed 3 of them. */
-    async function reading(scene: Scene, isAutomatic: boolean): Promise<LocalMember> {
-      const member = await scene.group.join({
+    async function reading(group: TestGroup<Started>, isAutomatic: boolean): Promise<LocalMember> {
+      const member = await group.join({
         properties: { ...LARGEST, 'auto.commit.enable': isAutomatic },
       });
-      scene.cluster.produce('t', numbered(5));
+      group.cluster.produce('t', numbered(5));
       await member.untilReceived(5);
       await member.connector.commitOffsets([{ ...AT, nextOffset: 3 }]);
       return member;
     }
 
-    async function loseOffset({ cluster, group }: Scene, member: LocalMember): Promise<void> {
+    async function loseOffset(group: TestGroup<Started>, member: LocalMember): Promise<void> {
+      const { cluster } = group;
       await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
       await zookeeper.remove(group.offset(0));
       cluster.expireSession(sessionOf(member));
@@ -33,10 +37,13 @@ describe.each(['0.8', '4'] as const)(
     it.each([true, false])(
       'the member warns, and stores its last commit again (automatic commits: %s)',
       async (isAutomatic) => {
-        await using scene = await startScene({ kafka });
-        const { cluster, group } = scene;
-        const member = await reading(scene, isAutomatic);
-        await loseOffset(scene, member);
+        await using cluster = await startCluster({ ...TAPPED, kafka });
+        await using group = await TestGroup.on(cluster, {
+          topics: { t: 1 },
+          properties: bootstrapOnKafka4(cluster),
+        });
+        const member = await reading(group, isAutomatic);
+        await loseOffset(group, member);
         expect(await group.until('the offset', () => storedIn(cluster, group.name))).toBe('3');
         expect(member.logged.warnings).toContainEqual(
           expect.stringContaining('offsets of t/0 have disappeared'),
@@ -51,12 +58,15 @@ describe.each(['0.8', '4'] as const)(
     );
 
     it('that commit does not keep the application from committing after a seek back', async () => {
-      await using scene = await startScene({ kafka });
-      const { cluster, group } = scene;
-      const member = await reading(scene, false);
+      await using cluster = await startCluster({ ...TAPPED, kafka });
+      await using group = await TestGroup.on(cluster, {
+        topics: { t: 1 },
+        properties: bootstrapOnKafka4(cluster),
+      });
+      const member = await reading(group, false);
       member.stream().pause();
       await member.connector.seek({ ...AT, nextOffset: 0 });
-      await loseOffset(scene, member);
+      await loseOffset(group, member);
       await group.until('the offset', () => storedIn(cluster, group.name));
       await member.connector.commitOffsets([{ ...AT, nextOffset: 1 }]);
       expect(storedIn(cluster, group.name)).toBe('1');
@@ -70,13 +80,15 @@ describe.each(KINDS_OF_TIER)(
     it.each(['created', 'recreated'])(
       'starts at its end, although it was %s while the member ran',
       async (history) => {
-        await using scene = await startScene({
+        await using cluster = await startCluster({
+          ...TAPPED,
           kafka: '4',
-          topics: { other: 1, ...(history === 'recreated' && { t: 1 }) },
-          properties: { ...LARGEST, 'metadata.max.age.ms': 500 },
           brokerProperties: QUICK_HEARTBEATS,
         });
-        const { cluster, group } = scene;
+        await using group = await TestGroup.on(cluster, {
+          topics: { other: 1, ...(history === 'recreated' && { t: 1 }) },
+          properties: { ...bootstrapOnKafka4(cluster), ...LARGEST, 'metadata.max.age.ms': 500 },
+        });
         const member = await joinAs(group, kind, 'g', { topics: { other: 1, t: 1 } });
         const { connector } = member;
         if (history === 'recreated') cluster.deleteTopic('t');

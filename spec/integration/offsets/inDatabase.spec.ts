@@ -6,7 +6,7 @@ import { startCluster } from '../../support/cluster/startCluster';
 import { cluster, useCluster } from '../../support/cluster/useCluster';
 import { addressOf, membershipOf, SETTINGS, type Kind } from '../../support/group/everyKind';
 import { FLAWLESS, TestGroup, type Cluster, type Flaws } from '../../support/group/TestGroup';
-import { QUICK_HEARTBEATS } from '../support/ConsumerScene';
+import { QUICK_HEARTBEATS } from '../support/coordinatorOptions';
 
 /** Members join one after the other. Their listeners flush positions to a database, and seek to them. */
 async function flawsWith(servers: Cluster, kinds: readonly [Kind, ...Kind[]]): Promise<Flaws> {

@@ -1,4 +1,5 @@
 import { ZookeeperConsumerConnector } from '../../../lib';
+import { startCluster, type Started } from '../../support/cluster/startCluster';
 import { numbered, valuesOf } from '../../support/group/embeddedGroup';
 import {
   alike,
@@ -11,22 +12,27 @@ import {
   untilPositioned,
   untilValue,
 } from '../../support/group/everyKind';
+import { TestGroup, type TestGroupOptions } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
-import { QUICK_HEARTBEATS } from '../support/ConsumerScene';
-import { startScene, type Scene } from '../support/scene';
+import { QUICK_HEARTBEATS } from '../support/coordinatorOptions';
+import { bootstrapOnKafka4, TAPPED } from '../support/tappedCluster';
 
 const HOUR_MS = 3_600_000;
 const LEADER_NOT_AVAILABLE = 5;
 const MANUAL = { properties: { 'auto.commit.enable': false } };
 const IN_GROUPS = EVERY_KIND.filter((kind) => kind !== 'groupless');
 
-function write({ cluster }: Scene, partition: number, value: string, ageMs = 0): void {
+function write(cluster: Started, partition: number, value: string, ageMs = 0): void {
   cluster.produce('t', [{ partition, value, timestampMs: Date.now() - ageMs }]);
 }
 
 /** Each group reads a new message of this partition, commits only that, and stops. */
-async function commitOnly(scene: Scene, members: readonly LocalMember[], partition: number): Promise<void> {
-  write(scene, partition, 'committed');
+async function commitOnly(
+  cluster: Started,
+  members: readonly LocalMember[],
+  partition: number,
+): Promise<void> {
+  write(cluster, partition, 'committed');
   await untilValue(members, 'committed');
   for (const { connector } of members)
     await connector.commitOffsets([{ topic: 't', partition, nextOffset: 1 }]);
@@ -39,34 +45,34 @@ const skipWarningsOf = (members: readonly LocalMember[]): number[] =>
 describe.each(['3.9', '4'] as const)(
   'with auto.offset.reset=largest on Kafka %s, all kinds of member',
   (kafka) => {
-    const start = (partitions: number): Promise<Scene> =>
-      startScene({
-        kafka,
-        topics: { t: partitions },
-        properties: { 'auto.offset.reset': 'largest' },
-        ...(kafka === '4' && { brokerProperties: QUICK_HEARTBEATS }),
-      });
+    const servers = { ...TAPPED, kafka, ...(kafka === '4' && { brokerProperties: QUICK_HEARTBEATS }) };
+    const withPartitions = (cluster: Started, partitions: number): TestGroupOptions => ({
+      topics: { t: partitions },
+      properties: { ...bootstrapOnKafka4(cluster), 'auto.offset.reset': 'largest' },
+    });
 
     it('read a partition that was added while the group was stopped', async () => {
-      await using scene = await start(1);
-      write(scene, 0, 'history');
-      const first = await joinEach(scene.group, EVERY_KIND, 'g');
+      await using cluster = await startCluster(servers);
+      await using group = await TestGroup.on(cluster, withPartitions(cluster, 1));
+      write(cluster, 0, 'history');
+      const first = await joinEach(group, EVERY_KIND, 'g');
       await stopEach(first);
-      scene.cluster.addPartitions('t', 2);
-      write(scene, 1, 'added');
-      const second = await joinEach(scene.group, EVERY_KIND, 'g');
-      write(scene, 1, 'last');
+      cluster.addPartitions('t', 2);
+      write(cluster, 1, 'added');
+      const second = await joinEach(group, EVERY_KIND, 'g');
+      write(cluster, 1, 'last');
       expect(await outcomesOf(second, 'last')).toEqual(alike(second, { values: ['added', 'last'] }));
       expect([valuesOf(first), skipWarningsOf(first)]).toEqual([[], first.map(() => 0)]);
     });
 
     it('read partitions that were added just before a second member joined', async () => {
-      await using scene = await start(1);
-      write(scene, 0, 'history');
-      const first = await joinEach(scene.group, IN_GROUPS, 'g');
-      scene.cluster.addPartitions('t', 4);
-      for (const partition of [1, 2, 3]) write(scene, partition, String(partition));
-      const second = await joinEach(scene.group, IN_GROUPS, 'g');
+      await using cluster = await startCluster(servers);
+      await using group = await TestGroup.on(cluster, withPartitions(cluster, 1));
+      write(cluster, 0, 'history');
+      const first = await joinEach(group, IN_GROUPS, 'g');
+      cluster.addPartitions('t', 4);
+      for (const partition of [1, 2, 3]) write(cluster, partition, String(partition));
+      const second = await joinEach(group, IN_GROUPS, 'g');
       const ofGroup = ({ connector }: LocalMember) =>
         valuesOf([...first, ...second].filter((one) => one.connector.groupId === connector.groupId)).sort();
       await untilEach(second, 'three messages', (member) => ofGroup(member).length >= 3);
@@ -74,23 +80,25 @@ describe.each(['3.9', '4'] as const)(
     });
 
     it('read an added partition although only a later one has an offset', async () => {
-      await using scene = await start(1);
-      const first = await joinEach(scene.group, EVERY_KIND, 'g', MANUAL);
-      await commitOnly(scene, first, 0);
-      scene.cluster.addPartitions('t', 3);
-      await commitOnly(scene, await joinEach(scene.group, EVERY_KIND, 'g', MANUAL), 2);
-      write(scene, 1, 'added');
-      const third = await joinEach(scene.group, EVERY_KIND, 'g', MANUAL);
-      write(scene, 1, 'last');
+      await using cluster = await startCluster(servers);
+      await using group = await TestGroup.on(cluster, withPartitions(cluster, 1));
+      const first = await joinEach(group, EVERY_KIND, 'g', MANUAL);
+      await commitOnly(cluster, first, 0);
+      cluster.addPartitions('t', 3);
+      await commitOnly(cluster, await joinEach(group, EVERY_KIND, 'g', MANUAL), 2);
+      write(cluster, 1, 'added');
+      const third = await joinEach(group, EVERY_KIND, 'g', MANUAL);
+      write(cluster, 1, 'last');
       expect(await outcomesOf(third, 'last')).toEqual(alike(third, { values: ['added', 'last'] }));
     });
 
     it('skip the history of an old partition with a warning, although the first requests fail', async () => {
-      await using scene = await start(2);
-      write(scene, 1, 'history', HOUR_MS);
-      await commitOnly(scene, await joinEach(scene.group, EVERY_KIND, 'g', MANUAL), 0);
+      await using cluster = await startCluster(servers);
+      await using group = await TestGroup.on(cluster, withPartitions(cluster, 2));
+      write(cluster, 1, 'history', HOUR_MS);
+      await commitOnly(cluster, await joinEach(group, EVERY_KIND, 'g', MANUAL), 0);
       const failed = new Set<unknown>();
-      scene.taps.of(1).rewrite('ListOffsets', (response, { header }) => {
+      cluster.taps.of(1).rewrite('ListOffsets', (response, { header }) => {
         // A look-up itself asks once more.
         const attempt = [1, 2].map((n) => `${header.clientId} ${n}`).find((one) => !failed.has(one));
         if (attempt === undefined) return undefined;
@@ -101,9 +109,9 @@ describe.each(['3.9', '4'] as const)(
         }));
         return { ...response, topics };
       });
-      const second = await joinEach(scene.group, EVERY_KIND, 'g', MANUAL);
+      const second = await joinEach(group, EVERY_KIND, 'g', MANUAL);
       await untilPositioned(second);
-      write(scene, 1, 'last');
+      write(cluster, 1, 'last');
       expect(await outcomesOf(second, 'last')).toEqual(alike(second, { values: ['last'] }));
       expect(skipWarningsOf(second)).toEqual(second.map(() => 1));
     });
@@ -111,9 +119,10 @@ describe.each(['3.9', '4'] as const)(
     it.each([true, false])(
       'give no history to two members that start a new group (automatic commits: %s)',
       async (isAutomatic) => {
-        await using scene = await start(2);
-        for (const partition of [0, 1]) write(scene, partition, 'history', 1_000);
-        const members = await joinEach(scene.group, [...IN_GROUPS, ...IN_GROUPS], 'g', {
+        await using cluster = await startCluster(servers);
+        await using group = await TestGroup.on(cluster, withPartitions(cluster, 2));
+        for (const partition of [0, 1]) write(cluster, partition, 'history', 1_000);
+        const members = await joinEach(group, [...IN_GROUPS, ...IN_GROUPS], 'g', {
           properties: { 'auto.commit.enable': isAutomatic },
         });
         await untilEach(
@@ -130,8 +139,8 @@ describe.each(['3.9', '4'] as const)(
     );
 
     it('read all of a topic that is replaced while the rebalance listener runs', async () => {
-      await using scene = await start(1);
-      const { cluster, group } = scene;
+      await using cluster = await startCluster(servers);
+      await using group = await TestGroup.on(cluster, withPartitions(cluster, 1));
       cluster.produce('t', numbered(5, 'old'));
       await stopEach(await joinEach(group, EVERY_KIND, 'g'));
       const values = numbered(8, 'new');
@@ -164,27 +173,27 @@ describe.each(['3.9', '4'] as const)(
 
 it('all kinds of member skip the history of an old partition whose leader comes back only after their start', async () => {
   const properties = { 'auto.offset.reset': 'largest', ...MANUAL.properties } as const;
-  await using scene = await startScene({
-    kafka: '4',
-    brokers: 2,
+  await using cluster = await startCluster({ ...TAPPED, kafka: '4', brokers: 2 });
+  await using group = await TestGroup.on(cluster, {
     topics: { t: { assignment: [[1], [2]] } },
-    properties,
+    properties: { ...bootstrapOnKafka4(cluster), ...properties },
   });
-  write(scene, 1, 'history', HOUR_MS);
-  await commitOnly(scene, await joinEach(scene.group, EVERY_KIND, 'g'), 0);
-  await scene.cluster.stopBroker(2);
-  const second = await joinEach(scene.group, EVERY_KIND, 'g');
-  await scene.cluster.startBroker(2);
+  write(cluster, 1, 'history', HOUR_MS);
+  await commitOnly(cluster, await joinEach(group, EVERY_KIND, 'g'), 0);
+  await cluster.stopBroker(2);
+  const second = await joinEach(group, EVERY_KIND, 'g');
+  await cluster.startBroker(2);
   await untilPositioned(second);
   expect(second.map((member) => member.eventsOf('offset:reset')[0]?.to)).toEqual(second.map(() => 1));
 });
 
 it('a member without a group gets no history of an old partition that it selects for the first time', async () => {
-  await using scene = await startScene({ topics: { t: 2 } });
-  write(scene, 1, 'history');
+  await using cluster = await startCluster(TAPPED);
+  await using group = await TestGroup.on(cluster, { topics: { t: 2 } });
+  write(cluster, 1, 'history');
   const positionIn = async (partition: number): Promise<number | undefined> => {
     await using connector = new ZookeeperConsumerConnector(
-      { ...SETTINGS.groupless, 'group.id': 'g', 'bootstrap.servers': scene.group.bootstrapServers },
+      { ...SETTINGS.groupless, 'group.id': 'g', 'bootstrap.servers': group.bootstrapServers },
       { logger: null },
     );
     await connector.createMessageStreams({ t: 1 }, { partitions: [{ topic: 't', partition }] });

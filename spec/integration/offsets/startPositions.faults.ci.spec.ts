@@ -1,11 +1,13 @@
 import type { KafkaStream, LoopOptions } from '../../../lib';
+import { startCluster } from '../../support/cluster/startCluster';
 import { numbered } from '../../support/group/embeddedGroup';
 import { EVERY_KIND, joinAs, WITH_OFFSETS_IN_KAFKA } from '../../support/group/everyKind';
+import { TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { readToEnd, resetting } from '../support/positions';
-import { startScene } from '../support/scene';
 import { untilError } from '../support/streams';
+import { TAPPED } from '../support/tappedCluster';
 
 const T0 = { topic: 't', partition: 0 };
 const NONE = resetting('none', { 'metadata.max.age.ms': 200 });
@@ -28,8 +30,8 @@ async function readAll(member: LocalMember): Promise<string[]> {
 
 describe('with auto.offset.reset=none', () => {
   it.concurrent.each(KINDS_OF_TIER)('deleted messages stop the partition (%s)', async (kind) => {
-    await using scene = await startScene();
-    const { cluster, group } = scene;
+    await using cluster = await startCluster(TAPPED);
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
     cluster.produce('t', numbered(2));
     const first = await joinAs(group, kind, 'g', NONE);
     await readAll(first);
@@ -47,8 +49,8 @@ describe('with auto.offset.reset=none', () => {
   it.concurrent.each(WITH_OFFSETS_IN_KAFKA)(
     'a truncated log stops the partition, also for its next owner (%s)',
     async (kind) => {
-      await using scene = await startScene({ brokers: 2, topics: { t: { assignment: [[1, 2]] } } });
-      const { cluster, group } = scene;
+      await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+      await using group = await TestGroup.on(cluster, { topics: { t: { assignment: [[1, 2]] } } });
       for (const count of [3, 2]) cluster.produce('t', numbered(count));
       const first = await joinAs(group, kind, 'g', NONE);
       await readAll(first);
@@ -67,8 +69,8 @@ describe('with auto.offset.reset=none', () => {
   );
 
   it.concurrent.each(LOOPS)('%s to the end of a shorter log receives the error', async (_, loop) => {
-    await using scene = await startScene({ brokers: 2, topics: { t: { assignment: [[1, 2]] } } });
-    const { cluster, group } = scene;
+    await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
+    await using group = await TestGroup.on(cluster, { topics: { t: { assignment: [[1, 2]] } } });
     for (const count of [3, 2]) cluster.produce('t', numbered(count));
     const member = await joinAs(group, 'zookeeper', 'g', NONE);
     await readAll(member);
@@ -83,8 +85,8 @@ describe('with auto.offset.reset=none', () => {
   it.concurrent.each(EVERY_KIND)(
     'a recreated topic stops the partition, also for its next owner (%s)',
     async (kind) => {
-      await using scene = await startScene();
-      const { cluster, group } = scene;
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
       cluster.produce('t', numbered(2));
       const first = await joinAs(group, kind, 'g', NONE);
       await readAll(first);
@@ -105,8 +107,8 @@ describe('with auto.offset.reset=none', () => {
   it.concurrent.each(KINDS_OF_TIER)(
     'an added partition stops until it gets a position (%s)',
     async (kind) => {
-      await using scene = await startScene();
-      const { cluster, group } = scene;
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
       const member = await joinAs(group, kind, 'g', NONE);
       await readAll(member);
       cluster.addPartitions('t', 2);
@@ -125,8 +127,8 @@ describe('with auto.offset.reset=none', () => {
   );
 
   it.concurrent('a leader that contradicts its own log does not stop the partition', async () => {
-    await using scene = await startScene();
-    const { cluster, group } = scene;
+    await using cluster = await startCluster(TAPPED);
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
     cluster.produce('t', numbered(2));
     const member = await joinAs(group, 'zookeeper', 'g', NONE);
     cluster.failNextRequest({ api: 'Fetch', errorCode: 'OFFSET_OUT_OF_RANGE', times: 3 });
@@ -139,8 +141,8 @@ describe('with auto.offset.reset=by_duration', () => {
   it.concurrent.each(KINDS_OF_TIER)(
     'an added partition is read from its first message (%s)',
     async (kind) => {
-      await using scene = await startScene();
-      const { cluster, group } = scene;
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
       const member = await joinAs(
         group,
         kind,
@@ -157,8 +159,8 @@ describe('with auto.offset.reset=by_duration', () => {
   it.concurrent(
     'a look-up that fails is repeated, and is not taken for a log without new messages',
     async () => {
-      await using scene = await startScene();
-      const { cluster, group } = scene;
+      await using cluster = await startCluster(TAPPED);
+      await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
       cluster.produce('t', numbered(2));
       cluster.failNextRequest({ api: 'ListOffsets', errorCode: 'NOT_LEADER_OR_FOLLOWER', times: 2 });
       const member = await joinAs(group, 'zookeeper', 'g', resetting('by_duration:P36500D'));
@@ -167,8 +169,8 @@ describe('with auto.offset.reset=by_duration', () => {
   );
 
   it.concurrent('a log whose messages have all been deleted starts at its end', async () => {
-    await using scene = await startScene();
-    const { cluster, group } = scene;
+    await using cluster = await startCluster(TAPPED);
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
     cluster.produce('t', numbered(2));
     cluster.deleteRecords('t', 0, 2);
     const member = await joinAs(group, 'zookeeper', 'g', resetting('by_duration:PT1H'));

@@ -3,11 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ZookeeperConsumerConnector, type ConnectorConfig, type Message } from '../../../lib';
 import { GroupAdmin } from '../../../lib/admin';
 import { silentLogger } from '../../../lib/common/logger';
-import { EmbeddedCluster } from '../../../lib/testing';
-import { numbered, tappedGroup } from '../../support/group/embeddedGroup';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
+import { GROUP_G, numbered } from '../../support/group/embeddedGroup';
+import { TestGroup } from '../../support/group/TestGroup';
 import { waitFor } from '../../support/waitFor';
 import { LONG_TIMEOUT } from '../../support/zkconsumer';
-import { COOPERATIVE } from '../support/CoordinatedScene';
+import { COOPERATIVE } from '../support/coordinatorOptions';
 
 const CLASSIC = { 'group.membership': 'coordinator', 'heartbeat.interval.ms': 100 } as const;
 const ZOOKEEPER = { 'group.membership': 'zookeeper', 'zookeeper.session.timeout.ms': 30_000 } as const;
@@ -47,7 +49,7 @@ class Scene implements AsyncDisposable {
         'group.consumer.min.heartbeat.interval.ms': '100',
       }),
     };
-    const cluster = await EmbeddedCluster.start({
+    const cluster = await startCluster({
       kafka: isNew ? '4' : '3.9',
       topics: { t: 2 },
       brokerProperties,
@@ -172,8 +174,9 @@ it('a seek that comes while the listener runs is stored if the member shuts down
 });
 
 it('a late seek to the stored position holds, although a commit of a later one is on its way', async () => {
-  await using group = await tappedGroup({ topics: { t: 1 } });
-  group.cluster.produce('t', numbered(10));
+  await using cluster = await startCluster({ taps: true });
+  await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
+  cluster.produce('t', numbered(10));
   const member = group.prepare({ consume: false });
   const { connector } = member;
   const at = { topic: 't', partition: 0 };
@@ -181,7 +184,7 @@ it('a late seek to the stored position holds, although a commit of a later one i
   connector.setConsumerRebalanceListener({
     async beforeReleasingPartitions(owned) {
       if (owned.size === 0) return;
-      const response = group.tap.hold('OffsetCommit');
+      const response = cluster.taps.of(1).hold('OffsetCommit');
       committing = connector.commitOffsets([{ ...at, nextOffset: 5 }]);
       await response.arrived;
       await connector.seek({ ...at, nextOffset: 0 });
@@ -191,12 +194,13 @@ it('a late seek to the stored position holds, although a commit of a later one i
   await member.start();
   await connector.removeMessageStreams(['t']);
   await committing;
-  expect(group.cluster.committedOffsets(group.name).get('t')?.get(0)?.offset).toBe(0);
+  expect(cluster.committedOffsets(group.name).get('t')?.get(0)?.offset).toBe(0);
 });
 
 it('a late seek holds, although earlier work then commits its own position', async () => {
-  await using group = await tappedGroup({ topics: { t: 1 } });
-  group.cluster.produce('t', numbered(10));
+  await using cluster = await startCluster({ taps: true });
+  await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
+  cluster.produce('t', numbered(10));
   const member = group.prepare({ consume: false });
   const { connector } = member;
   const at = { topic: 't', partition: 0 };
@@ -209,7 +213,7 @@ it('a late seek holds, although earlier work then commits its own position', asy
   });
   await member.start();
   await connector.removeMessageStreams(['t']);
-  expect(group.cluster.committedOffsets(group.name).get('t')?.get(0)?.offset).toBe(8);
+  expect(cluster.committedOffsets(group.name).get('t')?.get(0)?.offset).toBe(8);
 });
 
 it.each(['commit', 'seek'] as const)(
@@ -327,20 +331,26 @@ it('a member that has left because of max.poll.interval.ms names the slow stream
 });
 
 it('seeks that run together share their requests, although each has its own time', async () => {
-  await using group = await tappedGroup({ topics: { t: 50 }, membership: 'zookeeper' });
+  await using cluster = await startCluster({ taps: true });
+  await using group = await TestGroup.on(cluster, {
+    ...GROUP_G,
+    membership: 'zookeeper',
+    topics: { t: 50 },
+    properties: { ...GROUP_G.properties, 'bootstrap.servers': cluster.taps.of(1).proxy.address },
+  });
   const partitions = numbered(50).map(Number);
   const timeOf = (n: number): number => Date.now() - 100_000 + n * 1000;
   const times = partitions.map(timeOf);
   for (const partition of partitions)
-    group.cluster.produce(
+    cluster.produce(
       't',
       times.map((timestampMs) => ({ value: 'v', partition, timestampMs })),
     );
   const member = group.prepare({ consume: false });
   const { connector } = member;
   const requests = (): number[] => [
-    group.tap.metadataRequests.length,
-    group.tap.requests('ListOffsets').length,
+    cluster.taps.of(1).metadataRequests.length,
+    cluster.taps.of(1).requests('ListOffsets').length,
   ];
   let sent: number[] = [];
   connector.setConsumerRebalanceListener({
@@ -362,9 +372,10 @@ it('seeks that run together share their requests, although each has its own time
 });
 
 it('max.poll.interval.ms does not count for a stream until addMessageStreams has returned it', async () => {
-  await using group = await tappedGroup({ topics: { t: 1, u: 1 } });
+  await using cluster = await startCluster({ taps: true });
+  await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1, u: 1 } });
   const member = await group.join({ properties: { 'max.poll.interval.ms': 1_000 } });
-  const response = group.tap.hold('OffsetFetch');
+  const response = cluster.taps.of(1).hold('OffsetFetch');
   const adding = member.connector.addMessageStreams({ u: 1 });
   await response.arrived;
   await delay(2_000);

@@ -1,12 +1,13 @@
 import { ConnectorError, type KafkaStream, type Message } from '../../../lib';
 import { disorderOf, partitionOf } from '../../support/checker/deliveries';
 import { committedBy } from '../../support/checker/excuses';
+import { startCluster } from '../../support/cluster/startCluster';
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
-import { embeddedGroup, numbered, untilReceived, valuesOf } from '../../support/group/embeddedGroup';
+import { GROUP_G, numbered, untilReceived, valuesOf } from '../../support/group/embeddedGroup';
 import { addressOf, membershipOf, SETTINGS } from '../../support/group/everyKind';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
-import { goneFrom } from '../support/CoordinatedScene';
+import { goneFrom } from '../support/partitionLists';
 
 /** `keeps`: whether the partitions of other topics are left alone. */
 const KINDS = [
@@ -232,18 +233,24 @@ describe.each(KINDS)('a member of the kind $kind (static: $isStatic)', ({ kind, 
   });
 
   it.concurrent('calls during an outage take effect when it is over', async () => {
-    await using group = await embeddedGroup({ kafka: '3.9', topics: { a: 1, b: 1, c: 1 }, membership });
+    await using embedded = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(embedded, {
+      ...GROUP_G,
+      membership,
+      topics: { a: 1, b: 1, c: 1 },
+      properties: { ...GROUP_G.properties, ...addressOf(embedded) },
+    });
     const member = await group.join({ topics: { a: 1, b: 1 }, properties: settings('one') });
-    group.cluster.produce('b', numbered(3));
+    embedded.produce('b', numbered(3));
     await untilReceived([member], numbered(3));
-    const outage = group.cluster.network.refuse();
-    group.cluster.network.drop();
+    const outage = embedded.network.refuse();
+    embedded.network.drop();
     const calls = Promise.all([member.connector.removeMessageStreams(['b']), add(member, 'c')]);
     await group.until('a failure', () => member.events.some(({ event }) => /failed|suspended/.test(event)));
     outage.heal();
     await calls;
     await add(member, 'b');
-    for (const topic of ['a', 'b', 'c']) group.cluster.produce(topic, [topic]);
+    for (const topic of ['a', 'b', 'c']) embedded.produce(topic, [topic]);
     await untilReceived([member], [...numbered(3), 'a', 'b', 'c']);
     expect(valuesOf([member]).sort()).toEqual([...numbered(3), 'a', 'b', 'c']);
   });

@@ -1,10 +1,11 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { BOTH_MEMBERSHIPS, joinAs } from '../../support/group/everyKind';
 import { TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { range } from '../../support/members/readOn';
 import { ThreadProbe } from '../../support/threads/ThreadProbe';
-import { committedTo, storedIn } from '../support/scene';
+import { committedTo, storedIn } from '../support/storedOffsets';
 
 const SESSION_MS = 6_000;
 
@@ -12,7 +13,7 @@ let cluster: EmbeddedCluster;
 let group: TestGroup;
 
 beforeEach(async () => {
-  cluster = await EmbeddedCluster.start({ kafka: '3.9' });
+  cluster = await startCluster({ kafka: '3.9' });
   group = await TestGroup.on(cluster, { topics: { t: 1 } });
 });
 

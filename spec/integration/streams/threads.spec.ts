@@ -1,13 +1,13 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { joinAs } from '../../support/group/everyKind';
 import { TestGroup } from '../../support/group/TestGroup';
 import { ThreadProbe } from '../../support/threads/ThreadProbe';
 import { KINDS_OF_TIER } from '../support/kindsOfTier';
-import { committedTo, storedIn } from '../support/scene';
+import { committedTo, storedIn } from '../support/storedOffsets';
 
 describe('forEachInThread', () => {
   it.each(KINDS_OF_TIER)('follows a pause and a seek, reads to the end and commits: %s', async (kind) => {
-    await using cluster = await EmbeddedCluster.start({ kafka: kind === 'consumer' ? '4' : '3.9' });
+    await using cluster = await startCluster({ kafka: kind === 'consumer' ? '4' : '3.9' });
     await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
     using probe = new ThreadProbe();
     cluster.produce('t', ['ok', 'ok', 'block', 'ok', 'ok']);

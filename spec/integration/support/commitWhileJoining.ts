@@ -3,14 +3,12 @@ import type { TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { Producer } from '../../support/produce/Producer';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
-import type { CoordinatedScene } from './CoordinatedScene';
 
 /** Six members join one after the other, and commit after each message. Then ends the group, and returns its flaws. */
 export async function commitWhileJoining(
-  scene: CoordinatedScene,
+  group: TestGroup,
   onSettled?: () => void,
 ): Promise<Awaited<ReturnType<TestGroup['end']>>> {
-  const { group } = scene;
   // Each message causes the next one. A steady load could outrun the commits.
   await using producer = new Producer({ brokers: group.cluster.brokers, magic: 2 });
   const produced: ProducedAt[] = [];
@@ -22,7 +20,7 @@ export async function commitWhileJoining(
   };
   await Promise.all(group.partitions.map((partition) => send(partition, 'first')));
   for (let count = 0; count < 6; count += 1) {
-    const member: LocalMember = scene.prepare({
+    const member: LocalMember = group.prepare({
       handle: ({ partition, offset }) =>
         Promise.all([member.stream().commitOffsets(), send(partition, `after ${offset}`)]),
     });

@@ -1,13 +1,14 @@
-import { EmbeddedCluster } from '../../../lib/testing';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
 import { waitFor } from '../../support/waitFor';
 import { containing } from '../../support/zkconsumer';
 import { Reader } from '../support/Reader';
-import { startScene } from '../support/scene';
+import { TAPPED } from '../support/tappedCluster';
 
 const ALWAYS = 1_000_000;
 
 function start(): Promise<EmbeddedCluster> {
-  return EmbeddedCluster.start({ kafka: '3.9', topics: { t: 1 } });
+  return startCluster({ kafka: '3.9', topics: { t: 1 } });
 }
 
 function readerOf({ bootstrapServers }: Pick<EmbeddedCluster, 'bootstrapServers'>): Reader {
@@ -16,14 +17,14 @@ function readerOf({ bootstrapServers }: Pick<EmbeddedCluster, 'bootstrapServers'
 
 describe('without a group', () => {
   it.concurrent('continues at its position in a topic that only seemed deleted', async () => {
-    await using scene = await startScene();
-    const { cluster } = scene;
-    await using reader = readerOf({ bootstrapServers: scene.group.bootstrapServers });
+    await using cluster = await startCluster(TAPPED);
+    cluster.createTopic('t');
+    await using reader = readerOf({ bootstrapServers: cluster.taps.of(1).proxy.address });
     cluster.produce('t', ['a']);
     reader.follow(await reader.streams('t'));
     await reader.received(1);
     let isHidden = true;
-    scene.taps
+    cluster.taps
       .of(1)
       .rewrite('Metadata', (response) =>
         isHidden ? { ...response, topics: response.topics.filter(({ name }) => name !== 't') } : undefined,

@@ -55,6 +55,8 @@ export interface TestGroupOptions {
   readonly startAt?: number;
   /** Default: that of the cluster. */
   readonly zookeeperConnect?: string;
+  /** Whether a member's client.id is its whole consumer id, so that a tap can tell the members of several groups apart. */
+  readonly uniqueClientIds?: boolean;
   /** For all of our members. */
   readonly properties?: LocalMemberOptions['properties'];
 }
@@ -100,7 +102,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   #running: Map<string, SteadyLoad> | null = null;
   /** All loads whose messages the group must receive. */
   #loads: Load[] = [];
-  readonly #cleanUps: (() => PromiseLike<unknown>)[] = [];
+  readonly #cleanUps: (() => unknown)[] = [];
   #claims: ClaimHistory | undefined;
   #names = 0;
 
@@ -368,7 +370,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   }
 
   /** Runs when the group is disposed of, after its members have ended. */
-  defer(cleanUp: () => PromiseLike<unknown>): this {
+  defer(cleanUp: () => unknown): this {
     this.#cleanUps.push(cleanUp);
     return this;
   }
@@ -399,7 +401,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
       ...options,
       properties: {
         'consumer.id': name,
-        'client.id': name,
+        'client.id': this.#options.uniqueClientIds === true ? `${this.name}_${name}` : name,
         'group.membership': membership,
         ...(membership === 'coordinator' && { 'bootstrap.servers': this.bootstrapServers }),
         ...(strategy !== 'range' && {
