@@ -1,10 +1,8 @@
-/** A group `g` with an embedded cluster of its own, whose messages the spec produces itself. */
-import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
+/** Options and checks for a group on an embedded cluster, whose messages the spec produces itself. */
+import type { EmbeddedCluster } from '../../../lib/testing';
 import type { LocalMember } from '../members/LocalMember';
-import { KafkaTap } from '../proxy/KafkaTap';
 import { waitFor } from '../waitFor';
-import type { GroupKind } from './Member';
-import { TestGroup, type Topics } from './TestGroup';
+import type { TestGroup } from './TestGroup';
 
 export type EmbeddedGroup = TestGroup<EmbeddedCluster>;
 
@@ -14,43 +12,6 @@ export const GROUP_G = {
   membership: 'coordinator',
   properties: { 'heartbeat.interval.ms': 100 },
 } as const;
-
-interface Options extends Omit<EmbeddedClusterOptions, 'topics' | 'brokerProperties'> {
-  readonly topics: Topics;
-  readonly brokerProperties?: Readonly<Record<string, string>>;
-  /** Default: 'coordinator'. */
-  readonly membership?: GroupKind;
-}
-
-export function embeddedGroup(options: Options): Promise<EmbeddedGroup> {
-  return start(options);
-}
-
-/** With one broker whose requests and responses the spec can see and hold back. */
-export async function tappedGroup(options: Options): Promise<EmbeddedGroup & { readonly tap: KafkaTap }> {
-  const tap = await KafkaTap.start();
-  const advertised = { 'advertised.listeners': `PLAINTEXT://${tap.proxy.address}` };
-  const brokerProperties = { ...options.brokerProperties, ...advertised };
-  const group = await start({ ...options, brokerProperties }, tap.proxy.address);
-  tap.proxy.target = group.cluster.brokers[0] ?? tap.proxy.target;
-  return Object.assign(
-    group.defer(() => tap[Symbol.asyncDispose]()),
-    { tap },
-  );
-}
-
-async function start(
-  { topics, membership = 'coordinator', ...options }: Options,
-  bootstrapServers?: string,
-): Promise<EmbeddedGroup> {
-  const cluster = await EmbeddedCluster.start(options);
-  const properties = {
-    'bootstrap.servers': bootstrapServers ?? cluster.bootstrapServers,
-    'heartbeat.interval.ms': 100,
-  };
-  const group = await TestGroup.on(cluster, { name: 'g', membership, topics, properties });
-  return group.defer(() => cluster.stop());
-}
 
 /** The committed offset of each partition of a topic. */
 export function committedOf({ cluster, name }: EmbeddedGroup, topic = 't'): (number | undefined)[] {
