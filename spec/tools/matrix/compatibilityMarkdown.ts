@@ -53,7 +53,7 @@ With Kafka 0.9.0.1, avoid starting many members at the same time. A starting mem
 out the broker's version. A 0.9.0.1 broker does not know this request. It logs an error, and drops the requests of other
 clients that arrive at the same moment.
 
-If the broker drops a member's request to join the group, the member sends the request again after 35 s. If
+A 0.9.0.1 broker may drop a member's request to join the group. The member then sends the request again after 35 s. If
 \`session.timeout.ms\` is longer than 30 s, the member waits for that timeout plus 5 s instead.
 `;
 
@@ -63,7 +63,7 @@ Coordinator groups are tested with each release in the table below, on two real 
 continuously while members join, leave and are killed. ✅ means that every message arrived, and that the only repeated
 messages were those that a killed member had not committed.
 
-With Kafka 4, the test for coordinator groups is repeated with a ZooKeeper group. Kafka 4 brokers do not use ZooKeeper, so
+With Kafka 4, the same test also runs with a ZooKeeper group, as the table's last column shows. Kafka 4 brokers do not use ZooKeeper, so
 that group gets a ZooKeeper server of its own. For ZooKeeper groups on earlier releases, see [the first table](#zookeeper-groups).
 `;
 
@@ -80,8 +80,8 @@ with which the package can use it. With older brokers, the package works without
   - a size limit for a whole fetch response (KIP-74)
   - [cluster ids](delivery.md#replaced-cluster) (KIP-78)
   - looking up offsets by timestamp (KIP-79), for \`seek\`, \`auto.offset.reset=by_duration:…\` and \`zkconsumer\`
-- **0.11:** message headers (KIP-82), \`isolation.level=read_committed\` (KIP-98), and committing the offset after a
-  transaction marker, so that the marker does not show up as lag (KIP-1094)
+- **0.11:** message headers (KIP-82) and \`isolation.level=read_committed\` (KIP-98). If a transaction marker follows the
+  last message, the connector commits past the marker, so that a fully read partition shows no lag (KIP-1094).
 - **1.1:** [fetch sessions](brokers.md#many-partitions) (KIP-227)
 - **2.0:** waiting before the next request when a broker throttles the client (KIP-219)
 - **2.1:** zstd compression (KIP-110)
@@ -90,8 +90,8 @@ with which the package can use it. With older brokers, the package works without
   also learns from the broker that it is still the group leader (KIP-814).
 - **2.4:** [detecting log truncation](delivery.md#truncated-log) with leader epochs (KIP-320), fetching from a nearby replica
   with \`client.rack\` (KIP-392), and the flexible encoding of requests (KIP-482)
-- **2.5:** if an open transaction contains offsets for the group, a member waits for the transaction to end before it
-  reads the committed offsets (KIP-447)
+- **2.5:** waiting for transactional offset commits (KIP-447). If a producer has committed offsets for the group in a
+  transaction that is still open, a member reads the group's offsets only after that transaction has ended.
 - **2.8:** [topic ids](delivery.md#recreated-topic) (KIP-516), which reveal that a topic was deleted and created again.
   Fetches include the id with Kafka 3.1 or later. Commits include it if the broker supports version 10 of OffsetCommit.
 - **3.6:** tiered storage (KIP-405). When you [read a topic to its end](offsets.md#read-to-the-end-and-stop), the
@@ -105,7 +105,7 @@ const KRAFT = `## KRaft clusters
 Coordinator groups work on a KRaft cluster without any special settings.
 
 A ZooKeeper group also works with KRaft brokers, but it still needs ZooKeeper for its membership, and for any offsets that
-it stores there. Keep ZooKeeper running until you have [migrated the group](migrating.md) to the coordinator.
+it stores there. Keep ZooKeeper running until you have [migrated the group](migrating.md) to Kafka's group coordinator.
 
 KRaft brokers do not register in ZooKeeper, so the members of a ZooKeeper group need \`bootstrap.servers\` to find them. Add
 that setting [before the brokers move to KRaft](migrating.md#a-cluster-that-moves-to-kraft). Without it, a member cannot
