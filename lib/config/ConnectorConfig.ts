@@ -339,9 +339,9 @@ export interface ConnectorConfig {
   readonly 'max.partition.fetch.bytes'?: number | string;
 
   /**
-   * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a
-   * coordinator group, you may set it below `fetch.message.max.bytes`, and it then also limits the bytes per
-   * partition. The JVM connector ignores this setting.
+   * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. Only a
+   * coordinator group allows a value below `fetch.message.max.bytes`, and then uses the lower value for both
+   * settings. The old Scala consumer ignores this setting.
    * - Allowed: a whole number from 1 to 2147483647 (bytes), at least the value of `fetch.message.max.bytes`
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (bytes)
    * - Default: the value of `fetch.message.max.bytes`, but at least 52428800
@@ -379,8 +379,9 @@ export interface ConnectorConfig {
 
   /**
    * With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up
-   * to the first open transaction. `auto.offset.reset=largest` then also starts before that transaction, so
-   * that its messages are not missed when it commits.
+   * to the first open transaction. If a transaction is open, `auto.offset.reset=largest` starts at the
+   * beginning of that transaction instead of at the end of the log, so that its messages are not missed when
+   * it commits.
    * - Allowed: "read_uncommitted" or "read_committed"
    * - Default: read_uncommitted
    */
@@ -431,8 +432,8 @@ export interface ConnectorConfig {
 
   /**
    * The maximum number of messages in a batch of `batches` or `forEachBatch`, if you do not pass
-   * `maxMessages`. A larger `minMessages` takes precedence. Loops that deliver one message at a time are not
-   * affected.
+   * `maxMessages`. If you pass a `minMessages` that is larger than this setting, `minMessages` becomes the
+   * maximum. Loops that deliver one message at a time are not affected.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 1000
    */
@@ -460,9 +461,9 @@ export interface ConnectorConfig {
 
   /**
    * The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash.
-   * If you commit manually, the connector rewrites unchanged offsets in Kafka at this interval (at most once
-   * a second), so that they do not expire. Keep it well below the brokers' `offsets.retention.minutes`.
-   * Coordinator groups also accept 0, which counts as 1.
+   * The interval also matters with manual commits: the connector commits your last offsets to Kafka again at
+   * this interval (at most once a second), so that they do not expire. Keep the interval well below the
+   * brokers' `offsets.retention.minutes`. Coordinator groups also accept 0, which counts as 1.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms)
    * - Default: 60000
@@ -472,8 +473,9 @@ export interface ConnectorConfig {
 
   /**
    * Where to start reading a partition whose committed offset is missing or out of range. With `none`, the
-   * partition stops with an error until you call `seek`. With any other value, a partition that was created
-   * after the group began to read the topic starts at its first message: see docs/reference/delivery.md.
+   * partition stops with an error until you call `seek`. The other values do not apply to a partition that is
+   * added while the group is reading the topic. Such a partition always starts at its first message: see
+   * docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
    * - Default: largest
@@ -532,9 +534,10 @@ export interface ConnectorConfig {
   readonly 'offsets.commit.max.retries'?: number | string;
 
   /**
-   * The number of failed rebalance attempts after which `createMessageStreams` stops waiting and resolves.
-   * The connector keeps retrying, with a backoff that doubles up to 30 s. Coordinator groups have a higher
-   * default, because their backoff is short and a new coordinator takes seconds to start.
+   * How many times the first rebalance may fail before `createMessageStreams` stops waiting for it. The call
+   * then resolves rather than rejects, and the connector keeps retrying in the background, with a backoff
+   * that doubles up to 30 s. Coordinator groups have a higher default, because their backoff is short and a
+   * new coordinator takes seconds to start.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 4
    * - Default in coordinator groups: 50
@@ -564,8 +567,8 @@ export interface ConnectorConfig {
    * topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky`
    * move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a
    * coordinator group, you can list several strategies in order of preference, by name or by Java class.
-   * Unsupported ones are skipped, and the group uses a strategy that all members list. With
-   * `group.protocol=consumer`, `group.remote.assignor` applies instead.
+   * Strategies that this package does not support are skipped. The group uses a strategy that all members
+   * list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.
    * - Allowed: "range" or "roundrobin"
    * - Allowed in coordinator groups: "range", "roundrobin", "sticky" or "cooperative-sticky", or a list of
    *   them, separated by commas
@@ -575,10 +578,11 @@ export interface ConnectorConfig {
 
   /**
    * Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those
-   * that move (`cooperative`). In a classic coordinator group, `partition.assignment.strategy` decides this
-   * instead. With `group.protocol=consumer`, rebalancing is always cooperative, so a rebalance listener gets
-   * only the partitions that move. If you have a listener, set `cooperative` to confirm that it expects this.
-   * Otherwise the member falls back to the classic protocol.
+   * that move (`cooperative`). In a coordinator group, the setting matters only if you have both
+   * `group.protocol=consumer` and a rebalance listener. That protocol passes only the moving partitions to
+   * the listener, so set `cooperative` to confirm that your listener expects this. If you do not, the member
+   * falls back to the classic protocol, in which `partition.assignment.strategy` decides whether rebalances
+   * are cooperative.
    * - Allowed: "eager" or "cooperative"
    * - Default: eager
    */
@@ -596,9 +600,10 @@ export interface ConnectorConfig {
 
   /**
    * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
-   * listener. The partition's next owner gets unfinished messages again. If a ZooKeeper group also has JVM
-   * members, stay well below 8 s, because they give up the rebalance after that time. The default in
-   * coordinator groups leaves time for the listener and the commit within Kubernetes' grace period of 30 s.
+   * listener. If a message is not finished in time, the partition's next owner receives it again. If a
+   * ZooKeeper group also has members that run the old Scala consumer, stay well below 8 s, because they give
+   * up the rebalance after that time. In coordinator groups, the default is short enough for a shutdown to
+   * finish within Kubernetes' grace period of 30 s.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms), less than the value of
    *   `max.poll.interval.ms`

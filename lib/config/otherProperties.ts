@@ -44,7 +44,7 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['sasl.login.retry.*', 'A request for a token is retried up to five times, with a fixed backoff.'],
   [
     'sasl.oauthbearer.*',
-    'The exceptions are those that have their own section on this page. The others configure the validation of tokens, or logins with a JWT assertion. For such a login, use the function `oauthBearer` of this package.',
+    'This does not apply to the `sasl.oauthbearer` settings that have their own section on this page. The ignored ones configure the validation of tokens, or logins with a JWT assertion. To log in with an assertion, request the token in your own code, and pass it with the function `oauthBearer`.',
   ],
 ]);
 

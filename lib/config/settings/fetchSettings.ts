@@ -62,7 +62,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     notBelow: 'fetch.message.max.bytes',
     inCoordinatorGroups: { min: 0, raisedTo: 1, lowersOther: true },
-    doc: 'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a coordinator group, you may set it below `fetch.message.max.bytes`, and it then also limits the bytes per partition. The JVM connector ignores this setting.',
+    doc: 'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. Only a coordinator group allows a value below `fetch.message.max.bytes`, and then uses the lower value for both settings. The old Scala consumer ignores this setting.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'num.consumer.fetchers': {
@@ -94,7 +94,7 @@ export const FETCH_SETTINGS = {
     type: 'choice',
     choices: ['read_uncommitted', 'read_committed'],
     default: 'read_uncommitted',
-    doc: 'With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up to the first open transaction. `auto.offset.reset=largest` then also starts before that transaction, so that its messages are not missed when it commits.',
+    doc: 'With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up to the first open transaction. If a transaction is open, `auto.offset.reset=largest` starts at the beginning of that transaction instead of at the end of the log, so that its messages are not missed when it commits.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'client.rack': {
@@ -146,7 +146,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     // Version 1.0 of this package ignored `max.poll.records`, so a file that leaves it blank must keep working.
     emptyIsUnset: true,
-    doc: 'The maximum number of messages in a batch of `batches` or `forEachBatch`, if you do not pass `maxMessages`. A larger `minMessages` takes precedence. Loops that deliver one message at a time are not affected.',
+    doc: 'The maximum number of messages in a batch of `batches` or `forEachBatch`, if you do not pass `maxMessages`. If you pass a `minMessages` that is larger than this setting, `minMessages` becomes the maximum. Loops that deliver one message at a time are not affected.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.timeout.ms': {

@@ -16,7 +16,7 @@ export const REBALANCE_SETTINGS = {
     default: 4,
     min: 1,
     inCoordinatorGroups: { default: 50 },
-    doc: 'The number of failed rebalance attempts after which `createMessageStreams` stops waiting and resolves. The connector keeps retrying, with a backoff that doubles up to 30 s. Coordinator groups have a higher default, because their backoff is short and a new coordinator takes seconds to start.',
+    doc: 'How many times the first rebalance may fail before `createMessageStreams` stops waiting for it. The call then resolves rather than rejects, and the connector keeps retrying in the background, with a backoff that doubles up to 30 s. Coordinator groups have a higher default, because their backoff is short and a new coordinator takes seconds to start.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.backoff.ms': {
@@ -62,7 +62,7 @@ export const REBALANCE_SETTINGS = {
       sticky: STICKY,
       'org.apache.kafka.clients.consumer.StickyAssignor': STICKY,
     },
-    doc: 'How partitions are divided among the members. `range` gives each member consecutive partitions of each topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky` move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a coordinator group, you can list several strategies in order of preference, by name or by Java class. Unsupported ones are skipped, and the group uses a strategy that all members list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.',
+    doc: 'How partitions are divided among the members. `range` gives each member consecutive partitions of each topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky` move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a coordinator group, you can list several strategies in order of preference, by name or by Java class. Strategies that this package does not support are skipped. The group uses a strategy that all members list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.protocol': {
@@ -72,7 +72,7 @@ export const REBALANCE_SETTINGS = {
     kinds: IN_ANY_GROUP,
     ignoreCase: true,
     hints: { 'cooperative-sticky': 'that is a value of partition.assignment.strategy' },
-    doc: 'Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those that move (`cooperative`). In a classic coordinator group, `partition.assignment.strategy` decides this instead. With `group.protocol=consumer`, rebalancing is always cooperative, so a rebalance listener gets only the partitions that move. If you have a listener, set `cooperative` to confirm that it expects this. Otherwise the member falls back to the classic protocol.',
+    doc: 'Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those that move (`cooperative`). In a coordinator group, the setting matters only if you have both `group.protocol=consumer` and a rebalance listener. That protocol passes only the moving partitions to the listener, so set `cooperative` to confirm that your listener expects this. If you do not, the member falls back to the classic protocol, in which `partition.assignment.strategy` decides whether rebalances are cooperative.',
     source: 'this package',
   },
   'roundrobin.text.order': {
@@ -93,7 +93,7 @@ export const REBALANCE_SETTINGS = {
       default: { from: 'max.poll.interval.ms', dividedBy: 3, atMost: 25_000 },
       below: 'max.poll.interval.ms',
     },
-    doc: "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. The partition's next owner gets unfinished messages again. If a ZooKeeper group also has JVM members, stay well below 8 s, because they give up the rebalance after that time. The default in coordinator groups leaves time for the listener and the commit within Kubernetes' grace period of 30 s.",
+    doc: "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. If a message is not finished in time, the partition's next owner receives it again. If a ZooKeeper group also has members that run the old Scala consumer, stay well below 8 s, because they give up the rebalance after that time. In coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace period of 30 s.",
     source: 'this package',
   },
 } as const satisfies Settings;

@@ -21,7 +21,7 @@ const withCoordinator = new ZookeeperConsumerConnector({
 });
 \`\`\`
 
-The example shows the required settings for each kind of group, and all others are optional. ZooKeeper groups have the same
+Only the settings in the example above are required, and all others are optional. ZooKeeper groups have the same
 defaults as the JVM connector (Kafka's old Scala consumer), and
 [coordinator groups](groups.md#which-kind-of-group-to-use) have mostly the same defaults as the Java consumer. You can also
 [load a properties file](../guide/production.md#load-a-properties-file) that was written for either client.
@@ -38,13 +38,15 @@ lists every invalid value and every conflict between settings.
 - Values are case-sensitive, except for booleans and for
   ${caseInsensitive().join(', ')}.
 - Some settings have a second name, which the Java consumer uses, and both names work. If you give the two names different
-  values, you get a warning. A coordinator group then uses the value of the Java name, and a ZooKeeper group uses the other value.
+  values, you get a warning. A coordinator group then uses the value that you gave under the Java name.
+  A ZooKeeper group uses the value that you gave under the name in this page's headings.
 - \`session.timeout.ms\` is not a second name for \`zookeeper.session.timeout.ms\`. The first is for coordinator groups, and the
   second is for ZooKeeper groups.
-- Settings that have no effect cause a warning. Even if your connections use no TLS or SASL, any \`ssl.*\` and \`sasl.*\`
-  settings must be valid or empty. The files that they name are not read in that case.
-- Settings that do not apply to your kind of group are not checked. A coordinator group ignores the settings for the ZooKeeper
-  connection without a warning.
+- A setting that has no effect causes a warning.
+- The values of \`ssl.*\` and \`sasl.*\` settings must be valid or empty, even if you use neither TLS nor SASL. The files that such
+  unused settings name are not read.
+- A ZooKeeper group does not check the values of settings that are only for coordinator groups, and vice versa. A coordinator
+  group does not even warn about settings for the ZooKeeper connection.
 - A properties file may be up to 1 MiB in size. As in Java, it is read as ISO-8859-1, so write other characters as escapes such as
   \`\\u8ba2\`. A file that starts with a byte order mark is read as UTF-8, which Java does not support. UTF-16 is refused.
 - In a properties file, a backslash starts an escape. In a Windows path, double each backslash, or use forward slashes, as in
@@ -86,14 +88,15 @@ ${table(
   ],
 )}
 
-The constructor replaces the placeholders. A provider reads files of up to 1 MiB. A missing value or an unknown provider is an
-error, unless the setting has no effect anyway. This differs from Java, which would use the placeholder itself as the value.
+The connector's constructor replaces each placeholder with its value. A provider reads files of up to 1 MiB. If the value is
+missing or the provider is unknown, the constructor throws, whereas Java would keep the placeholder's text as the value. There is
+no error if the placeholder is in a setting that has no effect.
 
 In three cases, a placeholder is left unchanged and causes a warning:
 
-- The placeholder names no provider, as in \`\${NAME}\`.
-- A value contains a placeholder, but \`config.providers\` is not set.
-- The placeholder is in a secret, such as a password, and its provider is not in \`config.providers\`.
+- A placeholder is left unchanged if it names no provider, as in \`\${NAME}\`.
+- All placeholders are left unchanged if \`config.providers\` is not set.
+- A placeholder in a secret, such as a password, is left unchanged if its provider is not in \`config.providers\`.
 `;
 
 const TAIL = `## Other properties
