@@ -32,8 +32,9 @@ export interface BrokerPoolOptions {
   /** How long a connection that was returned to the pool stays open for reuse. */
   readonly spareMs: number;
   /**
-   * The timeout for connecting and for each request. Only short-lived clients that serve a single call set it. The pool
-   * then never retries a broker that has failed, so that the call waits for that broker only once.
+   * The timeout for connecting and for each request. It is set only by short-lived clients, which exist for a single
+   * API call. If it is set, the pool never retries a broker that has failed. The API call therefore waits for each
+   * failing broker only once.
    */
   readonly serverTimeoutMs?: number | undefined;
 }
@@ -112,8 +113,8 @@ export class BrokerPool {
   }
 
   /**
-   * Marks the requests in flight on all shared connections as overdue, without cancelling them. Later requests then
-   * open a new connection instead of queueing on one that has stopped responding.
+   * Marks the requests in flight on all shared connections as overdue, without cancelling them. If an overdue request
+   * stays unanswered, later requests open a new connection instead of queueing behind it.
    */
   markOverdue(): void {
     for (const shared of this.#shared.values()) shared.markOverdue();
@@ -206,8 +207,8 @@ export class BrokerPool {
     } catch (error) {
       if (signal.aborted) throw this.#closedBy ?? error;
       if (error !== timeout || attempt === undefined) throw this.#failed(endpoint, error);
-      // The timeout has aborted the connection attempt, so it rejects at once. Use its error, which says whether the
-      // DNS look-up or the connection to a particular IP address took too long.
+      // The timeout has aborted the connection attempt, so `attempt` rejects at once. Report the attempt's own error,
+      // because that error says which step took too long: the DNS look-up, or connecting to a particular IP address.
       return await attempt.catch((cause: unknown) => {
         const text = `${errorText(cause)}; if it is only slow, raise timeoutMs (--timeout)`;
         const broker = brokerAddress(endpoint);

@@ -98,9 +98,9 @@ export class Cluster {
     this.#options = options;
     const listeners = new ReachableListeners((broker, signal) => this.#connect(broker, signal));
     const timeoutMs = config['socket.timeout.ms'];
-    // With `client.rack`, a member fetches from follower replicas, but asks the partition leaders again every
-    // `metadata.max.age.ms`. Keep idle connections open for that much longer, so that it can reuse those to the
-    // leaders.
+    // With `client.rack`, a member fetches from follower replicas, and returns to the partition leaders once every
+    // `metadata.max.age.ms`. Add that period to the time for which idle connections stay open, so that the member can
+    // reuse its connections to the leaders.
     const periodMs = config['client.rack'] ? config['metadata.max.age.ms'] : 0;
     const spareMs = Math.min(SPARE_MS + periodMs, MAX_INT);
     this.pool = new BrokerPool({ connect: listeners.connect, timeoutMs, spareMs, serverTimeoutMs });
@@ -110,9 +110,10 @@ export class Cluster {
       brokers: this.brokers,
       identity: this.#identity,
       onRecreated: (topic) => this.listeners.forEach((listener) => listener.topicRecreated(topic)),
-      // If the client does not use ZooKeeper, assume that the cluster has the offsets topic. An empty topic list then
-      // means that the broker is still starting. For a client without a group, the cluster may really have no topics,
-      // but that mistake does less harm than believing a starting broker.
+      // If the client does not use ZooKeeper, assume that the cluster has the topic `__consumer_offsets`. An empty
+      // topic list is then taken as a sign that the broker is still starting. The assumption can be wrong for a client
+      // without a group, whose cluster may really have no topics. That mistake does less harm than trusting the empty
+      // list of a starting broker.
       hasOffsetsTopic: () => !usesZookeeper(config) || !this.readsZookeeper(this.#current?.session),
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
@@ -191,9 +192,11 @@ export class Cluster {
   }
 
   /**
-   * Returns true if this client depends on a ZooKeeper that no broker has ever used, which happens when the chroot is
-   * missing from the settings. The first broker creates `/brokers/topics`, so no request is needed if that znode
-   * existed at the start of the session. Never rejects.
+   * Returns true if this client has no `bootstrap.servers`, and no broker has ever used its ZooKeeper. That happens
+   * when the chroot is missing from `zookeeper.connect`. Never rejects.
+   *
+   * The method checks for `/brokers/topics`, which the first broker creates. It sends no request if that znode existed
+   * at the start of the session.
    */
   async hasUnusedZookeeper(): Promise<boolean> {
     const hasBootstrap = this.#context.config['bootstrap.servers'] !== undefined;
@@ -311,9 +314,9 @@ export class Cluster {
   }
 
   /**
-   * Returns the partition's cached leader, or null if the cache cannot be trusted. Two conditions must hold: a broker
-   * has just confirmed that the topic still exists, and the leader epoch is known. The epoch is needed because it lets
-   * a former leader reject our fetches instead of serving them.
+   * Returns the partition's cached leader, or null if the cache cannot be trusted. The cache is trusted only if a
+   * broker has just confirmed that the topic still exists, and the leader epoch is known. Fetch requests include that
+   * epoch, so a broker that is no longer the leader can reject them.
    */
   knownLeader(at: TopicPartition & { readonly knownEpoch: number }): Leader | null {
     const topic = this.metadata.topic(at.topic);
@@ -328,11 +331,12 @@ export class Cluster {
   }
 
   /**
-   * Checks whether these topics were deleted and recreated, and if so, sets `isGone` on their identities. Topics that a
-   * broker has just confirmed are skipped.
+   * Checks whether these topics were deleted and recreated, and if so, sets `isGone` on their identities. Skips a topic
+   * if a broker has just confirmed that it exists.
    *
-   * This runs before commits, which must work even while brokers are down. It therefore has a short timeout, and never
-   * rejects. Only if a topic already seems to be deleted does it wait for ZooKeeper's response without that timeout.
+   * The check runs before offset commits, which must work even while brokers are down. It therefore has a short
+   * timeout, and never rejects. If a topic already seems to be deleted, the timeout does not apply to the look-up in
+   * ZooKeeper.
    */
   async confirmTopics(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
     const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);
@@ -414,10 +418,11 @@ export class Cluster {
   }
 
   /**
-   * Returns the endpoint with a hint that says whether the broker may run Kafka 0.9. A connection can detect 0.9
-   * reliably only if it knows that the broker is not 0.8. That is known if the broker's registration in ZooKeeper has
-   * version 2. It is also known if the client does not use ZooKeeper, because such a client never connects to 0.8
-   * brokers.
+   * Returns the endpoint with the hint `kafka09`, which says how likely it is that the broker runs Kafka 0.9.
+   *
+   * The hint is set only if the broker is known to be newer than 0.8, because only then can a connection detect 0.9
+   * reliably. There are two such cases. Either the broker's registration in ZooKeeper has format version 2, or the
+   * client does not use ZooKeeper, and so never connects to 0.8 brokers.
    */
   #withAge(broker: BrokerEndpoint): BrokerEndpoint {
     if (!usesZookeeper(this.#context.config)) return { ...broker, kafka09: 'possible' };
@@ -440,8 +445,8 @@ export class Cluster {
   }
 
   /**
-   * Waits for the topic znodes, compares them with the cached topics, and returns them. If a topic's znode was
-   * recreated, the topic is treated as recreated too, unless its topic id is unchanged.
+   * Waits until `reading` has fetched the topics' znodes, and returns those znodes. It also compares each znode with
+   * the cached topic. If the znode was recreated, the topic is marked as recreated, unless its topic id is unchanged.
    */
   async #compared<N extends TopicNode>(registry: ZookeeperRegistry, reading: Promise<N[]>): Promise<N[]> {
     const nodes = await reading;
@@ -460,8 +465,9 @@ export class Cluster {
         if (id === null || id !== topic.identity.id || topic.hasNewId) recreate(id);
         topic.createdBy = createdBy;
       } else if (topic.createdBy === null && topic.isRead && identity.id !== null) {
-        // We have been consuming this topic without ever reading its znode, which happens during a migration. The znode
-        // may belong to a newer topic of the same name, so compare the topic ids.
+        // This client has been consuming the topic without ever reading the topic's znode. That happens while a group
+        // migrates between ZooKeeper and the coordinator. The znode may belong to a newer topic of the same name, so
+        // compare the topic ids.
         const id = await registry.topicId(name);
         if (topic.identity === identity && id !== null && id !== identity.id) recreate(id);
       }

@@ -3,8 +3,8 @@ import { ConnectorError } from '../common/errors';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
 /**
- * If some, but not all, broker addresses lead to a different cluster, we wait this long for our own cluster to respond
- * again before we treat it as replaced.
+ * How long the client waits for a response from its own cluster before it concludes that the cluster was replaced. The
+ * wait applies if some, but not all, of the known broker addresses lead to a different cluster.
  */
 const ABSENT_MS = 10_000;
 

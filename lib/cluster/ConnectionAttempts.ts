@@ -4,9 +4,9 @@ import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 export type Attempt = (signal: AbortSignal) => Promise<BrokerConnection>;
 
 /**
- * Opens one connection, and keeps going even if the request that needed it has timed out.
+ * Opens one broker connection. Connecting continues even if the request that needed the connection has timed out.
  *
- * There is no way to tell a slow attempt from one that is stuck at an unresponsive broker. So callers can add a
+ * A slow attempt cannot be told apart from one that is stuck at an unresponsive broker. Callers can therefore add a
  * parallel attempt, and the first one to connect wins. At most two attempts run at a time: the oldest and the newest.
  */
 export class ConnectionAttempts {

@@ -25,7 +25,8 @@ export interface CoordinatorResponse<R> {
   /** `host:port` of the coordinator. */
   readonly broker: string;
   /**
-   * When the request was sent. The coordinator's timeouts start when the request arrives, so never before this time.
+   * When the request was sent. The coordinator counts its timeouts from the request's arrival, so they cannot have
+   * started before this time.
    */
   readonly sentAt: Moment;
 }
@@ -60,7 +61,10 @@ interface RequestLimits {
   readonly mayBeHeldBack: boolean;
 }
 
-/** A request is not retried with less time than this left. It is above zero because timers may fire slightly early. */
+/**
+ * A request is retried only if more than this time is left before its deadline. The value is above zero because a timer
+ * may fire slightly early, so a little time can be left even after a timeout.
+ */
 const MIN_MS = 10;
 /** The time for a coordinator look-up is divided so that this many unresponsive brokers can be tried. */
 const BROKERS_PER_LOOK_UP = 3;
@@ -148,8 +152,8 @@ export class GroupCoordinator {
       try {
         return await this.#sendOn(kept, request, limits);
       } catch (error) {
-        // The connection may have died while it was idle, so retry on a new one if there is time left. If the request
-        // failed because the coordinator did not respond, no time is left, and the error is thrown.
+        // The connection may have died while it was idle, so retry on a new one if the deadline has not passed. A
+        // request that timed out has used up its deadline, so its error is thrown without a retry.
         const isDead = isUnreachable(error) && deadline.leftMs > MIN_MS;
         if (!isDead || deadline.signal.aborted) throw error;
       }
@@ -176,8 +180,8 @@ export class GroupCoordinator {
         const isHeldBack = (): Promise<boolean> => this.#isCoordinator(connection.broker, signal);
         return connection.request(message, { timeoutMs, isHeldBack, signal });
       }
-      // At the deadline, only the caller stops waiting, and the request stays in flight. Aborting the request would
-      // close the connection, which may have taken most of the available time to open.
+      // Do not abort the request at the deadline. The caller stops waiting, but the request stays in flight. Aborting
+      // it would close the connection, and opening that connection may have taken most of the available time.
       const responding = connection.request(message, { timeoutMs, signal: deadline.signal });
       const ended = (): null => (this.#unanswered = null);
       this.#unanswered = responding.then(ended, ended);

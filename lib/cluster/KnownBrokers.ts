@@ -84,8 +84,8 @@ export class KnownBrokers {
   async all(registry = this.#registry()): Promise<BrokerEndpoint[]> {
     const given = this.#given;
     const registered = (await registry?.brokers({ mayBeNone: given.length > 0 })) ?? [];
-    // Bootstrap servers have no registration, so assume that they are as old as the oldest registered broker. The
-    // assumption is kept while ZooKeeper is not in use.
+    // Bootstrap servers have no registration in ZooKeeper that would show their Kafka version. Assume that they run the
+    // oldest version among the registered brokers. While ZooKeeper is not in use, keep the last assumed version.
     const registrationVersion = Math.min(...registered.map((broker) => broker.registrationVersion));
     if (registry !== null)
       this.#bootstrap =

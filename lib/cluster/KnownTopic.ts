@@ -58,8 +58,9 @@ export class KnownTopic {
   /** The highest known leader epoch of each partition. Metadata with a lower epoch is ignored as stale (KIP-320). */
   readonly #epochs = new Map<number, number>();
   /**
-   * Leader epochs that were discarded because all brokers kept reporting lower ones, by partition. `expectEpoch`
-   * ignores them, so that a position with such an epoch does not block the partition again.
+   * The discarded leader epoch of each partition. An epoch is discarded if all brokers keep reporting lower ones. A
+   * consumer position may still contain that epoch, so `expectEpoch` ignores it. Otherwise the brokers' metadata for
+   * the partition would be rejected as stale again.
    */
   #overruledEpochs: ReadonlyMap<number, number> = new Map();
   /** The ids of earlier topics with this name. A broker with stale metadata may still report one of them. */
@@ -108,9 +109,8 @@ export class KnownTopic {
     this.#missingSinceMs = null;
     this.identity.report('listed');
 
-    // 2. Handle a change of the topic id. The change is not accepted while any broker still reports the cached id. Nor
-    // is it accepted at once if the brokers report only ids of earlier topics with this name, which suggests stale
-    // metadata.
+    // 2. Handle a change of the topic id. Keep the cached id as long as any broker reports it. If the brokers report
+    // only ids of earlier topics with this name, their metadata is probably stale, so wait before accepting the change.
     let change: TopicChange = null;
     if (described.every((report) => this.#hasOtherId(report))) {
       const next = this.#successorIn(described, isComplete);
@@ -169,8 +169,9 @@ export class KnownTopic {
     if (this.missingMs < DELETED_AFTER_MS || this.partitions.size === 0) return;
     this.#forgetPartitions();
     this.identity.report('missing for long');
-    // Without a topic id, assume that the topic was recreated if it reappears. Partitions that already have a position
-    // continue there, and the others are consumed from the beginning.
+    // If the topic has no id, assume that any topic that reappears under this name is a new one. A partition that
+    // already has a consumer position continues from that position. All other partitions are consumed from the
+    // beginning.
     if (this.identity.id === null) this.identity.markRecreated();
   }
 
@@ -221,9 +222,11 @@ export class KnownTopic {
   }
 
   /**
-   * Returns true if the report describes the same topic despite its new id, because the leader epochs continue instead
-   * of restarting at 0. This happens when old tools remove the id from ZooKeeper while reassigning partitions, and the
-   * next controller generates a new one (KAFKA-14190).
+   * Returns true if a broker's metadata describes the cached topic, although it has a new topic id. The sign is that
+   * the leader epochs continue instead of restarting at 0.
+   *
+   * A topic can get a new id because old tools remove the id from ZooKeeper when they reassign partitions. The next
+   * controller then generates a new one (KAFKA-14190).
    */
   #continuesIn(report: TopicMetadata): boolean {
     return [...this.partitions.values()].some(({ leaderEpoch }) => leaderEpoch > 0) && !this.#isOlder(report);

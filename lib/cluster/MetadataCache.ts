@@ -11,8 +11,8 @@ import type { TopicIdentity } from './TopicIdentity';
 import type { ExistingTopic } from './ZookeeperRegistry';
 
 /**
- * How many brokers are asked for metadata in a thorough refresh, and how many when the first response contradicts the
- * cache.
+ * The number of brokers to ask for metadata. `THOROUGH_VIEWS` applies to a refresh with the option `thorough`.
+ * `CONTRADICTED_VIEWS` applies if the first response contradicts the cache.
  */
 const THOROUGH_VIEWS = 2;
 const CONTRADICTED_VIEWS = 3;
@@ -181,8 +181,8 @@ export class MetadataCache {
     this.#sources.brokers.advertise(views.flatMap(({ brokers }) => brokers));
     const isBlank = views.every(({ topics }) => topics.every(({ partitions }) => partitions.length === 0));
     const isStarting = isBlank && this.#sources.hasOffsetsTopic?.() === true;
-    // The response lacks topics that we have cached, and describes no other topic. Request all topics, to find out
-    // whether ours were deleted, or the broker is starting and knows no topics yet.
+    // The response omits topics that are in the cache, and describes no other topic. Either the cached topics were
+    // deleted, or the broker is starting and knows no topics yet. Request all topics to find out which is the case.
     if (isStarting && named?.some((name) => this.topic(name).isContradictedBy(byName(views[0]).get(name)))) {
       return this.refresh('all', { signal, thorough });
     }
@@ -255,8 +255,9 @@ export class MetadataCache {
   }
 
   /**
-   * Handles a topic that is new in the list of all topics. If deleted topics were evicted from the cache, it is assumed
-   * to be a recreated one, because repeating messages is better than skipping them.
+   * Handles a topic that has newly appeared in the cluster's topic list. If the cache has evicted any deleted topics,
+   * this topic may have had the same name as one of them. It is then treated as recreated, because repeating messages
+   * is better than skipping them.
    */
   #appeared(name: string): void {
     if (!this.#hasForgotten || this.topic(name).identity.isRecreated) return;

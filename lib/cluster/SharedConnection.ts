@@ -14,9 +14,11 @@ interface Call {
 }
 
 /**
- * A connection that several callers use at once. A caller that aborts only stops waiting, so that other callers'
- * requests do not fail, and a connection that opens late is still available to the next caller. After `retire`, the
- * connection accepts no new callers, and closes when the last one has finished.
+ * A connection that several callers use at once. If a caller aborts, it stops waiting, but the connection is left
+ * alone. The requests of other callers therefore continue. A connection that is still being opened remains available to
+ * the next caller.
+ *
+ * After `retire`, the connection accepts no new callers, and closes when the last one has finished.
  */
 export class SharedConnection {
   readonly #open: Attempt;

@@ -77,8 +77,8 @@ export async function connectionErrors(
 ): Promise<readonly ConnectorError[]> {
   const asked = brokers.slice(0, MAX_BROKERS_TO_TRY);
   const failures = await tryAll(asked, pool, signal, limitMs);
-  // A timeout while waiting for the Kerberos KDC or a token provider says nothing about the broker. Retry those brokers
-  // without our timeout; each connection attempt still has its own.
+  // If an attempt timed out while it waited for the Kerberos KDC or a token provider, the broker may be healthy. Retry
+  // such brokers without `limitMs`. The connection's own timeouts still apply.
   const undecided = asked.filter((_, at) => failures[at]?.cause instanceof MechanismInterrupted);
   const final = undecided.length === 0 || signal.aborted ? failures : await tryAll(undecided, pool, signal);
   return final.filter((error) => ConnectorError.is(error));

@@ -3,9 +3,9 @@ import { usesZookeeper, type ResolvedConfig } from '../config/configTable';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
 /**
- * The Kafka version to assume for bootstrap servers, by kind of group. It is expressed as the format version of a
- * broker's registration in ZooKeeper. Each value stands for the oldest broker that such a group could find at a
- * bootstrap address.
+ * The Kafka version to assume for bootstrap servers, by kind of group. Each value stands for the oldest broker that
+ * such a group could find at a bootstrap address. The values are not release numbers. They are format versions of the
+ * broker registration in ZooKeeper.
  */
 const REGISTRATION_VERSIONS = {
   // A ZooKeeper group needs bootstrap servers only to find KRaft brokers, so assume the newest registration version.

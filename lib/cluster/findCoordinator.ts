@@ -30,7 +30,7 @@ export async function findCoordinator(
     throw failure;
   }, options);
   const found = await asking.catch((error: unknown) => {
-    // If one server failed permanently but a broker returned a temporary error, throw the temporary one, so that the
+    // If one server returned a permanent error and another a temporary one, throw the temporary error, so that the
     // caller retries. The permanent error may come from a server that cannot handle FindCoordinator, such as a
     // controller.
     const isPermanent = ConnectorError.is(error) && error.code === 'BROKER_ERROR';
@@ -41,10 +41,10 @@ export async function findCoordinator(
 }
 
 /**
- * Creates the error for a 0.8 broker that closes the connection when it receives FindCoordinator. The likely cause is
- * that it runs Kafka 0.8.1, which lacks that request. This cannot be checked in advance, because 0.8.1 and 0.8.2
- * register identically in ZooKeeper. A TLS mismatch, the usual cause of a disconnect, is ruled out, because 0.8 has no
- * TLS.
+ * Creates the error for a Kafka 0.8 broker that has closed the connection in response to FindCoordinator. The broker
+ * probably runs 0.8.1, which does not support that request. The client cannot check this in advance, because 0.8.1 and
+ * 0.8.2 write identical registrations to ZooKeeper. The error does not suggest a TLS mismatch, the usual cause of a
+ * disconnect, because 0.8 has no TLS.
  */
 function tooOld(cause: ConnectorError): ConnectorError {
   const { broker } = cause.context;

@@ -108,8 +108,8 @@ async function firstView(sources: MetadataSources, query: MetadataQuery): Promis
     const hasTopics = view.topics.some(({ partitions }) => partitions.length > 0);
     return hasTopics || !isFirst || withoutTopics++ === RETRIES_WITHOUT_TOPICS;
   };
-  // `isFinal` decides when to stop retrying, so no deadline is needed. A deadline could also prevent the retry of a
-  // response without topics, if that response was slow to arrive.
+  // Retry without a deadline, because `isFinal` decides when to stop. A response that lists no topics must be retried
+  // even if it was slow to arrive, and a deadline could prevent that.
   const last = await retry(new Deadline(Infinity, signal), attempt, {
     pauseMs: (view, retries) => (isFinal(view) ? null : backoff(retries, BACKOFF)),
   });
