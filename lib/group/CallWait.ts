@@ -4,10 +4,11 @@ import type { ResolvedConfig } from '../config/configTable';
 import { isRoutine } from './attemptFailures';
 
 /**
- * Limits how long the application's commit and seek calls wait while rebalance attempts keep failing.
+ * Limits how long the application's commit and seek calls wait for a rebalance whose attempts keep failing.
  *
- * Attempts normally fail while a partition's previous owner is still finishing its messages and committing. The calls
- * wait for as long as that may take. If the servers are down or refuse this member, the calls stop waiting at once.
+ * It is normal for attempts to fail while a partition's previous owner is still processing its last messages and
+ * committing. The calls therefore wait as long as that owner may need. If an attempt fails because the servers are down
+ * or refuse this member, the calls stop waiting at once.
  */
 export class CallWait {
   readonly ended: Promise<void>;

@@ -77,8 +77,9 @@ export interface GroupMembership {
 }
 
 /**
- * Returns the value of `group.membership`, with `migrating` replaced by the kind of group through which the member
- * currently consumes. If the migration phase is unknown, or the migration has paused the group, that is `zookeeper`.
+ * Returns the kind of group through which the member currently consumes. Normally, this is the value of
+ * `group.membership`. If that value is `migrating`, the result depends on the migration phase. It is `zookeeper` while
+ * the phase is unknown, and while the migration has paused the group.
  */
 export function currentKind(
   config: ResolvedConfig,

@@ -109,9 +109,10 @@ function streamsByTopic(
   excluded: readonly string[],
 ): StreamsOf {
   if (pattern === 'static') return (topic) => subscription.get(topic) ?? 0;
-  // A filter subscription normally has one regex. If it has several, use only the first, as JVM members do. They may
-  // disagree with us about which is first: with more than four keys, they order the keys by hash instead of by position
-  // in the JSON. Also, JavaScript moves all-digit keys to the front, both when parsing and when writing JSON.
+  // A filter subscription normally has one regex. If it has several, use only the first, as JVM members do. A JVM
+  // member may still pick a different regex than we do, for two reasons. If the JSON object has more than four keys,
+  // the JVM member orders them by hash instead of by position. And JavaScript moves all-digit keys to the front, both
+  // when it parses JSON and when it writes JSON.
   const first = subscription.entries().next();
   if (first.done === true) return () => 0;
   const [regex, streams] = first.value;

@@ -106,8 +106,8 @@ export class Handover {
   }
 
   /**
-   * The owned partitions, plus those whose release is still waiting for a commit. No other member may get any of them
-   * yet.
+   * The partitions that no other member may get yet. These are the partitions that this member owns, and those that it
+   * will release as soon as their offsets are committed.
    */
   get unreleased(): TopicPartition[] {
     const { all } = this.#consumption.claimed;
@@ -169,8 +169,9 @@ export class Handover {
     reason: RevokeOptions['reason'],
   ): Promise<StoppedPartitions> {
     if (this.#isCooperative && reason === 'rebalance' && this.#owned(partitions).length === 0) {
-      // This member gives up no partition that it owns, so emit no `rebalance:step` events. `stop` is needed
-      // nevertheless: partitions that were lost earlier may have messages in progress, and owner znodes left to delete.
+      // This member keeps all partitions that it owns, so emit no `rebalance:step` events. Call `stop` anyway, to clean
+      // up after partitions that the member lost earlier. The application may still be processing their messages, and
+      // their owner znodes may still have to be deleted.
       this.#runs.throwIfClosing();
       await this.#consumption.stop(partitions);
       return { partitions, step: (_, work) => work() };
@@ -265,9 +266,9 @@ export class Handover {
       missing.map((at) => {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
         const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
-        // Use what `OldPartitions` knows only if the driver has not already shown that the partition was added after
-        // the group began. `OldPartitions` could otherwise overrule the driver, and classify the partition as
-        // pre-existing.
+        // There are two sources on whether the partition was added after the group began to consume the topic: the
+        // driver (`more`) and `OldPartitions` (`own`). If the driver says that it was added, ignore `OldPartitions`,
+        // which might wrongly classify the partition as pre-existing.
         return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
       }),
     );
@@ -343,12 +344,12 @@ export class Handover {
   /**
    * Commits the offsets of partitions that are about to be released.
    *
-   * If a group member stores its offsets in ZooKeeper, a failed commit fails the rebalance attempt. Releasing the
-   * partitions needs ZooKeeper too, so it would fail as well.
+   * If a group member stores its offsets in ZooKeeper, a failed commit fails the rebalance attempt. Continuing would
+   * not help, because releasing the partitions also needs ZooKeeper.
    *
-   * In all other cases, a failure is only logged, so that an unavailable coordinator does not hold up the group. The
-   * next owner then repeats the uncommitted messages. Such a commit has a timeout, which includes the time spent
-   * waiting for the application's earlier commits.
+   * With any other configuration, a failed commit is only logged, so that an unavailable coordinator does not hold up
+   * the group. The next owner then processes the uncommitted messages again. In this case the commit also has a
+   * timeout, which includes the wait for the application's earlier commits.
    */
   async #commit(partitions: Iterable<TopicPartition>): Promise<void> {
     const { config } = this.#context;

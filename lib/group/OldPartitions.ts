@@ -39,8 +39,9 @@ const MAX_LOOK_UP_MS = 5_000;
  */
 export class OldPartitions {
   /**
-   * True if this member has to record how many partitions each topic had at the start. It has to if `auto.offset.reset`
-   * could skip the first messages of a partition that is added later, or if other members rely on its counts.
+   * True if this member has to record each topic's partition count at startup, so that partitions added later can be
+   * recognised. There are two possible reasons. This member's `auto.offset.reset` could skip the first messages of an
+   * added partition, or other members may rely on this member's counts.
    */
   readonly isNeeded: boolean;
   readonly #config: ResolvedConfig;
@@ -53,8 +54,9 @@ export class OldPartitions {
   /** The topics whose partition counts `checkCommits` has not checked yet. */
   readonly #unchecked = new Set<string>();
   /**
-   * The partitions whose age could not be looked up because their leaders did not respond, by {@link keyOf}. For now,
-   * they are assumed to have been added after the group began. Each entry has a function that repeats the look-up.
+   * The partitions for which it is unknown whether they existed when the group began to consume their topic, by
+   * {@link keyOf}. Their leaders did not respond to the timestamp look-up that decides this. They count as newly added
+   * for now. Each entry has a function that repeats the look-up.
    */
   readonly #secondLooks = new Map<string, TopicPartition & Pick<StartEvidence, 'provesOld'>>();
   #hasCommitted = false;
@@ -62,9 +64,9 @@ export class OldPartitions {
 
   constructor(config: ResolvedConfig, cluster: Cluster) {
     const { 'auto.offset.reset': reset, 'group.membership': membership } = config;
-    // With `auto.offset.reset=none`, this member does not need the partition counts itself, but the other members of a
-    // coordinator group may. It commits no offset for a newly added partition. A later owner with
-    // `auto.offset.reset=largest` then relies on this member's counts to know that it must start at the beginning.
+    // With `auto.offset.reset=none`, this member needs no partition counts for itself. In a coordinator group, it
+    // records them for the other members. This member commits no offset for a newly added partition. If a member with
+    // `auto.offset.reset=largest` takes that partition over, the counts tell it to start at the beginning.
     const mayReport = membership !== 'zookeeper' && membership !== 'none';
     this.isNeeded = reset === 'none' ? mayReport : reset !== 'smallest';
     this.#config = config;
@@ -116,11 +118,11 @@ export class OldPartitions {
    * show that the topic had fewer partitions when the group began to consume it. Rejects if the offset store is
    * unavailable.
    *
-   * Call this before joining the group. Afterwards, the first commits of a brand-new group could be mistaken for
-   * commits of an earlier run.
+   * Call this before joining the group. Once a brand-new group is running, its first commits could be mistaken for
+   * offsets from an earlier run of the group.
    *
-   * @param partlyRead - topics of which the application consumes only selected partitions. Missing commits prove
-   *   nothing for these topics.
+   * @param partlyRead - topics of which the application consumes only selected partitions. In these topics, a partition
+   *   without a committed offset is no sign that the partition was added later.
    */
   async checkCommits(
     store: Pick<OffsetStore, 'read' | 'mayHaveCopies'>,
@@ -134,12 +136,13 @@ export class OldPartitions {
   }
 
   /**
-   * Uses the group's committed offsets to work out how many partitions each topic had when the group consumed it.
-   * Topics whose offsets cannot be read yet are omitted from the result.
+   * Uses the group's committed offsets to work out how many partitions each topic had when the group consumed it. A
+   * topic is omitted from the result if its offsets cannot be read yet.
    *
-   * If only some partitions of a topic have a committed offset, the rest were probably added later. But kafkajs,
-   * librdkafka and manual commits also leave idle partitions without an offset. So a partition counts as pre-existing
-   * if it, or a partition with a higher id, has messages that are older than the commits.
+   * If only some partitions of a topic have a committed offset, the rest were probably added later. That is not
+   * certain, because kafkajs, librdkafka and applications that commit manually leave idle partitions without an offset.
+   * So the method also checks message timestamps. If a partition has messages from before the group's last commit, it
+   * counts as pre-existing, and so do all partitions with lower ids.
    */
   async beforeCommits(
     counts: PartitionCounts,
@@ -231,9 +234,9 @@ export class OldPartitions {
   }
 
   /**
-   * Records that the partitions beyond these counts were certainly added after the group began, because a member that
-   * has been running for longer saw them appear. Their age then no longer needs to be looked up from message
-   * timestamps.
+   * Records that all partitions with an id at or above their topic's count were added after the group began to consume
+   * the topic. The caller must be certain of this, for example because an older member saw the partitions appear.
+   * Pending look-ups of these partitions' message timestamps are dropped, because they are no longer needed.
    */
   confirm(counts: PartitionCounts): void {
     for (const [key, { topic, partition }] of this.#secondLooks)
@@ -276,8 +279,8 @@ export class OldPartitions {
 }
 
 /**
- * Returns true if the store could not say whether the partition has an offset. An offset that is invalid, or part of an
- * open transaction, is known to exist.
+ * Returns true if the offset store could not say whether the partition has a committed offset. Returns false for an
+ * invalid offset, and for an offset in an open transaction: neither can be used, but both exist.
  */
 function isUnknown(stored: unknown): boolean {
   return (

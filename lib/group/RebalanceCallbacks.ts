@@ -33,8 +33,9 @@ export class RebalanceCallbacks {
    */
   readonly #caller = new AsyncLocalStorage<true>();
   /**
-   * True while the rebalance waits for the application's listener. This flag is needed in addition to `#caller`: from
-   * Node 24 on, a listener that is still running can see its AsyncLocalStorage value even after `disable()`.
+   * True while the rebalance waits for the application's rebalance listener. The AsyncLocalStorage `#caller` cannot
+   * show this by itself. From Node 24 on, a listener that is still running keeps seeing the stored value after
+   * `disable()` has been called.
    */
   #isWaiting = false;
   /** The running calls of `beforeStartingFetchers` with their start times, oldest first. */
@@ -98,10 +99,10 @@ export class RebalanceCallbacks {
   /**
    * Calls the listener's `beforeStartingFetchers`, and waits until it finishes, times out, or a signal is aborted.
    *
-   * Returns a handle if the listener is still running after that, and otherwise null. A call from an earlier rebalance
-   * that is still running also yields a handle, because it could still seek in the partitions.
+   * Returns an `UnfinishedCall` if any call of that listener method is still running after the wait, and otherwise
+   * null. Calls from earlier rebalances count, because they could still seek in the partitions.
    *
-   * @throws ConnectorError REBALANCE_FAILED if the listener throws during that wait
+   * @throws ConnectorError REBALANCE_FAILED if the listener throws during the wait
    */
   async beforeStartingFetchers(
     consumerId: string,

@@ -110,11 +110,11 @@ export class RebalanceRuns {
   }
 
   /**
-   * Queues a rebalance run, and waits until a new attempt succeeds, `rebalance.max.retries` new attempts have failed,
-   * or the member closes. Resolves with the last error if the attempts failed, and otherwise with null.
+   * Queues a rebalance, and waits for its result. Only attempts that start after this call count. Resolves with null
+   * when an attempt succeeds or the member closes. Resolves with the last error after `rebalance.max.retries` failed
+   * attempts.
    *
-   * @param isEnough - called after each failed attempt. Return true to stop waiting, because the attempt got far
-   *   enough.
+   * @param isEnough - called after each failed attempt. If it returns true, the wait ends early.
    */
   request(trigger: RebalanceTrigger, isEnough = (): boolean => false): Promise<ConnectorError | null> {
     if (this.#isClosing()) return Promise.resolve(null);
@@ -133,8 +133,8 @@ export class RebalanceRuns {
   }
 
   /**
-   * Resolves the promises that `join` and `request` have returned to callers who wait for the current rebalance
-   * attempt. A long-running attempt may call this early, so that those callers need not wait until it ends.
+   * Ends the wait of everyone who has called `join` or `request` and is waiting for the current rebalance attempt. A
+   * long-running attempt may call this before it has finished, so that these callers can proceed.
    */
   releaseCallers(): void {
     this.#joined();
@@ -147,8 +147,9 @@ export class RebalanceRuns {
   }
 
   /**
-   * Stops the current run, and then calls `leave`. The timeouts of individual requests add up if the servers are slow,
-   * so `giveUp` is called after `limitMs`, and must make the remaining requests fail at once.
+   * Stops the current rebalance, and then calls `leave`. If the shutdown is still running after `limitMs`, calls
+   * `giveUp`, which must make all remaining requests fail at once. This overall limit is needed because the timeouts of
+   * individual requests add up when the servers are slow.
    */
   async close(
     leave: () => Promise<void>,
@@ -167,8 +168,8 @@ export class RebalanceRuns {
   }
 
   /**
-   * Throws if the shutdown has begun, so that an attempt starts no slow work that would use up the time for the last
-   * commit.
+   * Throws if the shutdown has begun. A rebalance attempt calls this before slow work, because that work would use up
+   * the time that the shutdown needs for its final offset commit.
    */
   throwIfClosing(): void {
     if (this.#isClosing()) throw new ConnectorError('CONNECTOR_CLOSED', 'the connector is shutting down');

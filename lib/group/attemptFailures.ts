@@ -76,8 +76,9 @@ export function pauseAfter(error: ConnectorError, attempt: number, config: Backo
 }
 
 /**
- * Returns a function that computes the backoff for each failure in a series. Outages are counted separately, because
- * their many quick retries would otherwise give the next ordinary failure the maximum backoff.
+ * Returns a function that computes the backoff after each of several consecutive failed attempts. The function counts
+ * server outages separately from other failures. An outage causes many quick retries, so with a single count, the first
+ * ordinary failure after an outage would get the maximum backoff.
  */
 export function growingPauses(config: BackoffConfig): (error: ConnectorError) => number {
   let outages = 0;

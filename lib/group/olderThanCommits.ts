@@ -84,11 +84,12 @@ export function secondLook(
 }
 
 /**
- * Returns true if the committed offset has no leader epoch although the brokers support epochs. That is typical of
- * kafkajs, which does not commit idle partitions.
+ * Returns true if the committed offset has no leader epoch, although the brokers support leader epochs. This suggests
+ * that kafkajs committed the offset.
  *
- * Other clients may commit every partition that they know of. If such a client left a partition without an offset, the
- * partition may be new, and the client may have stopped before it noticed.
+ * The client matters because kafkajs commits no offsets for idle partitions, so even an old partition may have none.
+ * Other clients may commit an offset for every partition that they know of. With those clients, a partition without an
+ * offset may have been added shortly before the client stopped.
  */
 function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
   const leader = cluster.metadata.leaderOf(at);

@@ -33,8 +33,8 @@ import { blocked } from './phases';
  */
 const LIMIT_MS = 3_000;
 /**
- * The timeout for connecting to the coordinator. It is long enough for a slow login. This does not lengthen the time
- * for which a migration pauses the group, because the connection is opened before that.
+ * The timeout for connecting to the coordinator. It is long enough for a slow login. A long timeout is harmless here,
+ * because the connection is opened before the migration pauses the group.
  */
 const CONNECT_LIMIT_MS = 10_000;
 /** The first version of OffsetFetch that can request all offsets of a group. */
@@ -82,9 +82,11 @@ export function canMigrate(versions: BrokerVersions): boolean {
 }
 
 /**
- * Returns true if Kafka deletes all of the group's offsets one retention period after its last member has left, even if
- * offsets are committed in the meantime (KIP-211). The only way to prevent this is to delete the group. It does not
- * apply with `group.protocol=consumer`, where each offset's retention counts from its commit.
+ * Returns true if Kafka will expire all of the group's offsets together (KIP-211). Kafka then deletes them one
+ * retention period after the last member has left, even if offsets are committed in the meantime. The only way to
+ * prevent this is to delete the group.
+ *
+ * Returns false for a group with `group.protocol=consumer`. There, each offset's retention counts from its own commit.
  */
 export function expiresAsWhole(
   { isManaged, isConverted }: CoordinatedGroup,
@@ -106,8 +108,8 @@ export function isExpiring(group: CoordinatedGroup, versions: BrokerVersions | n
 }
 
 /**
- * The warning for a group that has moved back to ZooKeeper, but whose offsets Kafka will still delete despite new
- * commits.
+ * The warning for a group that has migrated back from the coordinator to ZooKeeper. It says that Kafka will delete the
+ * group's offsets, even though the members keep committing them.
  */
 export const EXPIRY_WARNING =
   "Kafka will delete the group's offsets when offsets.retention.minutes have passed since its last member left the " +

@@ -22,8 +22,11 @@ export interface MarkedOffsetsOptions {
 
 /**
  * The offset store of a migrating member that consumes through the coordinator. If Kafka has deleted an offset, the
- * copy in ZooKeeper is used instead. Before a partition starts, its offset is committed once with a migration mark in
- * the metadata, because the application itself may never commit.
+ * store uses the copy in ZooKeeper instead.
+ *
+ * Before a partition starts, the store commits its offset once with a migration mark. This is a metadata string that
+ * shows that the group has moved to the coordinator. The extra commit is needed because the application itself may
+ * never commit.
  */
 export class MarkedOffsets implements OffsetStore {
   readonly forgets = true;

@@ -84,8 +84,9 @@ export class MigratingMembership implements GroupMembership {
       generation: () => this.#sides.coordinator.membership?.generation ?? null,
       onChange: () => {
         this.#follow();
-        // Commit now, so that the offset metadata in Kafka records that the migration is finished. ZooKeeper may be
-        // shut down long before the next regular commit.
+        // The migration has finished, so commit the offsets now with a metadata string that says so. Once ZooKeeper is
+        // shut down, that string is the only record of the migration's phase. The operator may shut ZooKeeper down long
+        // before the next regular commit.
         if (this.#watch.phase === 'finished' && this.#reader === this.#sides.coordinator)
           void options.consumption.automaticCommits.renewals.renewNow();
       },
@@ -213,9 +214,9 @@ export class MigratingMembership implements GroupMembership {
       const role = phase === null ? undefined : ROLES[phase][name];
       side.follow(role === 'reads' && (this.#holder ?? side) !== side ? 'waits' : role);
     }
-    // While consuming through the coordinator, forget which znode each topic had. A recreated topic is then detected
-    // through broker metadata. If the old znode were remembered, the same recreation would be reported a second time
-    // when ZooKeeper is read again.
+    // While consuming through the coordinator, forget the cached topic znodes. In that phase, broker metadata reveals
+    // when a topic is recreated. If the old znode stayed cached, the next read of ZooKeeper would report the same
+    // recreation a second time.
     if (this.#holder === this.#sides.coordinator) this.#options.cluster.metadata.forgetNodes();
     this.#changes.abort();
     this.#changes = new AbortController();
@@ -279,9 +280,9 @@ export class MigratingMembership implements GroupMembership {
   #atCoordinator(): ClassicHooks {
     const watch = this.#watch;
     /**
-     * The member id that this member had when it last verified that the group has moved to the coordinator. The check
-     * need not be repeated while the id stays the same: a group moves back to ZooKeeper only after all members have
-     * left the coordinator.
+     * This member's member id at the time when it last verified that the group has moved to the coordinator. While the
+     * id stays the same, the member has not left the coordinator, and need not verify again. That is safe because a
+     * group moves back to ZooKeeper only after all members have left the coordinator.
      */
     let confirmedId: string | null = null;
     return {
@@ -292,8 +293,8 @@ export class MigratingMembership implements GroupMembership {
         if (isAway && this.#sides.coordinator.membership?.generation == null) throw this.#outdated();
         return withConsumerId(bytes, this.#options.consumerId);
       },
-      // Do not join if the group has moved back to ZooKeeper. As long as the coordinator has a member, it refuses the
-      // commits of the members in ZooKeeper.
+      // Do not join at the coordinator if the group has moved back to ZooKeeper. The members in ZooKeeper may commit
+      // their offsets to Kafka, and the coordinator would refuse those commits as long as this member is joined.
       beforeJoining: () => watch.assertMoved({ orIsMoving: true }),
       beforeClaiming: async (memberId) => {
         if (memberId !== confirmedId) await watch.assertMoved();

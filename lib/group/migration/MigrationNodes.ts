@@ -73,8 +73,9 @@ export class MigrationNodes {
   }
 
   /**
-   * Reads the migration state, guaranteed up to date even if our ZooKeeper server lags. It first sends a dummy write,
-   * which goes through the leader even though it fails, so the read sees all earlier changes.
+   * Reads the latest migration state, even if our ZooKeeper server lags behind the ensemble. To make the server catch
+   * up, the method first sends a dummy write. That write fails, but it passes through the ensemble's leader, so the
+   * following read sees all earlier changes.
    */
   async readLatest(): Promise<RecordedState | null> {
     await this.session.write(`${this.paths.migration}/absent`, Buffer.alloc(0));

@@ -67,8 +67,9 @@ export class OffsetCopies {
   }
 
   /**
-   * Rejects unless the brokers accept offset metadata of the length that the migration will write. The test recommits
-   * one offset unchanged, so the coordinator's group must be empty, and nobody else may commit to Kafka meanwhile.
+   * Rejects unless the brokers accept offset metadata of the length that the migration will write. To test this, the
+   * method commits one partition's current offset again with dummy metadata. Call it only while the group has no
+   * members at the coordinator, and nobody else commits the group's offsets to Kafka.
    */
   async tryMark([first]: readonly TopicPartition[]): Promise<void> {
     if (first === undefined) return;
@@ -105,11 +106,11 @@ export class OffsetCopies {
    * must have no members at the coordinator, and ZooKeeper must have the up-to-date offsets.
    *
    * If a group once had members at the coordinator, Kafka may expire its offsets despite new commits. To prevent that,
-   * this method first deletes the group, and the copy then creates it afresh. Returns false if the deletion was needed
-   * but not possible.
+   * this method first deletes the group at the coordinator. Committing the copied offsets then creates a new group.
+   * Returns false if the deletion was needed but not possible.
    *
-   * @param inUse - partitions consumed by members that never used ZooKeeper's offsets. Their Kafka offsets are left
-   *   alone.
+   * @param inUse - partitions whose Kafka offsets are left alone, because their current owners have never used the
+   *   offsets in ZooKeeper
    */
   async zookeeperToHome(
     existing: readonly TopicPartition[],
@@ -131,9 +132,10 @@ export class OffsetCopies {
    * Copies the offsets from Kafka to ZooKeeper. If Kafka has no offset for a partition, ZooKeeper's offset is kept. The
    * group must have no members at the coordinator.
    *
-   * Before copying, it recommits the offsets in Kafka without the metadata string that says that the group has moved to
-   * the coordinator. This keeps members from consuming there during the copy. If one has already joined, the commit
-   * fails. If one joins later, it does not find that string, and so does not consume.
+   * The metadata of the Kafka offsets contains a mark, a string that says that the group has moved to the coordinator.
+   * This method first erases the marks by committing the offsets again. That keeps members from consuming through the
+   * coordinator during the copy. If a member has already joined there, the commit fails. If a member joins later, it
+   * finds no mark, and so does not consume.
    */
   async kafkaToZookeeper(existing: readonly TopicPartition[]): Promise<void> {
     const rows = await this.#read(existing);

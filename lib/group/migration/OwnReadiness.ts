@@ -82,8 +82,9 @@ export class OwnReadiness {
   }
 
   /**
-   * Rejects unless this member can use the coordinator. It also tests `bootstrap.servers` explicitly, because the
-   * broker list in ZooKeeper would hide a wrong address until a restart after the switch.
+   * Rejects unless this member can use the coordinator. The check includes connecting to one of `bootstrap.servers`. A
+   * wrong address there does no harm while the brokers are found through ZooKeeper. Without this check, it would go
+   * unnoticed until the member restarts after the migration.
    */
   async #assertServed(): Promise<void> {
     if (!this.#hasBootstrapped) await this.#cluster.assertBootstrap(this.#context.signal);

@@ -7,8 +7,9 @@ import { NO_SESSION } from '../zookeeper/ConsumerRegistry';
 import { LOCK_OWNER } from '../zookeeper/PartitionOwnership';
 
 /**
- * The name of a child znode that protects each lock. A Scala consumer that wakes from a pause deletes its former owner
- * znodes by path, which fails if the znode has a child.
+ * The name of a child znode that keeps a partition's lock from being deleted by accident. A lock is a persistent owner
+ * znode. When a Scala consumer resumes after a long pause, it deletes its former owner znodes by path, and could hit a
+ * lock. ZooKeeper refuses to delete a znode that has a child.
  */
 const CHILD = 'locked';
 const SPARE = 16;

@@ -21,8 +21,9 @@ import { Steward, type StewardOptions } from './Steward';
 
 const AFTER_FAILURE = { firstMs: 50, maxMs: 2_000 };
 /**
- * How often the phase is read from Kafka's offset metadata while ZooKeeper is not connected. The first read waits this
- * long too, because ZooKeeper has more precise information.
+ * How often the migration phase is read from the offset metadata in Kafka while ZooKeeper is not connected. The first
+ * read is delayed by the same time, to give ZooKeeper a chance to connect. ZooKeeper has more precise information about
+ * the phase.
  */
 const MARKS_INTERVAL_MS = 1_000;
 
@@ -99,8 +100,8 @@ export class PhaseWatch {
   }
 
   /**
-   * Cancels the group's switch to the coordinator, if one is in progress. A failure is only logged: the caller will run
-   * into the same reason for cancelling again, and will then repeat this call.
+   * Cancels the group's switch to the coordinator, if one is in progress. A failure to cancel is only logged. The
+   * problem that made the caller cancel will occur again, and the caller will then repeat this call.
    */
   async callOff(why: string): Promise<void> {
     const { nodes } = this;
@@ -205,8 +206,9 @@ export class PhaseWatch {
   }
 
   /**
-   * Polls the migration marks in Kafka's offset metadata while ZooKeeper is not connected. This lets a member follow
-   * the switch if it loses ZooKeeper, and lets it start without ZooKeeper afterwards.
+   * While ZooKeeper is not connected, reads the migration phase periodically from the offset metadata in Kafka. A
+   * member that has lost its ZooKeeper connection can thus still follow its group to the coordinator. Once the group
+   * has moved, this also lets a member start without ZooKeeper.
    */
   async #followMarks(): Promise<void> {
     const { logger, signal } = this.#context;

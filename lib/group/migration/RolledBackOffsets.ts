@@ -45,8 +45,10 @@ type Parts = Pick<DriverParts, 'cluster' | 'oldPartitions'>;
 type Look = StoredPositions | null | ConnectorError;
 
 /**
- * Wraps the offset store of an ordinary ZooKeeper member for one session, to protect against a rollback of the
- * deployment after `migrate finish` has deleted the offsets in ZooKeeper. If the offset metadata in Kafka shows that
+ * Wraps the offset store of a member with `group.membership=zookeeper`, for the length of one ZooKeeper session.
+ *
+ * It protects against this sequence: the group migrates to the coordinator, `migrate finish` deletes its offsets in
+ * ZooKeeper, and the application is then rolled back to its old settings. If the offset metadata in Kafka shows that
  * the group has migrated, this store logs a warning, and copies the missing offsets from Kafka.
  */
 export class RolledBackOffsets implements OffsetStore {
@@ -118,8 +120,9 @@ export class RolledBackOffsets implements OffsetStore {
   }
 
   /**
-   * Warns if partitions have offsets only in Kafka, but no offset metadata shows a migration. Another client may have
-   * overwritten that metadata, but the offsets may also be stale leftovers, so they are not used.
+   * Warns if partitions have offsets only in Kafka, but the offsets' metadata does not show that the group has
+   * migrated. The member ignores such offsets, because they may be stale leftovers. They could be valid, though: the
+   * group may have migrated, and another client may have overwritten the metadata since.
    */
   #warnOfUnmarked(missing: readonly TopicPartition[]): void {
     const { config, logger } = this.#context;

@@ -54,8 +54,8 @@ export class Side {
   }
 
   /**
-   * Resolves when the first rebalance since the migration allowed this membership to consume has finished or failed.
-   * Never rejects.
+   * When the migration allows this membership to consume, the membership rebalances. This promise resolves when that
+   * rebalance has finished or failed. Never rejects.
    */
   get started(): Promise<unknown> | undefined {
     return this.#current?.started;

@@ -162,10 +162,10 @@ export class Steward {
         if (goal === 'zookeeper') return { phase: 'unlocking' };
         const held = await this.#lock(visit);
         if (held.length > 0) return this.#waitForOwners(state, visit, held);
-        // The offsets may be copied only if all members at the coordinator use `group.membership=migrating`. Read the
-        // generation first, then check the members, and then commit in that generation. The commit is accepted only if
-        // the generation has not changed, so the check still holds. Members of later generations start at the copied
-        // offsets.
+        // The offsets may be copied to Kafka only if all members at the coordinator use `group.membership=migrating`.
+        // Read the generation first, then check the members, and then commit the offsets in that generation. If the
+        // members change after the check, so does the generation, and the coordinator refuses the commit. Members that
+        // join after the commit start at the copied offsets.
         const generation = ownGeneration();
         if (generation === null || (await this.#assertNoStrangers()) === null)
           throw failed('the members at the coordinator have changed meanwhile');
@@ -189,8 +189,9 @@ export class Steward {
         if (joined?.length !== 0) {
           const who = joined === null ? 'the members' : listOf(joined);
           if (!this.#isOverdue(visit)) return `${who} to leave the coordinator's group`;
-          // Members are still listed at the coordinator. If one of our requests has failed in this phase, treat that as
-          // a temporary problem: there may have been an outage, in which their LeaveGroup requests were lost.
+          // The members have not left the coordinator in time. If one of our own requests has failed in this phase,
+          // throw a temporary error instead of a permanent one. There may have been an outage in which the members'
+          // LeaveGroup requests were lost.
           if (visit.hasFailed === true) throw failed(`${who} did not leave the coordinator's group in time`);
           throw blocked(`${who} did not leave the coordinator's group: check that they can reach ZooKeeper`);
         }
@@ -217,8 +218,9 @@ export class Steward {
 
       case 'restoring': {
         if (goal === 'coordinator') return { phase: 'unlocking' };
-        // If this step fails while members without `group.membership=migrating` are registered, the partitions must
-        // stay locked. This step may delete the offsets in Kafka, and those members would then start without any.
+        // This step may delete the group's offsets in Kafka before it writes them again. If it fails in between,
+        // members without `group.membership=migrating` would start with no offsets. So if any such member is
+        // registered, keep the partitions locked after a failure.
         visit.keepsLocks = await nodes.hasOldMembers();
         const held = await this.#lock(visit);
         visit.keepsLocks &&= held.length === 0;
@@ -250,9 +252,9 @@ export class Steward {
     if (isPermanent && goal !== side && phase !== 'unlocking')
       return { phase: before ?? phase, goal: side, calledOff: error.message };
     const text = `this to pass: ${error.message}`;
-    // Stay in this phase and retry if there is no phase to fall back to. Do the same in the phase `returning` until it
-    // times out. Its fallback is to consume through the coordinator again, which does not help while the coordinator is
-    // down.
+    // Retry in the current phase if there is no phase to fall back to. The phase `returning` is also retried until it
+    // times out. Falling back from it means consuming through the coordinator again, which does not help if the
+    // coordinator is down.
     if (before === undefined || (phase === 'returning' && !this.#isOverdue(visit))) return text;
     this.#options.logger.warn(`the phase "${phase}" of the migration has failed, and will be tried again`, {
       error,
@@ -297,16 +299,19 @@ export class Steward {
     // Allow the drain timeout twice: once for the messages in progress, and once for the rebalance listener.
     const workMs = 2 * config['rebalance.drain.timeout.ms'] + MARGIN_MS;
     // The phase `returning` waits for all members to leave the coordinator. Allow enough time for a dead member's
-    // session to expire, because giving up on that phase would be slow as well.
+    // session to expire. Giving up earlier would gain little, because resuming consumption through the coordinator
+    // would also be slow.
     const limitMs =
       phase === 'returning' ? workMs + 2 * config['session.timeout.ms'] : workMs * (1 + this.#failures);
     return performance.now() - sinceMs > limitMs;
   }
 
   /**
-   * Locks new partitions and updates ZooKeeper's copy of the offsets while the group is at the coordinator. If
-   * non-migrating members are registered, it also locks partitions that do not exist yet, because those members watch
-   * the topics and would claim a new partition first.
+   * Runs periodically while the group consumes through the coordinator. It updates ZooKeeper's copy of the offsets, and
+   * locks new partitions, so that nobody can consume them through ZooKeeper.
+   *
+   * If members without `group.membership=migrating` are registered, it also locks partitions that do not exist yet.
+   * Those members watch the topics, and would otherwise take a new partition before it is locked.
    */
   async #keepUp(visit: Visit): Promise<void> {
     const { nodes, logger } = this.#options;

@@ -18,8 +18,9 @@ interface Caller extends OffsetCopiesOptions {
   /** True if the caller has seen a migration state in this ZooKeeper before. */
   readonly hasSeenState?: boolean;
   /**
-   * True if the offsets in Kafka are to be trusted, even if members that cannot migrate have consumed through ZooKeeper
-   * since the migration finished.
+   * True if the caller is the command `migrate finish`. If the offset metadata in Kafka shows that the group has
+   * migrated, the migration then counts as finished. This applies even if members have consumed through ZooKeeper again
+   * since then.
    */
   readonly isFinishing?: boolean;
 }
@@ -51,9 +52,10 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
   try {
     [offsets, described] = await Promise.all([kafka.offsets(), kafka.describe()]);
   } catch (error) {
-    // The coordinator could not be queried. Assume that the group is in ZooKeeper in two cases. If the brokers refuse
-    // this client permanently, it cannot have migrated. And if the group has data in ZooKeeper, it must be able to
-    // start without a working coordinator.
+    // The coordinator could not be queried. Unless the caller knows that the group has migrated, assume in two cases
+    // that the group is in ZooKeeper. The first is that the brokers refuse this client permanently, so it cannot have
+    // migrated. The second is that the group has data in ZooKeeper, because such a group must be able to start without
+    // a working coordinator.
     const isRefused = ConnectorError.is(error) && kindOfFailure(error) === 'permanent';
     if (!hasMoved && (isRefused || isInZookeeper)) return 'zookeeper';
     // The only bootstrap server may have just started. Fetch its metadata, so that the retry can ask the other brokers.

@@ -10,8 +10,9 @@ const MAX_TRIES = 3;
 const PAUSE_MS = 10_000;
 
 /**
- * Warns if this connector commits to Kafka without joining at the coordinator, under a group id that once had members
- * there. Kafka then expires the offsets despite the connector's commits. Never rejects, because the check is optional.
+ * Warns if Kafka will expire this connector's offsets even though it keeps committing them. That happens if the
+ * connector commits to Kafka without joining at the coordinator, and its group once had members there. Never rejects,
+ * because the check is optional.
  */
 export async function warnOfExpiry(context: Context, cluster: Cluster): Promise<void> {
   const { config, logger, signal } = context;

@@ -12,9 +12,11 @@ import { decodeRegistration, encodeRegistration } from './registration';
 const ID_RETRY_MS = 200;
 
 /**
- * How long to wait for an old session to expire beyond its timeout: this long, or one more session timeout if that is
- * longer. ZooKeeper expires sessions only once per tick (3 s unless `tickTime` is set), and a follower may report
- * activity up to half a tick late.
+ * ZooKeeper may expire an old session later than its timeout. This is the minimum extra time that a member waits for
+ * that. If the session timeout is longer than this value, the extra time is one session timeout.
+ *
+ * The delay has two causes. ZooKeeper expires sessions only once per tick (3 s unless `tickTime` is set). And a
+ * follower may report a session's activity to the leader up to half a tick late.
  */
 const MIN_DELAY_MS = 5_000;
 
@@ -92,9 +94,12 @@ export class ConsumerRegistry {
   }
 
   /**
-   * Updates the subscription in this member's registration, unless it is up to date or the znode is missing. Members
-   * watch only the list of ids, so the znode is deleted and recreated. Both happen in one transaction, so that no
-   * member computes an assignment without this one.
+   * Updates the subscription in this member's registration. Does nothing if it is up to date, or if the znode is
+   * missing.
+   *
+   * The other members watch only the list of registrations, not their content. To notify them, this method deletes and
+   * recreates the znode. It does both in one transaction, so that nobody computes an assignment while this member's
+   * registration is missing.
    */
   async update(subscription: Subscription): Promise<void> {
     if (subscription === this.#registered) return;

@@ -68,9 +68,11 @@ export interface Plan {
   readonly topics: readonly TopicToAssign[];
   readonly members: ReadonlyMap<string, RegisteredMember>;
   /**
-   * A string that encodes the partitions and subscribers of this member's topics, so that two plans can be compared.
-   * Topics that this member does not consume are left out. Otherwise, a consumer of those topics that keeps restarting
-   * would interrupt this member each time. If such a topic affects this member's assignment, that shows in `mine`.
+   * A string that encodes the partitions and subscribers of this member's topics. Two plans are compared by this string
+   * to decide whether the member has to rebalance.
+   *
+   * Topics that this member does not consume are left out. Otherwise, every restart of a consumer of those topics would
+   * interrupt this member. If such a topic changes this member's assignment, the change is visible in `mine`.
    */
   readonly inputs: string;
   /**
@@ -257,8 +259,9 @@ export class GroupMember {
   }
 
   /**
-   * Returns true for an internal Kafka topic that this member must not consume, even if its partitions are assigned to
-   * it. Such a topic takes part in the assignment because older members do not know that it is internal.
+   * Returns true for an internal Kafka topic that this member must not consume, even if partitions of the topic are
+   * assigned to it. Such partitions get assigned because members of older releases do not know that the topic is
+   * internal.
    *
    * Returns false if any member subscribes to the topic by name. That member gets only some of the partitions, so the
    * other members have to consume the rest.

@@ -21,10 +21,12 @@ interface Readers {
 }
 
 /**
- * Uses znode creation order to find out whether a partition was added after the group began to consume its topic. The
- * group began with its oldest registration for the topic, or with its first committed offset. The zxids show whether
- * the partition's znode is newer than that. In KRaft mode partitions have no znodes, so timestamps are compared
- * instead. One instance serves all sessions.
+ * Finds out whether a partition was added after the group began to consume its topic. One instance serves all of a
+ * member's ZooKeeper sessions.
+ *
+ * The group began when its oldest known subscriber to the topic registered, or when it first committed an offset for
+ * the topic, whichever is earlier. A partition was added later if its znode has a higher creation zxid than that event.
+ * In KRaft mode, partitions have no znodes, so timestamps are compared instead.
  */
 export class NodeAges {
   readonly #context: Context;
@@ -60,9 +62,10 @@ export class NodeAges {
       const stored = await this.#firstCommit(topic, first, member);
       const since = earlierOf(first, stored ?? first);
       const hasCommitted = isBefore(stored, own) || isBefore(anyOffsets, own);
-      // Messages from this time on count as new to the group. If the time is that of the group's first commit, subtract
-      // a margin for producers whose clocks lag. If it is that of the first member's registration, subtract nothing, or
-      // the second member of a new group would consume messages from before the group existed.
+      // `readSinceMs` is the time from which messages count as new to the group. If it is based on the group's first
+      // commit, subtract a margin for producers whose clocks lag. If it is based on the first member's registration,
+      // subtract nothing. A margin there would make the second member of a new group consume messages from before the
+      // group existed.
       const readSinceMs = since.createdMs - (since === first ? 0 : CLOCK_MARGIN_MS);
       for (const key of asked.map(keyOf)) {
         const made = createdBy?.get(key);

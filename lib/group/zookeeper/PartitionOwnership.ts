@@ -29,7 +29,10 @@ interface OwnNode extends AssignedPartition {
   readonly isKept: boolean;
   /** True if we keep a watch on the znode, to notice if someone else deletes or changes it. */
   isGuarded: boolean;
-  /** The number of the ZooKeeper connection on which the watched znode was last verified. */
+  /**
+   * Identifies the ZooKeeper connection on which we last verified that this znode is ours. A session numbers its
+   * connections, so a different number shows that it has reconnected since.
+   */
   checkedOn?: number;
 }
 
@@ -151,8 +154,9 @@ export class PartitionOwnership {
   /**
    * Deletes our owner znodes. Znodes that no longer exist or now belong to another session are left alone.
    *
-   * @param matters - returns true if we need to know whether another member owns the partition before our next claim.
-   *   Partitions that were watched for this after the previous release are watched again in any case.
+   * @param matters - selects the partitions whose znode path is watched after the deletion. The watch shows whether
+   *   another member owns the partition before we claim it again. A partition is also watched if no other member owned
+   *   it between our last two claims.
    * @param staying - the partitions whose znodes are kept
    */
   async release(
@@ -313,8 +317,8 @@ export class PartitionOwnership {
   }
 
   /**
-   * Returns an {@link OwnershipToken} for each partition whose owner znode we hold. The requests that this takes cannot
-   * race with a change of owner, because no other member can own these partitions while our znodes exist.
+   * Returns an {@link OwnershipToken} for each partition whose owner znode we hold. Computing the tokens takes requests
+   * to ZooKeeper. The partitions cannot change owners during those requests, because our znodes keep other members out.
    */
   async #tokens(): Promise<ReadonlyMap<string, OwnershipToken>> {
     const nodes = [...this.#nodes.values()];

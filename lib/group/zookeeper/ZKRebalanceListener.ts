@@ -264,11 +264,13 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Computes the assignment. Returns null if this member cannot evaluate one of the group's topic filters. Other
-   * members may be able to evaluate it, and may need this member's partitions. The caller therefore releases all
-   * partitions before the rebalance attempt fails.
+   * Computes the assignment.
    *
-   * If a member's registration is invalid for everyone, this method throws instead, and the partitions are kept.
+   * Returns null if one of the group's topic filters is not supported by this library. Other members may be able to
+   * evaluate that filter, and may need this member's partitions. The caller therefore releases all partitions, and then
+   * fails the rebalance attempt.
+   *
+   * Throws if a registration is invalid for all members. In that case, this member keeps its partitions.
    */
   async #planOrNull(member: GroupMember): Promise<Plan | null> {
     try {
@@ -280,9 +282,9 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Returns true if this member can keep its partitions for now. That is so if they are the ones that the plan assigns
-   * to it. It is also so while `PostponedMove` delays a change of the assignment, provided that every partition of this
-   * member's topics has an owner.
+   * Returns true if this member can keep its current partitions for now. It can if `plan` assigns exactly these
+   * partitions to it. If `plan` differs, the member may delay the change for a while (see `PostponedMove`), but only if
+   * every partition of its topics has an owner.
    */
   async #mayKeep(member: GroupMember, plan: Plan): Promise<boolean> {
     if (!this.#parts.handover.isReading(plan.mine)) return this.#move.postpone() && member.areAllOwned(plan);

@@ -12,9 +12,12 @@ import { roundRobinAssignor } from '../roundRobinAssignor';
 export type RoundRobinTextOrder = '0.8' | '1.0';
 
 /**
- * The `roundrobin` assignors that match the Scala consumer, which orders partitions by the hash of
- * TopicAndPartition.toString. If two hashes collide, its order depends on its internal hash map, and so on its release
- * and read order. Even two JVM members can disagree in that case.
+ * The `roundrobin` assignors that produce the same assignment as the Scala consumer. That consumer orders partitions by
+ * the hash of TopicAndPartition.toString.
+ *
+ * If two partitions have the same hash, the results may differ. The Scala consumer's order then depends on its internal
+ * hash map, which varies with the release and with the order in which the partitions were read. Even two Scala
+ * consumers can disagree in that case.
  */
 export const THREAD_ROUND_ROBIN: Readonly<Record<RoundRobinTextOrder, Assignor>> = {
   '0.8': roundRobinAssignor(compareThreadIds, (at) => javaHashCode(`[${at.topic},${at.partition}]`)),

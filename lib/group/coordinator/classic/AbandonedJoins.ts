@@ -1,4 +1,7 @@
-/** How long an abandoned JoinGroup request may still reach the coordinator after a later one has been answered. */
+/**
+ * If this member gives up on a JoinGroup request and sends another, the first may still reach the coordinator. This is
+ * how long that is assumed to be possible after the second request has been answered.
+ */
 const MAX_DELAY_MS = 120_000;
 
 /**

@@ -110,9 +110,9 @@ export class ClassicDriver extends CoordinatorDriver {
         // If the partitions are lost during a shutdown, cancel the pending JoinGroup. There is nothing left to commit,
         // and a retried JoinGroup would list partitions as ours that other members may own by now.
         if (this.context.signal.aborted) this.#leaving.abort();
-        // If a JoinGroup is already pending, wait for its assignment, which is still valid, instead of joining once
-        // more. Extra joins could cause endless rebalances if the group has a dead static member. Each rebalance would
-        // renew that member's session, and would wait for it until the other members time out.
+        // If a JoinGroup is already pending, do not send another. The assignment that results from the pending one will
+        // be valid. Extra joins could cause endless rebalances if the group has a dead static member. Each rebalance
+        // would renew the dead member's session, and would then wait for that member until the other members time out.
         if (isRejoining) runs.trigger('session-lost');
         else this.#rejoin('session-lost');
       },
@@ -132,8 +132,9 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Drops the partitions of a recreated topic if the brokers compute the assignment (KIP-848). They assign by topic id,
-   * so they may already have given the new topic's partitions to other members.
+   * Called when a topic was deleted and recreated. If the brokers compute the group's assignment (KIP-848), drops the
+   * topic's partitions and rejoins. Brokers assign by topic id, so they may already have given the new topic's
+   * partitions to other members.
    */
   topicRecreated(topic: string): void {
     const last = this.#lastAssigned;
@@ -176,8 +177,8 @@ export class ClassicDriver extends CoordinatorDriver {
         break;
       }
 
-      // Connect to the offset store before joining. This shortens the time after the join in which the newly assigned
-      // partitions wait for their committed offsets.
+      // Connect to the offset store before joining. After the join, the committed offsets of the assigned partitions
+      // can then be read without first waiting for a connection.
       this.store.prepare();
       await this.recordOldPartitions(wanted);
       let assigned: Assigned;
@@ -228,8 +229,8 @@ export class ClassicDriver extends CoordinatorDriver {
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
     await this.#hooks?.beforeClaiming(assigned.memberId);
-    // This was already called before the join. But if a migration kept this member from consuming at that time, the
-    // partition counts have not been checked against the committed offsets yet.
+    // `recordOldPartitions` already ran before the join. But it skips its check of the committed offsets while a
+    // migration keeps this member from consuming. Call it again, so that the check is done before any partition starts.
     await this.recordOldPartitions(wanted);
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
@@ -248,9 +249,9 @@ export class ClassicDriver extends CoordinatorDriver {
   /**
    * Returns true if this member should join again to start the second round of a cooperative rebalance.
    *
-   * Normally, a member that has released partitions starts that round at once. But that member may have died. So the
-   * group leader also starts the round, and so does any member that is still waiting for its first partitions. These
-   * wait one heartbeat interval first, so that all members can receive their first-round assignments.
+   * Normally, a member that has released partitions starts that round at once. In case that member has died, two others
+   * can start the round: the group leader, and any member that is still waiting for its first partitions. They wait one
+   * heartbeat interval before they do so, to let all members receive their first-round assignments.
    *
    * @param awaited - newly subscribed topics of which this member has no partition yet
    */
@@ -275,9 +276,9 @@ export class ClassicDriver extends CoordinatorDriver {
   /**
    * Returns the topics to subscribe to.
    *
-   * A broker that is starting lists no topics, so existing topics would later be mistaken for newly created ones. If
-   * the list is empty before the first join, this method therefore waits until the coordinator responds, and then lists
-   * the topics again. A broker that can find the coordinator has also loaded the topics.
+   * If the cluster's topic list is empty before the first join, the method waits until the coordinator responds, and
+   * then lists the topics again. A broker lists no topics while it is starting, but it has loaded them by the time it
+   * can find the coordinator. Trusting the empty list would make existing topics look newly created later.
    */
   async #wanted(trigger: RebalanceTrigger): Promise<WantedTopics> {
     const { config, signal } = this.context;
@@ -376,9 +377,11 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Reads from the other members' subscriptions how many partitions each topic had when they started. It uses
-   * DescribeGroups, because the group leader may not have passed these counts on. Returns false if a new rebalance has
-   * begun, because DescribeGroups returns no subscriptions during a rebalance.
+   * Reads the partition counts that the other members have put into their subscriptions. The counts say how many
+   * partitions each topic had when those members started. The group leader may not have passed them on, so this method
+   * fetches the subscriptions with DescribeGroups.
+   *
+   * Returns false if a new rebalance has begun, because DescribeGroups returns no subscriptions during a rebalance.
    */
   async #readReports(topics: readonly string[]): Promise<boolean> {
     if (this.#reports.report(topics).length === 0) return true;
@@ -397,9 +400,9 @@ export class ClassicDriver extends CoordinatorDriver {
  * Returns an ownership token for each assigned partition. An unchanged token means that no other member can have owned
  * the partition since this member's last assignment.
  *
- * A partition keeps its token if this member is still consuming it, or if the last assignment was for the same or the
- * preceding generation. The second case also requires the same member id, because generation ids restart when a group
- * is deleted.
+ * A partition keeps its token if this member is still consuming it. It also keeps its token if the member id is
+ * unchanged and the member has missed no generation since that assignment. The member id is compared because generation
+ * ids restart when a group is deleted.
  */
 function tokensOf(
   joined: Pick<Assigned, 'generationId' | 'memberId' | 'partitions'>,

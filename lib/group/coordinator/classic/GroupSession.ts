@@ -40,14 +40,15 @@ const MIN_HEARTBEATS = 3;
 /**
  * The initial heartbeat interval while this member expects the second round of a cooperative rebalance.
  *
- * Members learn of that round from heartbeat responses, and nobody consumes the moving partitions until all have
- * learned of it, so the interval is short. An even shorter one would load the coordinator with heartbeats while it
- * handles the commits and offset look-ups for those partitions.
+ * The interval is short because members learn of that round from heartbeat responses. Until all of them have learned of
+ * it, nobody consumes the partitions that are changing owners. An even shorter interval would flood the coordinator
+ * while it is busy with the offset commits and look-ups for those partitions.
  */
 const HURRIED_PAUSE_MS = 60;
 /**
- * Older coordinators do not renew the session for every heartbeat during a rebalance, so the member checks the group's
- * state with DescribeGroups. It does so only once this fraction of the session timeout has passed without a renewal.
+ * If this fraction of the session timeout passes during a rejoin without a certain renewal of the session, the member
+ * checks the group's state with DescribeGroups. Older coordinators do not renew the session for every heartbeat during
+ * a rebalance. The state shows whether the member can rely on a renewal.
  */
 const CONFIRM_AFTER = 1 / 4;
 
@@ -133,7 +134,8 @@ export class GroupSession implements CommittingMember {
   #refusedId = '';
   #generation: Generation | null = null;
   /**
-   * The generations during which this member has owned partitions continuously up to now, including the current one.
+   * The generations in which this member has owned partitions without a break, up to and including the current one. The
+   * set is emptied when the member loses its partitions or rejoins without any.
    */
   #unbroken = new WeakSet<GenerationIdentity>();
   /** The send time of the latest request whose response showed that no rebalance was in progress. */
@@ -318,8 +320,9 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Ends the generation, and sends a LeaveGroup for a member id that the coordinator has rejected as unknown. If that
-   * rejection was mistaken, the coordinator would otherwise wait for the old id in the next rebalance.
+   * Ends the current generation. If the coordinator has rejected a member id as unknown, also sends a LeaveGroup for
+   * that id. The rejection may have been a mistake, and the coordinator would then wait for the old id in the next
+   * rebalance.
    */
   async #exit(): Promise<void> {
     this.#end();
@@ -358,8 +361,9 @@ export class GroupSession implements CommittingMember {
       await generation.wakeup.wait(signal, pauseMs);
       if (this.#generation !== generation) return;
       const startedMs = performance.now();
-      // Send no heartbeat if this loop was woken by `hurry`. That method is called right after an assignment, when no
-      // member can have started the expected second rebalance round yet.
+      // Skip the heartbeat if this loop was woken by `hurry()`, which shortens the heartbeat interval to detect a
+      // second rebalance round. `hurry()` is called right after an assignment, so no member can have started that round
+      // yet.
       const hasResponse = generation.hurriesSinceMs !== sinceMs || (await this.#heartbeat());
       // If the heartbeat took a whole interval, the application may be blocking the event loop repeatedly. Send the
       // next heartbeat without waiting for a timer, because the event loop could be blocked again before the timer
@@ -431,9 +435,9 @@ export class GroupSession implements CommittingMember {
    * Sends DescribeGroups to check that the group is still in the state PreparingRebalance. If so, returns the time at
    * which the request was sent. Returns null if the group is in another state, or if no check is needed.
    *
-   * Older coordinators do not renew the session for every heartbeat during a rebalance. But if the group was in
-   * PreparingRebalance at the returned time, a renewal after that time is certain: either the next heartbeat or the end
-   * of that state causes one.
+   * The check is needed because older coordinators do not renew the session for every heartbeat during a rebalance. In
+   * PreparingRebalance, however, a renewal is certain to follow. The coordinator renews the session at the next
+   * heartbeat, or when the group leaves that state. So the session timeout can be counted from the returned time.
    */
   async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
     const { config } = this.#context;
@@ -445,9 +449,9 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Extends the lease, the time until which the coordinator cannot have removed this member. It ends at the session
-   * timeout after `sentAt`, or at the rebalance timeout after the group was last seen stable, whichever is earlier.
-   * Heartbeats do not extend the rebalance timeout.
+   * Extends the lease, the time until which the coordinator cannot have removed this member. The lease ends at the
+   * earlier of two times. One is `sentAt` plus the session timeout. The other is the time when the group was last seen
+   * stable, plus the rebalance timeout. Heartbeats during a rebalance do not postpone the second time.
    */
   #extendLease(sentAt: Moment, isSettled: boolean): void {
     const { config } = this.#context;
@@ -463,9 +467,9 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Acts on the coordinator's response to a heartbeat or commit. An error is ignored if it concerns an earlier
-   * generation. It is also ignored if the member has no partitions yet, because the pending SyncGroup will return the
-   * same error.
+   * Acts on the coordinator's response to a heartbeat or commit. Ignores an error that concerns an earlier generation.
+   * Also ignores an error while the member has no partitions yet. Such a member is waiting for its SyncGroup response,
+   * which will contain the same error.
    */
   #react(reaction: Reaction, generation: Generation): void {
     if (this.#generation !== generation || !generation.isOwner) return;
@@ -491,8 +495,9 @@ export class GroupSession implements CommittingMember {
     const setting = isSessionShorter ? 'session.timeout.ms' : 'max.poll.interval.ms';
     const syncing = this.#generation?.phase === 'syncing' ? this.#generation : null;
     this.#lose(whyExpired(this.lease, setting, config[setting]), syncing !== null);
-    // The session timed out while this member was waiting for SyncGroup, so it has lost the previous generation's
-    // partitions. It may still belong to the new generation, so enter that again. The SyncGroup response will tell.
+    // The session timed out while this member was waiting for its SyncGroup response. The member has lost the previous
+    // generation's partitions, but it may still belong to the new generation. So restore that generation and restart
+    // its heartbeats. If the coordinator has removed the member, the SyncGroup response will contain an error.
     if (syncing !== null) this.enter({ ...syncing.identity });
   }
 

@@ -8,9 +8,9 @@ import type { GroupSession } from './GroupSession';
 import { isOfInstance } from './joinGroup';
 
 /**
- * Detects when a restarted static member has inherited an outdated assignment, and then makes the next join start a
- * rebalance. The coordinator gives such a member the assignment of the previous process with its instance id, even if
- * it now subscribes to different topics.
+ * Forces a rebalance if a restarted static member has inherited an outdated assignment. When a static member restarts,
+ * the coordinator gives it the assignment of the previous process with the same instance id. The coordinator does so
+ * even if the new process subscribes to different topics.
  */
 export class InheritedAssignment {
   /**
@@ -59,11 +59,11 @@ export class InheritedAssignment {
   }
 
   /**
-   * Returns true if this static member has inherited an assignment that was made for different topics, so that it must
-   * join again.
+   * Returns true if this static member must join again, because it has inherited an assignment that was made for
+   * different topics.
    *
-   * It returns true at most once per member id. A group leader that runs kafkajs assigns all topics to all members, so
-   * the assignment would always look outdated, and the member would rejoin forever.
+   * The result is true at most once per member id. This prevents endless rejoining when the group leader runs kafkajs.
+   * Such a leader assigns all topics to all members, so every assignment looks outdated.
    */
   refuse(
     assigned: { readonly memberId: string; readonly partitions: readonly TopicPartition[] },
@@ -82,9 +82,9 @@ export class InheritedAssignment {
   }
 
   /**
-   * Returns true if every existing topic in `topics` is assigned to some member. This can be false even for a topic in
-   * the subscription of the previous process with this `group.instance.id`: that process may have added the topic
-   * without causing a rebalance.
+   * Returns true if every existing topic in `topics` is assigned to some member. A topic can be in a member's
+   * subscription and yet be unassigned. That happens if an earlier process with this `group.instance.id` added the
+   * topic without causing a rebalance.
    */
   #areRead(topics: readonly string[], { members }: DescribedGroup): boolean {
     const assigned = members.flatMap(({ assignment }) => decodeAssignment(assignment).partitions);

@@ -32,8 +32,8 @@ const BACKOFF = { firstMs: 50, maxMs: 1_000 };
 const RETRY_LIMIT_MS = 10_000;
 
 /**
- * The requests that the coordinator answers only after other members have sent theirs, each with the states that the
- * group is in during that wait.
+ * The coordinator delays its responses to JoinGroup and SyncGroup until other members have sent their requests. For
+ * each of the two, this lists the group states in which such a delay is expected.
  */
 const HELD_BACK_IN: Readonly<Partial<Record<MemberRequest, readonly string[]>>> = {
   JoinGroup: ['PreparingRebalance'],
@@ -86,9 +86,10 @@ export class MemberRequests {
   }
 
   /**
-   * True if the coordinator renews the session for every heartbeat that it answers with REBALANCE_IN_PROGRESS. Up to
-   * Kafka 2.6.0, it does not do so between JoinGroup and SyncGroup. The fix can only be detected from Kafka 3.2 on,
-   * which introduced JoinGroup version 8.
+   * True if the coordinator is known to renew the session for every heartbeat that it answers with
+   * REBALANCE_IN_PROGRESS. Up to Kafka 2.6.0, coordinators do not renew it between JoinGroup and SyncGroup. The API
+   * versions do not show which releases have the fix. So this is true only for JoinGroup version 8 or later, which came
+   * with Kafka 3.2.
    */
   get renewsInEveryRebalance(): boolean {
     return this.#joinVersion >= 8;
@@ -231,11 +232,11 @@ export class MemberRequests {
 
   /**
    * Detects that a pending JoinGroup or SyncGroup request was lost. It sends DescribeGroups repeatedly, and calls
-   * `onLost` once the group is in none of `states`, or no longer lists this member. If the request never arrived, the
-   * second happens after the session timeout.
+   * `onLost` once the group is in none of `states`, or no longer lists this member. If the request never reached the
+   * coordinator, the member disappears from the list after the session timeout.
    *
-   * The request must not be resent before that. The new request would replace the pending one, so the broker would
-   * never answer the pending one, and would never close its connection.
+   * The caller must not resend the request before `onLost` is called. The broker would replace the pending request with
+   * the new one. It would then never answer the old request, and never close the old connection.
    */
   async #watch(
     states: readonly string[],
@@ -261,9 +262,11 @@ export class MemberRequests {
   }
 
   /**
-   * Returns how long to wait before resending a JoinGroup that has no member id. A duplicate would add a second member,
-   * so it is resent only when it is certainly lost. That is known only on Kafka 0.9, which delays a response for at
-   * most the longest session timeout in the group.
+   * Returns how long to wait before resending a JoinGroup that has no member id. If both requests arrived, the group
+   * would get an extra member. So the request is resent only when it is certainly lost.
+   *
+   * That is certain only on Kafka 0.9, which responds within the longest session timeout in the group. For later
+   * releases, the result is practically infinite.
    */
   #firstJoinLostAfterMs({ legacy }: BrokerVersions): number {
     if (legacy !== '0.9') return MAX_INT;

@@ -7,9 +7,10 @@ import type { OldPartitions, PartitionCounts } from '../../OldPartitions';
 import { decodeReport, encodeReport, mergeReports, type PartitionReport } from './knownPartitions';
 
 /**
- * Shares the partition counts of `OldPartitions` among the members of a classic group, so that all agree on which
- * partitions were added later. Each member reports its counts in JoinGroup, and the leader passes on the counts of the
- * oldest member. Leaders from other client libraries ignore the reports, and each member then uses its own counts.
+ * Lets the members of a classic group agree on which partitions were added after the group began to consume a topic. In
+ * JoinGroup, each member reports how many partitions its topics originally had (see `OldPartitions`). The group leader
+ * passes on the counts of the oldest member. If the leader runs another client library, it ignores the reports, and
+ * each member uses its own counts.
  */
 export class PartitionReports {
   readonly #context: Context;
@@ -31,12 +32,12 @@ export class PartitionReports {
   }
 
   /**
-   * Runs on the group leader, and merges the members' reports of how many partitions each topic originally had. Returns
-   * the merged counts as assignment user data, by member id.
+   * Runs on the group leader. Each member has reported how many partitions each topic originally had, and this method
+   * merges those counts. Returns the merged counts as assignment user data, by member id.
    *
-   * The result includes only members whose own counts would make them start a partition at the wrong offset. User data
-   * is avoided where possible: while any assignment has some, brokers refuse to let consumers with
-   * `group.protocol=consumer` join the group.
+   * A member is included only if its own counts would make it start a partition at the wrong offset. The other members
+   * get no user data, because user data has a cost. While any assignment contains user data, brokers do not let
+   * consumers with `group.protocol=consumer` join the group.
    */
   async corrections(
     userData: ReadonlyMap<string, Buffer>,
@@ -64,8 +65,9 @@ export class PartitionReports {
   }
 
   /**
-   * Called when a static leader has restarted and inherits the group's assignment. Records that partitions missing from
-   * that assignment were added while the leader was down.
+   * Called when the group leader is a static member, has restarted, and has received the group's existing assignment. A
+   * partition that is missing from that assignment must have been added while the leader was down, so this method marks
+   * it as newly added.
    */
   inherit(assigned: ReadonlyMap<string, readonly number[]>): void {
     // Skip topics with no assigned partitions. They may be old topics that the group did not subscribe to.
@@ -81,16 +83,17 @@ export class PartitionReports {
    */
   adopt(reports: readonly Buffer[]): void {
     const { known, hasJoinedBefore } = mergeReports(reports.flatMap((bytes) => decodeReport(bytes) ?? []));
-    // Counts from a member that has had an assignment before are proof of which partitions were added later. Accept
-    // that proof only until our own first assignment, because afterwards the counts may be our own, sent back to us.
+    // If a member has had an assignment before, its partition counts prove which partitions were added later. Trust
+    // such counts as proof only until this member's first assignment. After that, the leader may merely be sending this
+    // member's own counts back to it.
     if (hasJoinedBefore && !this.#old.hasClaimed) this.#old.confirm(known);
     this.#old.adopt(new Map([...known].filter(([topic]) => this.#topics.has(topic))));
   }
 
   /**
-   * Merges the partition counts that all members have reported. Counts that no member has checked against the group's
-   * committed offsets are checked here. Members that run earlier releases of this library leave that check to the group
-   * leader when they first join.
+   * Merges the partition counts that all members have reported. If no member has checked a topic's count against the
+   * group's committed offsets, this method does so. That can happen with earlier releases of this library: on their
+   * first join, they leave the check to the group leader.
    */
   async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
     const merged = mergeReports(reports);

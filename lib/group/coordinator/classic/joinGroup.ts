@@ -63,8 +63,9 @@ export interface JoinedGeneration {
   /** True if another member is the leader, and may have withheld partitions until a second round. */
   readonly mayBePartial: boolean;
   /**
-   * True if another member is the leader and uses `sticky`. A leader from an earlier release of this library does not
-   * find our partition counts in a `sticky` subscription.
+   * True if the group leader may have ignored the partition counts in this member's subscription. That is possible if
+   * another member is the leader and the assignor is `sticky`. Earlier releases of this library do not find the counts
+   * in a `sticky` subscription.
    */
   readonly reportMayBeIgnored: boolean;
   /** True if the brokers computed the assignment, because the group has members with `group.protocol=consumer`. */
@@ -167,17 +168,18 @@ async function groupToLead(
   const { instanceId } = session.identity;
   const { signal } = deadline;
   if (leaderId === memberId && !skipAssignment) return { ...joined, signal };
-  // Return if another member is the group leader. A different member id does not prove that: after a static leader
-  // restarts, brokers before Kafka 3.2 still return its old member id. So check the instance id as well.
+  // Return null if another member is the group leader. Compare the instance id as well as the member id: after a static
+  // leader restarts, brokers before Kafka 3.2 still name its old member id as the leader.
   if (leaderId !== memberId && !isOfInstance(leaderId, instanceId)) return null;
 
   const response = (await session.describe(deadline))?.response;
-  // DescribeGroups was refused, so the existing assignments are unknown. Report them as empty. This member's next check
-  // for unassigned partitions then starts a rebalance.
+  // The coordinator refused DescribeGroups, so the existing assignments are unknown. Return an empty list of
+  // assignments. At its next check, this member then finds unassigned partitions, and starts a rebalance.
   if (response === undefined) return { ...joined, inherited: [], signal };
   // Another rebalance has already begun, so there is nothing to assign. The SyncGroup response will make us rejoin.
   if (response.state !== 'Stable') return null;
-  // The leader is another member, whose id only looks as if it were made from our instance id.
+  // The leader's member id looks as if it were derived from our instance id. But if the group still lists that id, it
+  // belongs to another member, so we are not the leader.
   if (leaderId !== memberId && response.members.some((member) => member.memberId === leaderId)) return null;
   return {
     protocolName,

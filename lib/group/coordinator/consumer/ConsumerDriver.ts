@@ -18,8 +18,8 @@ import { ProtocolRefusal } from './sendInOrder';
 import { TopicNames } from './TopicNames';
 
 /**
- * The backoff between metadata requests for assigned topic ids that the coordinator knows but the other brokers do not
- * list yet.
+ * The backoff between metadata requests that look up the name of an assigned topic. The coordinator assigns by topic
+ * id, and the other brokers may not know a new id yet.
  */
 const NAME_BACKOFF = { firstMs: 100, maxMs: 1_000 };
 
@@ -127,8 +127,9 @@ export class ConsumerDriver extends CoordinatorDriver {
           break;
         }
 
-        // 2. Join the group, or update the subscription if already joined. Before joining, revoke all partitions again:
-        // the session may have been lost since step 1, and the application may still be processing their messages.
+        // 2. Join the group, or update the subscription if this member has already joined. Revoke all partitions before
+        // joining. The session may have been lost since step 1, and the application may still be processing messages
+        // from the lost partitions.
         if (this.session.assignment === null) {
           await handover.revoke(handover.allBut([]), { reason: 'rebalance' });
           wanted = await runs.step('assign', () => this.#join(wanted));
@@ -231,13 +232,13 @@ export class ConsumerDriver extends CoordinatorDriver {
 
   /** Joins the group, and returns the topics that it actually subscribed to. */
   async #join(wanted: WantedTopics): Promise<WantedTopics> {
-    // Connect to the offset store before joining. This shortens the time after the join in which the newly assigned
-    // partitions wait for their committed offsets.
+    // Connect to the offset store before joining. After the join, the committed offsets of the assigned partitions can
+    // then be read without first waiting for a connection.
     this.store.prepare();
     if (this.parts.oldPartitions.isUnrecorded) {
-      // A broker that is starting lists no topics, so existing topics would later be mistaken for newly created ones.
-      // Wait until the coordinator responds, by which time it has loaded the topics. Then list them again if there were
-      // none.
+      // A broker lists no topics while it is starting. Trusting that empty list would make existing topics look newly
+      // created later. So wait until the coordinator responds, which shows that the topics have been loaded. If the
+      // list was empty, request it again.
       await this.#describe();
       if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
     }
@@ -268,8 +269,8 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /**
-   * Releases and starts partitions to match the assignment. Returns the ids of assigned topics that cannot be started
-   * because their names are still unknown.
+   * Releases and starts partitions to match the assignment. The assignment contains only topic ids, and a partition
+   * cannot start until its topic's name is known. Returns the topic ids whose names are still unknown.
    */
   async #follow({ grants, signal }: SessionAssignment, wanted: WantedTopics): Promise<string[]> {
     const { handover, cluster } = this.parts;

@@ -295,8 +295,8 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * True if the last accepted heartbeat is unusually old, which suggests a blocked event loop. Sending other requests
-   * before the next heartbeat could then let the session expire.
+   * True if the coordinator has accepted no heartbeat for an unusually long time, which suggests that the event loop
+   * was blocked. The next heartbeat is then urgent: sending other requests first could let the session expire.
    */
   get #isShortOfTime(): boolean {
     return this.state === 'connected' && this.#leaseAgeMs > this.#leaseMs / MIN_HEARTBEATS;
@@ -323,8 +323,8 @@ export class ConsumerSession implements CommittingMember {
     const { logger } = this.#context;
     const { signal } = member.ending;
     /**
-     * The send time of the first heartbeat, since the last accepted one, which told the coordinator that all revoked
-     * partitions are released. Null if there has been no such heartbeat.
+     * When this member first sent a heartbeat that reported all revoked partitions as released. Null if it has sent
+     * none. The value is reset each time the coordinator accepts a heartbeat.
      */
     let releasedMs: number | null = null;
     for (let retries = 0; ;) {
@@ -382,9 +382,9 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * Extends the lease, the time until which the coordinator cannot have removed this member. It ends at the session
-   * timeout after `sentAt`, or when the rebalance timeout for releasing revoked partitions expires, whichever is
-   * earlier. Heartbeats do not extend the rebalance timeout.
+   * Extends the lease, the time until which the coordinator cannot have removed this member. The lease ends at the
+   * earlier of two times. One is `sentAt` plus the session timeout. The other is the end of the rebalance timeout,
+   * within which the member must release revoked partitions. Heartbeats do not extend the rebalance timeout.
    */
   #extendLease({ settledMs }: MemberState, sentAt: Moment): void {
     const releaseByMs = settledMs + rebalanceTimeoutOf(this.#context.config);
@@ -409,9 +409,9 @@ export class ConsumerSession implements CommittingMember {
   /**
    * Returns the time between heartbeats. Normally this is the regular heartbeat interval.
    *
-   * When this member starts to wait for partitions, the time is much shorter, so that it gets them as soon as they are
-   * released. Their current owners learn of the change within one regular interval. After that, the time gradually
-   * grows back to normal.
+   * While this member is waiting for partitions, the time is much shorter, so that the member gets them as soon as they
+   * are released. Their current owners need up to one regular interval to learn that they must release them. If the
+   * wait lasts longer than that, the time gradually grows back to the regular interval.
    */
   #pauseMs(member: MemberState): number {
     const waitedMs = performance.now() - (this.#hurriesSinceMs ?? -Infinity);

@@ -31,9 +31,11 @@ export async function describeGroup(
 }
 
 /**
- * Tracks the partitions that a member is going to get after it has joined or added topics. An empty assignment in a
- * heartbeat response is ambiguous: it may be final, not computed yet, or waiting for other members to release
- * partitions. ConsumerGroupDescribe shows the target assignment, which settles this.
+ * Tracks the partitions that a member is going to get after it has joined or added topics.
+ *
+ * Heartbeat responses do not show this. An empty assignment in a response may be final, may not be computed yet, or may
+ * lack partitions that other members still have to release. So this class reads the member's target assignment with
+ * ConsumerGroupDescribe.
  */
 export class ExpectedAssignment {
   /** The topics that the member has newly subscribed to. */

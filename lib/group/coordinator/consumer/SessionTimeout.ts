@@ -16,8 +16,8 @@ import { sendInOrder } from './sendInOrder';
 
 const OF_GROUP = 'consumer.session.timeout.ms';
 /**
- * The broker setting that caps a group's session timeout. Kafka 4.4 applies the cap, but still reports the group's
- * uncapped value.
+ * The broker setting for the maximum session timeout of a group. It has to be read separately: Kafka 4.4 enforces this
+ * maximum, but DescribeConfigs for the group returns the group's own value even if that is higher.
  */
 const OF_BROKER = 'group.consumer.max.session.timeout.ms';
 const OF_MEMBER = 'session.timeout.ms';

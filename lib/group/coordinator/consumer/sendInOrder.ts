@@ -6,9 +6,9 @@ import { CONSUMER_GROUP_HEARTBEAT } from '../../../kafka/protocol/consumerGroupH
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 
 /**
- * How long a request may stay in flight after its caller has aborted. Letting it finish ensures that the coordinator
- * receives it before the request to leave the group. The time is short, so that the leave request does not time out
- * while it waits.
+ * How long a request may stay in flight after its caller has aborted. The member lets the request finish, so that it
+ * reaches the coordinator before the member's request to leave the group. The leave request waits during this time, so
+ * a longer value could make it time out.
  */
 const GRACE_MS = 1_000;
 

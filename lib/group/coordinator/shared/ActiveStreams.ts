@@ -67,8 +67,9 @@ export class ActiveStreams {
   }
 
   /**
-   * Runs a rebalance. Streams that the application has stopped reading get no partitions in it, and are flagged as left
-   * out. Afterwards, this clears the flag on each stream that was being read both before and after the rebalance.
+   * Runs a rebalance, and then updates the streams' left-out flags. A stream has that flag if it gets no partitions
+   * because the application has stopped reading it. The flag is cleared only if the application was reading the stream
+   * both before and after the rebalance.
    */
   async include<T>(rebalance: () => Promise<T>): Promise<T> {
     const active = [...this.#options.streams()].filter((stream) => !this.#isSilent(stream));
@@ -100,8 +101,8 @@ export class ActiveStreams {
       }
       if (hasChanged) onChange();
     }
-    // Clear the flag that marks unread streams as left out of the assignment. A migrating member may go on to use these
-    // streams in a ZooKeeper group, where `max.poll.interval.ms` does not apply.
+    // Monitoring has ended, so no stream may stay flagged as left out of the assignment for being idle. A migrating
+    // member may go on to use these streams in a ZooKeeper group, where `max.poll.interval.ms` does not apply.
     for (const stream of streams()) stream.setLeftOut(false);
   }
 

@@ -10,11 +10,11 @@ import type { WantedTopics } from './MemberSubscription';
 type Divide = (partitions: readonly TopicPartition[], streams: AvailableStreams) => Claim['partitions'];
 
 /**
- * Divides a member's partitions among its streams. If the application stops reading a stream, that stream's partitions
- * move to other streams. They move back when it is read again.
+ * Divides a member's partitions among its streams.
  *
- * No other partition moves in either case. An application may be reading a stream until it reaches the end of that
- * stream's partitions, so those must not be taken away.
+ * If the application stops reading a stream, that stream's partitions move to other streams. They move back when the
+ * application resumes reading it. The other streams keep their own partitions throughout. This matters because an
+ * application may be reading one of those streams until it reaches the end of that stream's partitions.
  */
 export class StreamAssignor {
   readonly #toAll: Divide;

@@ -45,8 +45,9 @@ export class Holder {
     const holding = this.holdings.get(pool) ?? { pool, holder: this, owned: 0, count: 0 };
     holding.count += count;
     this.load += count;
-    // Move this entry to the end of the map. The balancing tries the entries in order when it takes a partition from
-    // this member, so it then takes from each pool of topics in turn.
+    // Move this pool (a set of topics with the same subscribers) to the end of the map. The balancing goes through the
+    // map in order when it looks for a partition to take from this member. Moving the pool makes it take partitions
+    // from all pools in rotation.
     this.holdings.delete(pool);
     if (holding.count > 0 || holding.owned > 0) this.holdings.set(pool, holding);
   }

@@ -14,10 +14,11 @@ export interface ClaimingMember {
 export type Plan = ReadonlyMap<string, readonly TopicPartition[]>;
 
 /**
- * Decides who owns a partition if several members say that they do. Maps each such partition's key, and the key of each
- * partition that only one member lists, to the id of the member with the highest generation. A tie maps to null.
+ * Returns the owner of each partition that at least one member says it owns. The result maps partition keys to member
+ * ids.
  *
- * If only one member lists a partition, its generation does not matter, because it may merely have missed a SyncGroup.
+ * If several members list a partition, the member with the highest generation wins, and a tie maps to null. If only one
+ * member lists it, that member wins even with an old generation, because it may merely have missed a SyncGroup.
  */
 export function rightfulOwners(members: readonly ClaimingMember[]): ReadonlyMap<string, string | null> {
   const owners = new Map<string, string | null>();

@@ -55,10 +55,11 @@ export async function deal(
 
 /**
  * Takes `count` partitions away from one member. It takes the same fraction of each topic, starting with the highest
- * partition ids. The member's partitions were dealt to its streams in rotation, so this leaves the streams balanced.
+ * partition ids. That keeps the member's streams evenly loaded, because the member has distributed its partitions over
+ * them round-robin.
  *
- * In a tie, it prefers the topic of which the fewest partitions have been taken so far, so that the receiving members
- * get a mix of topics.
+ * If several topics are equally good choices, it picks the topic that has lost the fewest partitions so far. The
+ * receiving members then get a mix of topics.
  */
 function release(owned: readonly Placement[], count: number, released: Map<string, number>): void {
   const ranked = [...groupBy(owned, ({ topic }) => topic)].flatMap(([topic, ofTopic]) =>

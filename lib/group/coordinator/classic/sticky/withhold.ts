@@ -2,8 +2,9 @@ import { keyOf } from '../../../../common/partitionNames';
 import { type ClaimingMember, type Plan, rightfulOwners } from './claims';
 
 /**
- * Returns the plan without the partitions that a different member may still be consuming. That member sees them missing
- * from its assignment, releases them and rejoins, and the next rebalance round assigns them.
+ * Returns the planned assignment without the partitions that their previous owners may still be consuming. A previous
+ * owner sees that such a partition is missing from its assignment, releases the partition, and rejoins. The next
+ * rebalance round then gives the partition to its new owner.
  */
 export function withhold(plan: Plan, members: readonly ClaimingMember[]): Plan {
   const owners = rightfulOwners(members);
