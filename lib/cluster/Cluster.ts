@@ -450,7 +450,7 @@ export class Cluster {
    */
   async #compared<N extends TopicNode>(registry: ZookeeperRegistry, reading: Promise<N[]>): Promise<N[]> {
     const nodes = await reading;
-    for (const { name, createdBy } of nodes) {
+    for (const { name, createdBy, id: idInNode } of nodes) {
       const topic = this.metadata.topic(name);
       const { identity } = topic;
       const recreate = (id: string | null): void => {
@@ -462,7 +462,8 @@ export class Cluster {
         const id = await registry.topicId(name);
         // A concurrent look-up may have handled the new znode during the wait.
         if (!isNewer()) continue;
-        if (id === null || id !== topic.identity.id || topic.hasNewId) recreate(id);
+        const hasSameId = id === topic.identity.id && id === (topic.idInNode ?? id) && !topic.hasNewId;
+        if (id === null || !hasSameId) recreate(id);
         topic.createdBy = createdBy;
       } else if (topic.createdBy === null && topic.isRead && identity.id !== null) {
         // This client has been consuming the topic without ever reading the topic's znode. That happens while a group
@@ -472,6 +473,7 @@ export class Cluster {
         if (topic.identity === identity && id !== null && id !== identity.id) recreate(id);
       }
       topic.createdBy ??= createdBy;
+      if (idInNode !== undefined && createdBy === topic.createdBy) topic.idInNode = idInNode;
       topic.hasNewId = false;
       topic.identity.report('same topic');
     }

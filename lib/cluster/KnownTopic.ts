@@ -49,6 +49,11 @@ export class KnownTopic {
   partitions: ReadonlyMap<number, PartitionMetadata> = new Map();
   /** The zxid of the transaction that created the topic's znode, or null if it is unknown. */
   createdBy: bigint | null = null;
+  /**
+   * The topic id that was last read from that znode, or null if it is unknown. The id in `identity` comes from the
+   * brokers, so it belongs to a newer topic if the topic was recreated just before the first metadata request.
+   */
+  idInNode: string | null = null;
   /** True if the topic id has changed since the topic's znode was last read. */
   hasNewId = false;
   /** True if a broker has flagged the topic as internal to Kafka. */
@@ -155,6 +160,7 @@ export class KnownTopic {
     this.identity = new TopicIdentity(true);
     this.identity.id = id;
     this.createdBy = null;
+    this.idInNode = null;
     this.hasNewId = false;
     this.#forgetPartitions();
   }

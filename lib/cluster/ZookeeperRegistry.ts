@@ -35,6 +35,8 @@ export interface TopicNode {
   readonly name: string;
   /** The zxid of the transaction that created the znode. */
   readonly createdBy: bigint;
+  /** The topic id in the znode. Null before Kafka 2.8, and undefined if the znode's data was not read. */
+  readonly id?: string | null;
 }
 
 /** Reads the brokers and topics that Kafka has registered in ZooKeeper. An instance belongs to one session. */
@@ -125,6 +127,7 @@ export class ZookeeperRegistry {
       return {
         name,
         createdBy: node.createdBy,
+        id: decodeId(node.data, 'topic_id'),
         partitions: ConnectorError.is(partitions) ? null : partitions,
       };
     });

@@ -240,6 +240,26 @@ describe('a topic in ZooKeeper', () => {
     expect(identity.isGone).toBe(true);
   });
 
+  it.each([
+    ['A', false],
+    ['B', true],
+  ])('is compared with its first node if a new one with id %s precedes all metadata', async (id, isGone) => {
+    const zookeeper = zookeeperOf(BROKER);
+    const network = new FakeNetwork();
+    const { cluster } = await viewIn(zookeeper, network);
+    putTopic(zookeeper, 'A');
+    await cluster.partitionsOf(['t'], signal);
+    const { identity } = cluster.metadata.topic('t');
+    const existing = await cluster.existingTopics(['t']);
+    zookeeper.delete(NODE);
+    putTopic(zookeeper, id);
+    network.setAll({ topics: [topicOf(id, [0])] });
+    await settled(cluster.refresh(existing, { signal }));
+    expect(identity.id).toBe(idOf(id));
+    await cluster.partitionsOf(['t'], signal);
+    expect(identity.isGone).toBe(isGone);
+  });
+
   it('is not named to brokers once it is deleted, and its successor is recognized after any time', async () => {
     const { cluster, network, zookeeper, leader, identity, recreate } = await reading('A');
     zookeeper.delete(NODE);
