@@ -19,8 +19,8 @@ import type { RecordedOperation } from './zookeeper/database/OperationLog';
 import { ZookeeperEnsemble } from './zookeeper/ZookeeperEnsemble';
 
 /**
- * The only broker property whose default differs from Kafka's. A new group normally waits for more members before its
- * first rebalance. Setting that delay to 0 makes tests faster.
+ * The only broker property whose default differs from Kafka's. Real Kafka delays the first rebalance of a new group to
+ * wait for more members. Setting that delay to 0 makes tests faster.
  */
 const FOR_TESTS: EmbeddedBrokerProperties = { 'group.initial.rebalance.delay.ms': '0' };
 
@@ -111,7 +111,7 @@ export class ClusterServers {
   }
 
   /**
-   * Stops all servers. If a single server is being started or stopped, it first waits for that to finish, so that no
+   * Stops all servers. Calls that are still starting or stopping an individual server are awaited first, so that no
    * server can come up after the cluster has stopped.
    */
   stop(): Promise<void> {
@@ -208,9 +208,9 @@ export class ClusterServers {
   }
 
   /**
-   * Returns the properties with which a broker starts. They may come from the application's `brokerProperties`
-   * callback, which can be slow. If the cluster is stopped before the callback finishes, the promise rejects, so that
-   * the broker does not start.
+   * Returns the properties with which a broker starts. They may come from the user's `brokerProperties` callback, which
+   * can be slow. If the cluster is stopped while that callback is running, the returned promise rejects and the broker
+   * does not start.
    */
   #propertiesOf(broker: EmbeddedBrokerAddress): Promise<EmbeddedBrokerProperties> {
     const given = this.#starting.get(broker.id) ?? this.#changedProperties.get(broker.id);

@@ -156,9 +156,10 @@ export class EmbeddedCluster implements AsyncDisposable {
    * Appends messages directly to the partition logs, without a Produce request. This works even if a partition has no
    * leader. Consumers with a pending fetch receive the messages.
    *
-   * If one message is rejected, normally none is written. Only compressed messages in format 0 or 1 can cause a partial
-   * write: the log may recompress them, and find only then that they are too large. The error then names the partitions
-   * that were already written.
+   * If one message is rejected, normally none is written. There is one special case. The log may recompress messages in
+   * format 0 or 1, and the result may exceed the size limit. Other partitions may have been written by then, and the
+   * error message lists them.
+   *
    * @returns the partition and offset of each message
    * @throws TypeError for invalid arguments, RangeError for an unknown topic or partition, and for messages that are
    *   too large or whose timestamp is too far in the future

@@ -25,8 +25,8 @@ export interface BrokerContext extends Omit<RespondingBroker, 'id' | 'fetchSessi
   /** Called when the /controller znode is deleted, so that the cluster can elect a new controller if it needs one. */
   readonly controllerMayBeGone: () => void;
   /**
-   * Makes the controller process all pending znode changes before this call returns. An example is the deletion of a
-   * broker's registration after its ZooKeeper session has expired.
+   * Makes the controller process all pending znode changes synchronously. For example, a broker calls this after its
+   * ZooKeeper session has expired, so that the controller notices that the broker's registration is gone.
    */
   readonly settle: () => void;
 }
@@ -180,8 +180,8 @@ export class Broker {
     const cancelled = new Promise<never>((_, reject) => {
       this.#cancelStart = () => reject(this.#stoppedMeanwhile());
     });
-    // `cancelled` is awaited only while the broker's properties are being read. If it rejects at any other time, this
-    // empty handler prevents an unhandled rejection.
+    // Prevent an unhandled rejection. The `cancelled` promise can reject at any time, but it is awaited only while the
+    // broker's properties are being read.
     cancelled.catch(() => undefined);
     this.#listener = listener;
     try {

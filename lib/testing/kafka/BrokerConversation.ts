@@ -78,8 +78,8 @@ export class BrokerConversation implements Conversation {
   }
 
   /**
-   * Parses a request. Returns null if nothing is left to do: this method has then ignored the request, sent an error
-   * response, or closed the connection.
+   * Parses a request. Returns null if the request must not be executed. In that case, this method has already dealt
+   * with the request by ignoring it, sending an error response, or closing the connection.
    */
   #read(frame: Buffer): { readonly header: RequestHeader; readonly request: unknown } | null {
     const { generation } = this.#broker.cluster;

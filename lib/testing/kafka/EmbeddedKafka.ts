@@ -291,10 +291,12 @@ export class EmbeddedKafka implements KafkaState {
 }
 
 /**
- * Returns the ZooKeeper ensemble in which the embedded brokers store their registrations, topics and partition leaders.
- * Real Kafka 4 keeps this metadata in a KRaft log, where ZooKeeper clients cannot see it. For Kafka 4, the result is
- * therefore a separate ensemble that never listens on a port. Neither clients nor the ZooKeeper methods of
- * EmbeddedCluster can reach that ensemble.
+ * Returns the ZooKeeper ensemble in which the embedded brokers keep their metadata (registrations, topics and partition
+ * leaders). Before Kafka 4, this is the cluster's normal ensemble.
+ *
+ * Real Kafka 4 keeps its metadata in a KRaft log, where ZooKeeper clients cannot see it. To imitate that, embedded
+ * Kafka 4 brokers get a private ensemble that never listens on a port. Neither clients nor the ZooKeeper methods of
+ * EmbeddedCluster can reach the private ensemble.
  */
 function metadataStoreOf({ generation, zookeeper, network }: EmbeddedKafkaOptions): ZookeeperEnsemble {
   return generation === '4' ? new ZookeeperEnsemble({ network, release: '3.8' }) : zookeeper;

@@ -42,12 +42,12 @@ function keysOf(...apis: readonly { readonly key: number }[]): ReadonlySet<numbe
 }
 
 /**
- * Returns the versions of each API that embedded brokers support when they imitate a Kafka release, keyed by API key.
- * From 0.10.2 on, these are the ranges in the real release's ApiVersions response.
+ * Returns the supported versions of each API for a Kafka release, keyed by API key.
  *
- * Kafka 0.8 and 0.9 have no ApiVersions request. For them, a version is listed if the real broker gives it a behavior
- * of its own. For example, OffsetFetch versions 0 and 1 have the same layout, but both are listed because they read
- * offsets from different stores.
+ * From Kafka 0.10.2 on, the ranges are those in the real release's ApiVersions response. Kafka 0.8 and 0.9 have no
+ * ApiVersions request. For these two releases, a version counts as supported if a real broker treats it differently
+ * from the other versions. For example, OffsetFetch versions 0 and 1 have the same layout, but both count: version 0
+ * reads offsets from ZooKeeper, and version 1 reads them from Kafka.
  */
 export function versionsOf(generation: Generation): ReadonlyMap<number, VersionRange> {
   return VERSIONS.get(generation) ?? new Map<number, VersionRange>();
@@ -87,8 +87,9 @@ export function onUnreadable(generation: Generation): 'close' | 'silent' {
 }
 
 /**
- * Returns the first version of a request whose header has tagged fields, for use with readHeader(). Returns Infinity
- * for releases without tagged fields, which misread a newer client's tagged fields as the start of the body.
+ * Returns the first version of an API whose request header has tagged fields. The result is meant for readHeader(). It
+ * is Infinity if the Kafka release predates tagged fields. If a newer client sends tagged fields to such a broker, the
+ * broker misreads them as the start of the request body.
  */
 export function flexibleSinceOf(generation: Generation, apiKey: number): number {
   if (!isSince(generation, '3.9')) return Infinity;

@@ -4,9 +4,9 @@ import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
 import { resetSocket } from './resetSocket';
 
 /**
- * Keeps the port of a stopped server reserved. Before the server stops, a connection is made to it from this process
- * and left open. While that connection exists, the operating system does not give the port to a program that asks for
- * any free port. Clients that try to connect are refused, and a program can still bind the port by its number.
+ * Keeps the port of a stopped server reserved. Just before the server stops, this class connects to it and leaves the
+ * connection open. The operating system then regards the port as in use, and does not pick it when a program asks for
+ * any free port. A program can still bind the port explicitly, by its number. Clients that try to connect are refused.
  */
 export class HeldPort {
   readonly #ends: readonly Socket[];
@@ -16,8 +16,8 @@ export class HeldPort {
   }
 
   /**
-   * Reserves the port of a server, which must still be listening. The server stops serving new clients, and any client
-   * that connects during this call is reset.
+   * Reserves the port of a server. The server must still be listening. From this call on, the server no longer serves
+   * new clients. If a client connects during the call, its connection is reset.
    */
   static async of(server: Server): Promise<HeldPort> {
     const { port, address } = server.address() as AddressInfo;

@@ -109,15 +109,16 @@ export class Listener {
 
   async #close(server: Server, started: Promise<void>, keepsPort: boolean): Promise<void> {
     for (const connection of [...this.#connections]) connection.reset();
-    // Wait for a pending start, because calling close() before the server listens would not stop it from listening.
+    // If the server is still starting, wait for the start to finish. If close() were called earlier, the server would
+    // start listening anyway.
     if (!server.listening) await started.catch(() => undefined);
     if (!server.listening) return;
     // Reserving the port is best effort. If it fails, the port is simply free until the next start.
     if (keepsPort) this.#heldPort = await HeldPort.of(server).catch(() => null);
     const closed = once(server, 'close');
     server.close();
-    // A server emits 'close' only when all its connections have ended. The connection that reserves the port stays
-    // open, so wait for the event only if the port is not reserved.
+    // A server emits 'close' only when all its connections have ended. HeldPort reserves the port by keeping one
+    // connection open, so the event would not come. Wait for the event only if there is no HeldPort.
     if (this.#heldPort === null) await closed;
   }
 

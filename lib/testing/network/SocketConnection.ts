@@ -141,8 +141,8 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
    */
   #applyBackpressure(): void {
     if (!this.#isOpen) return;
-    // Pause or resume the request queue first. Resuming it can run requests synchronously, which changes the byte
-    // counts that decide below whether to pause the socket.
+    // Update the request queue before deciding whether to pause the socket. Resuming the queue can run requests
+    // synchronously, and that changes the byte counts on which the decision depends.
     this.#requests.hold(!this.#isOver && (this.#isInBlackHole || this.#mustWait));
     const waitingBytes = this.#requests.waitingBytes + this.#splitter.pendingBytes;
     if (this.#requests.isBlocked && waitingBytes > MAX_WAITING_BYTES) this.#socket.pause();
@@ -205,15 +205,16 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
   }
 
   #clientHasEnded(): void {
-    // The client has closed its end. If the server is not ready for another request, close now and drop the queued
-    // requests, as real servers do. Otherwise the queued requests are held up only by an injected network fault, so
-    // deliver them before closing.
+    // The client has closed its end of the connection. If the server is busy or has too many unsent responses, close
+    // now and drop the queued requests, like a real server. In all other cases, any queued requests are waiting only
+    // because of an injected network fault. Deliver those requests first, and then close.
     if (this.#mustWait && !this.#isInBlackHole) this.end();
     else this.#requests.push(0, 0, () => this.end());
   }
 
   /**
-   * Stops handling the connection and drops all queued requests. The socket is still read, but only to detect its end.
+   * Stops processing requests on this connection, and drops those that are queued. Reading from the socket continues,
+   * but only to notice when the client closes the connection.
    */
   #stopProcessing(): void {
     this.#isOver = true;

@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net';
 
 /**
- * Resets a connection immediately. A socket that is still connecting or already shutting down is destroyed instead. If
- * Node tried to reset a socket that is shutting down, the socket would stay open and keep the process from exiting.
+ * Resets a connection immediately. If the socket is still connecting or is already shutting down, it is destroyed
+ * without a reset. This avoids a problem in Node: resetting a socket during its shutdown leaves the socket open, which
+ * keeps the process from exiting.
  */
 export function resetSocket(socket: Socket): void {
   if (socket.destroyed) return;

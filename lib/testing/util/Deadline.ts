@@ -5,8 +5,8 @@ import { clearImmediate, clearTimeout, setImmediate, setTimeout } from 'node:tim
 export class Deadline {
   #timer: NodeJS.Timeout | undefined;
   /**
-   * When the timer fires, the callback is deferred with setImmediate so that pending I/O runs first. This is the handle
-   * of that setImmediate call.
+   * The handle of the setImmediate call that runs the timeout's callback. When the timer fires, the callback is
+   * deferred with setImmediate so that pending I/O is processed first.
    */
   #check: NodeJS.Immediate | undefined;
 
@@ -15,7 +15,10 @@ export class Deadline {
     return this.#timer !== undefined;
   }
 
-  /** Calls `passed` after `ms` milliseconds. Any callback that is still pending is cancelled. */
+  /**
+   * Starts the timeout, which calls the `passed` callback after `ms` milliseconds. Cancels the previous timeout, if
+   * any.
+   */
   start(ms: number, passed: () => void): void {
     this.stop();
     this.#timer = setTimeout(() => {
@@ -51,8 +54,8 @@ export class JoinWait {
   }
 
   /**
-   * Starts the initial rebalance delay. Waits for `delayMs`, and repeats the wait whenever a new member has joined in
-   * the meantime, up to `timeoutMs` in total.
+   * Starts the delay before a new group's first rebalance. The delay lasts `delayMs`. If a new member joins during that
+   * time, another delay follows, up to `timeoutMs` in total. The `passed` callback is called at the end.
    */
   startInitial(delayMs: number, timeoutMs: number, passed: () => void): void {
     this.#isInitial = true;

@@ -98,8 +98,8 @@ export class ZookeeperEnsemble {
     try {
       await this.#server(number).start();
     } finally {
-      // Re-run the leader election even if the start failed. A server counts as running while it is starting, so an
-      // election in the meantime may have relied on this server.
+      // Re-run the leader election even if the start failed. A server already counts as running while it is starting.
+      // An election during that time may therefore have made this server the leader, or counted it towards the quorum.
       this.#elect();
     }
   }

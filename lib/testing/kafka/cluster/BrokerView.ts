@@ -54,13 +54,13 @@ export class BrokerView implements KafkaState {
   }
 
   /**
-   * Auto-creates a topic, and returns the error code for the response. While the broker's metadata is frozen or
-   * cleared, the broker only returns an error code and does not create the topic.
+   * Auto-creates a topic, and returns the error code for the response. If a test has called `freeze` or `clear` on this
+   * view, the topic is not created, but an error code is returned all the same.
    */
   autoCreate(topic: string): number {
     if (this.#own === null) return this.#cluster.autoCreate(topic);
-    // The error code depends on whether this broker can find live brokers to host the topic. Before Kafka 3.9, it
-    // always can, because it looks them up in ZooKeeper rather than in its own metadata.
+    // The error code depends on whether this broker can find live brokers to host the topic. From Kafka 3.9 on, a
+    // broker looks for them in its own metadata. Older brokers look in ZooKeeper, so they always find some.
     return creationResult(this.generation, this.liveBrokers.length > 0 || !isSince(this.generation, '3.9'));
   }
 
@@ -87,7 +87,10 @@ export class BrokerView implements KafkaState {
     return this.#own ?? this.#cluster;
   }
 
-  /** Replaces the broker's metadata, and wakes the pending requests that wait on partitions of the old metadata. */
+  /**
+   * Replaces the broker's metadata. Pending Fetch requests may be waiting for data from partitions of the old metadata,
+   * so this method wakes them up.
+   */
   #replace(own: Metadata | null): void {
     const before = this.topics;
     this.#own = own;

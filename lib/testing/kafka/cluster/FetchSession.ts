@@ -18,15 +18,16 @@ export interface WantedPartition extends NamedPartition {
 /** The parts of a partition's fetch result that a fetch session compares to decide whether anything has changed. */
 export interface PartitionOutcome {
   /**
-   * The high watermark, or -1 if fetching the partition failed. An incremental response includes a partition whenever
-   * this value has changed, so the -1 ensures that the client is told when the partition has recovered.
+   * The high watermark, or -1 if fetching the partition failed. When the partition recovers, the value changes from -1
+   * to a real offset. That change makes the next incremental Fetch response include the partition, so the client learns
+   * of the recovery.
    */
   readonly highWatermark: number;
   readonly logStartOffset: number;
   readonly hasRecords: boolean;
   /**
-   * True if the broker did not read the partition, and instead returned an error, a redirect to a preferred read
-   * replica, or a diverging leader epoch.
+   * True if the broker did not read the partition's log. The result then contains one of three things instead of
+   * records: an error, a redirect to a preferred read replica, or a diverging leader epoch.
    */
   readonly isRefused: boolean;
 }
@@ -77,9 +78,10 @@ export class FetchSession {
   }
 
   /**
-   * Updates the session's partitions from an incremental Fetch request, and increments the session epoch. If a
-   * partition is identified by topic id, the session looks up the topic's name until it finds one. It then keeps that
-   * name, even if the topic is deleted.
+   * Updates the session's partitions from an incremental Fetch request, and increments the session epoch.
+   *
+   * A request may identify a topic by an id that the broker does not know yet. Each call tries again to resolve such
+   * ids to topic names. Once a name has been found, the session keeps it, even if the topic is later deleted.
    */
   advance(
     changed: readonly WantedPartition[],
@@ -101,8 +103,9 @@ export class FetchSession {
   }
 
   /**
-   * Records the fetch result for a partition, and returns true if the response has to include the partition. A
-   * partition that returned records moves to the end of the read order, so that it cannot starve the other partitions.
+   * Saves the fetch result for a partition, and returns true if the response has to include the partition. If the
+   * result contains records, the partition will be read last in the next fetch, so that it cannot starve the other
+   * partitions.
    */
   report(wanted: WantedPartition, outcome: PartitionOutcome): boolean {
     const key = keyOf(wanted);

@@ -42,9 +42,10 @@ export class FetchSessions {
   }
 
   /**
-   * Evicts a session to make room for a new session with `size` partitions. The first choice is a session that has been
-   * idle for longer than MIN_LIFETIME_MS. The second choice is a session that has been in use for longer than that and
-   * has fewer than `size` partitions. Returns false if there is neither.
+   * Evicts a fetch session to make room for a new session with `size` partitions. Returns false if no session can be
+   * evicted. The candidates are, in order of preference:
+   * 1. A session that has been idle for longer than MIN_LIFETIME_MS.
+   * 2. A session that has been in use for longer than MIN_LIFETIME_MS and has fewer than `size` partitions.
    */
   #evictFor(size: number): boolean {
     const sessions = [...this.#sessions.values()].sort((a, b) => a.size - b.size);

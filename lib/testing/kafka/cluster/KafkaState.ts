@@ -38,7 +38,7 @@ export interface TopicState {
   readonly partitions: readonly PartitionState[];
   /** Returns an independent snapshot of the topic, including its logs. */
   copy(): TopicState;
-  /** Wakes the pending requests that wait on any partition of this topic. */
+  /** Wakes up all Fetch requests that are waiting for data from a partition of this topic. */
   notify(): void;
 }
 
@@ -53,11 +53,13 @@ export interface KafkaState {
   /** Returns the value of a broker property such as "message.max.bytes", or the release's default if it is not set. */
   property(name: string): string;
   /**
-   * Creates a topic as a broker with auto.create.topics.enable does. The topic gets num.partitions partitions, or
-   * offsets.topic.num.partitions if it is __consumer_offsets. Their leaders are elected shortly afterwards.
+   * Auto-creates a topic (see auto.create.topics.enable), and returns the error code for the response. The topic gets
+   * num.partitions partitions, except that __consumer_offsets gets offsets.topic.num.partitions. The partition leaders
+   * are elected shortly afterwards.
    *
-   * Returns the error code for the response. The code is LEADER_NOT_AVAILABLE if the topic was created, and otherwise
-   * says why it was not. Kafka 4 returns UNKNOWN_TOPIC_OR_PARTITION in both cases.
+   * The error code depends on the Kafka release that the embedded brokers imitate:
+   * - Before Kafka 4, it is LEADER_NOT_AVAILABLE on success. Any other code says why the topic was not created.
+   * - With Kafka 4, it is always UNKNOWN_TOPIC_OR_PARTITION, whether or not the topic was created.
    */
   autoCreate(topic: string): number;
   /** Returns an unused producer id from the block of 1000 ids that the broker has reserved. */

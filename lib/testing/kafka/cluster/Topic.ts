@@ -95,7 +95,7 @@ export function isInternal(name: string): boolean {
   return INTERNAL.includes(name);
 }
 
-/** Returns the error code with which a broker responds to a request that triggers the auto-creation of a topic. */
+/** Returns the error code for the response when a request has asked the broker to auto-create a topic. */
 export function creationResult(generation: Generation, hasEnoughBrokers: boolean): number {
   // Kafka 4 brokers respond before the controller has decided whether to create the topic, so they always report the
   // topic as unknown.
@@ -125,8 +125,9 @@ export function logOptionsOf(
 
 /**
  * Returns the message format (magic byte) in which a topic stores its messages.
- * @param version - the message.format.version setting, such as "0.10.0-IV1", or '' for the broker's own version. It is
- *   ignored from Kafka 3.9 on.
+ *
+ * @param version - the message.format.version setting, such as "0.10.0-IV1". An empty string selects the newest format
+ *   of the Kafka release. From Kafka 3.9 on, the setting is ignored and the newest format is always used.
  */
 function formatOf(generation: Generation, version: string): MessageFormat {
   const newest = NEWEST_FORMAT[generation];

@@ -40,8 +40,8 @@ const TOPICS = '/brokers/topics';
 const PREFERRED_ELECTION = '/admin/preferred_replica_election';
 
 /**
- * The Kafka controller, which elects the partition leaders. As in Kafka before KRaft, it reacts to changes of znodes,
- * no matter which client made them, and writes the election results to znodes.
+ * The Kafka controller, which elects the partition leaders. It works like a real ZooKeeper-based controller: it watches
+ * znodes, reacts to changes by any client, and writes the election results back to ZooKeeper.
  */
 export class Controller {
   readonly brokerId: number;
@@ -148,8 +148,8 @@ export class Controller {
   }
 
   /**
-   * Marks the part of the cluster that a znode change affects (brokers, a topic or admin requests), so that `catchUp`
-   * will process it. Returns false if the znode does not concern the controller.
+   * Returns true if a znode change concerns the controller. If so, this method also notes what has changed: the
+   * brokers, a topic, or the requests under /admin. `catchUp` processes the noted changes later.
    */
   #isRelevant({ path }: TreeChange): boolean {
     const [, root, kind, name, ...below] = path.split('/');
@@ -167,8 +167,9 @@ export class Controller {
     const before = this.#registered;
     const now = this.#readBrokers();
     const stayed = new Map([...now].filter(([id, { czxid }]) => (before.get(id)?.czxid ?? czxid) === czxid));
-    // A broker whose registration znode was recreated has been down, however briefly, and must stop leading its
-    // partitions. Elect the partition leaders once without such brokers, and then again with all registered brokers.
+    // If a broker's registration znode was recreated, the broker has been down, however briefly. It must therefore lose
+    // the leadership of its partitions. So first elect the partition leaders without such brokers, and then run the
+    // election again with all registered brokers.
     if (stayed.size < now.size) this.#setRegistered(stayed);
     this.#setRegistered(now);
     this.#deletions.finish(new Set(now.keys()));

@@ -15,7 +15,10 @@ const OFFSETS_CONFIG = {
   'cleanup.policy': 'compact',
 };
 
-/** Creates topics and partitions as Kafka's admin tools do, by writing znodes to which the controller then reacts. */
+/**
+ * Creates topics and partitions by writing znodes, like Kafka's admin tools. The controller then reacts to those
+ * znodes.
+ */
 export class TopicAdmin {
   readonly #cluster: AdministeredCluster;
   readonly #random: RandomNumbers;
@@ -103,10 +106,13 @@ export class TopicAdmin {
 }
 
 /**
- * Assigns replicas to partitions as Kafka does for auto-created topics. Leaders are assigned round-robin, starting at a
- * random broker. A partition's followers are the brokers at a certain distance from its leader in the list. That
- * distance grows by one each time the round-robin wraps around, so that a leader does not always get the same
+ * Assigns replicas to partitions with the algorithm that Kafka uses for auto-created topics.
+ *
+ * The partition leaders are taken round-robin from `brokers`, starting at a random position. The followers of a
+ * partition are consecutive brokers that start some distance after its leader in that list. Each time the leaders wrap
+ * around to the starting position, the distance grows by one. This way, a leader does not always get the same
  * followers.
+ *
  * @param brokers - the broker ids; there must be at least `replicas` of them
  */
 export function assignReplicas(

@@ -32,8 +32,8 @@ export class TopicDeletions {
     const keepsRequests = ['0.8', '0.9'].includes(this.#cluster.generation);
     for (const name of this.#session.children(REQUESTS) ?? []) {
       if (isEnabled && this.#session.get(`${TOPICS}/${name}`) !== null) this.#begin(name);
-      // This deletion request cannot be executed, because topic deletion is disabled or the topic is unknown. Remove
-      // the request, except that Kafka 0.8 and 0.9 leave all requests in ZooKeeper while deletion is disabled.
+      // The topic cannot be deleted, because topic deletion is disabled or the topic is unknown. Normally, remove the
+      // request's znode. If deletion is disabled in Kafka 0.8 or 0.9, leave the znode in place, as those releases do.
       else if (isEnabled || !keepsRequests) this.#removeRecursive(`${REQUESTS}/${name}`);
     }
     this.finish(live);

@@ -123,8 +123,8 @@ export function makePersistentNodes(session: LocalSession, generation: Generatio
 }
 
 /**
- * Returns the cluster id that is stored in ZooKeeper, after storing `clusterId` if no id was there yet. Releases before
- * 0.10.2 do not store a cluster id, so for them `clusterId` is simply returned.
+ * Returns the cluster id from ZooKeeper. If ZooKeeper has none yet, stores `clusterId` there and returns it. Kafka
+ * releases before 0.10.2 do not store a cluster id, so for them this function just returns `clusterId`.
  */
 export function storeClusterId(session: LocalSession, generation: Generation, clusterId: string): string {
   if (!isSince(generation, '0.10.2')) return clusterId;

@@ -63,8 +63,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Returns a group, or undefined if it does not exist. If the group's coordinator has changed since the last call, the
-   * group is first restored from the state that the previous coordinator stored.
+   * Returns a group, or undefined if it does not exist. This method also handles coordinator changes. If another broker
+   * has become the group's coordinator since the last call, the group is first restored from its stored state.
    */
   find(groupId: string): Group | ConsumerGroup | undefined {
     const group = this.#groups.get(groupId);
@@ -211,9 +211,9 @@ export class GroupCoordinator {
   }
 
   /**
-   * Watches a partition of __consumer_offsets. When another broker becomes its leader, the groups stored in that
-   * partition are moved to that broker immediately. Otherwise, their pending requests would keep waiting on the
-   * previous coordinator.
+   * Watches a partition of __consumer_offsets for leader changes. The partition's leader is the coordinator of all
+   * groups that are stored in the partition. After a leader change, those groups are moved to the new coordinator
+   * immediately, so that their pending requests do not keep waiting on the old coordinator.
    */
   #watch(partition: PartitionState | undefined): void {
     if (partition === undefined || this.#watched.has(partition)) return;

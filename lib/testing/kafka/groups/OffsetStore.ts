@@ -75,8 +75,8 @@ export class OffsetStore {
 const IMPOSSIBLE = ['', '.', '..'];
 
 /**
- * Returns the ZooKeeper path of a group's offsets for a topic. Version 0 of OffsetCommit and OffsetFetch uses this
- * path, which is the same one that Kafka's old Scala consumer uses.
+ * Returns the ZooKeeper path of a group's offsets for a topic. OffsetCommit and OffsetFetch requests of version 0 use
+ * this path. Kafka's old Scala consumer keeps its offsets under the same path.
  */
 function pathOf(group: string, topic: string): string {
   if (group.split('/').some((name) => IMPOSSIBLE.includes(name))) throw new RangeError(`no path: ${group}`);

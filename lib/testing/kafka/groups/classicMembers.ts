@@ -1,7 +1,8 @@
 /*
- * This file handles requests of the classic protocol for groups that use the consumer protocol (KIP-848). Such a group
- * has no leader, and its members do not wait for each other. The generation that a classic member sees is its member
- * epoch, and each JoinGroup moves the member one step closer to its target assignment.
+ * This file handles "classic members": clients that use the classic protocol (JoinGroup, SyncGroup and so on) in a
+ * group that uses the KIP-848 consumer protocol. Such a group has no leader, and its members do not wait for each
+ * other. The coordinator sends a classic member its member epoch in place of a generation id. Each JoinGroup request
+ * moves the member one step closer to its target assignment.
  */
 import {
   ILLEGAL_GENERATION,
@@ -97,8 +98,9 @@ export function syncAsClassic(
   const isOtherType = protocolType !== null && protocolType !== group.protocolType;
   const isOtherName = protocolName !== null && protocolName !== member.classic?.protocols[0].name;
   if (isOtherType || isOtherName) return refusedSync(INCONSISTENT_GROUP_PROTOCOL);
-  // A member whose epoch is behind the group epoch must rejoin, unless it is revoking partitions. A revoking member
-  // keeps its old epoch, and needs this SyncGroup response to learn which partitions to give up.
+  // If the member's epoch is behind the group epoch, tell the member to rejoin. Do not do so while the member has to
+  // give up partitions. Its epoch is expected to be behind then, and it needs a successful SyncGroup response to learn
+  // which partitions to give up.
   if (member.epoch < group.epoch && member.state !== 'revoking') return refusedSync(askToJoin(group, member));
   member.deadlines.sync.stop();
   group.keepAlive(member);

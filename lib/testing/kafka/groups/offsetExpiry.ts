@@ -4,9 +4,10 @@ import type { ConsumerGroup } from './consumer/ConsumerGroup';
 import type { StoredOffset } from './OffsetStore';
 
 /**
- * Returns the time at which a committed offset will expire, in milliseconds since 1970, assuming that its group does
- * not change until then. Returns Infinity if a member of the group may be subscribed to the topic and the Kafka release
- * keeps such offsets.
+ * Returns the time at which a committed offset will expire, in milliseconds since 1970. The result assumes that the
+ * group does not change until then. Newer Kafka releases keep an offset as long as a group member may be subscribed to
+ * its topic (KIP-211). In that case, the result is Infinity.
+ *
  * @param group - the group, or undefined if it no longer exists. Old Kafka releases delete a group when its last member
  *   leaves, but keep its offsets.
  * @param retentionMs - the brokers' offsets.retention.minutes setting, in milliseconds

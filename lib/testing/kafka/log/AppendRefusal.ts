@@ -15,7 +15,7 @@ export class AppendRefusal extends Error {
 }
 
 /**
- * An error that a real broker raises while it validates the Produce request itself, before it looks up the partition's
- * log. The response to such an error therefore has no log start offset.
+ * An error in the Produce request itself. A real broker detects such an error before it looks up the partition's log,
+ * so the error response has no log start offset.
  */
 export class RequestRefusal extends AppendRefusal {}

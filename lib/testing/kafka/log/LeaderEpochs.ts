@@ -30,7 +30,10 @@ export class LeaderEpochs {
     return this.#starts.at(-1)?.leaderEpoch ?? 0;
   }
 
-  /** Returns a copy with a new epoch that starts at `startOffset`. Epochs that start at or after it are removed. */
+  /**
+   * Returns a copy in which `leaderEpoch` starts at `startOffset`. The copy omits all older epochs whose start offset
+   * is `startOffset` or higher.
+   */
   with(leaderEpoch: number, startOffset: number): LeaderEpochs {
     const earlier = this.#starts.filter((one) => one.startOffset < startOffset);
     return new LeaderEpochs([...earlier, { leaderEpoch, startOffset }]);
@@ -45,9 +48,11 @@ export class LeaderEpochs {
   }
 
   /**
-   * Returns the end offset of a leader epoch. If the log does not have that epoch, returns the closest earlier epoch
-   * and its end offset. If the log has no earlier epoch either, the end offset is the log start offset. Returns null
-   * for epoch -1 and for an epoch newer than the current one.
+   * Returns a leader epoch together with its end offset.
+   * - If the log has the requested epoch, the result is that epoch.
+   * - Otherwise, the result is the closest earlier epoch in the log.
+   * - If the log has only later epochs, the result is the requested epoch, with the log start offset as its end offset.
+   * - If the requested epoch is -1 or newer than the current epoch, the result is null.
    */
   endOf(leaderEpoch: number, logEndOffset: number): EpochEnd | null {
     if (leaderEpoch === this.last) return { leaderEpoch, endOffset: logEndOffset };

@@ -64,9 +64,9 @@ export interface ReadResult extends Pick<ReadSize, 'errorCode' | 'isFirstCut'> {
 const NOTHING = Buffer.alloc(0);
 
 /**
- * The in-memory log of a partition. It consists of entries, each of which is a single message, a compressed message set
- * or a record batch. An entry is re-encoded on append only if a real broker of the imitated Kafka release would
- * re-encode it. All replicas share the log, so its end offset is also the high watermark.
+ * The in-memory log of a partition. It consists of entries. An entry is a single message, a compressed message set or a
+ * record batch. The log re-encodes an appended entry only in the cases in which a real broker would do so. All replicas
+ * share the log, so its end offset is also the high watermark.
  */
 export class PartitionLog {
   readonly options: LogOptions;
@@ -105,10 +105,10 @@ export class PartitionLog {
   }
 
   /**
-   * Appends one partition's records from a Produce request. Either all records are appended or none.
-   * @throws RangeError in the cases in which a real broker would close the connection. One case is that `records` is
-   *   null. The other is that Kafka 1.1 gets a Produce request of version 3 or later that does not contain exactly one
-   *   record batch for the partition.
+   * Appends the records that a Produce request contains for this partition. Either all records are appended or none.
+   *
+   * @throws RangeError where a real broker would close the connection. This happens if `records` is null. With Kafka
+   *   1.1 and Produce version 3 or later, it also happens if `records` is not exactly one record batch.
    */
   append(records: Buffer | null, produceVersion: number): AppendResult {
     try {
@@ -182,8 +182,8 @@ export class PartitionLog {
   }
 
   /**
-   * Returns true if the log can be truncated at `offset`. Replicas copy whole batches, so the offset must be the log
-   * start offset or directly follow a batch.
+   * Returns true if the log can be truncated at `offset`. The offset must be the log start offset or directly follow a
+   * batch. A real log cannot end inside a batch either, because followers replicate only whole batches.
    */
   canEndAt(offset: number): boolean {
     return offset === this.#startOffset || (offset > this.#startOffset && this.#entries.endsBefore(offset));

@@ -86,8 +86,8 @@ export class ProducerStates {
   }
 
   /**
-   * Forgets the producers whose batches all lie before `offset`, the new log start offset. Does nothing for Kafka 2.5
-   * and later, where brokers remember such producers.
+   * Forgets each producer whose batches have all been deleted from the log. `offset` is the new log start offset. Real
+   * brokers since Kafka 2.5 remember such producers, so this method does nothing for those releases.
    */
   forgetBefore(offset: number): void {
     if (isSince(this.#generation, '3.9')) return;

@@ -32,12 +32,14 @@ interface Acceptance {
 }
 
 /**
- * Turns produced messages or record batches into the entries that a broker of Kafka 0.10 or later stores in its log.
- * The input must have passed checkEntries(). Throws an AppendRefusal for invalid records.
+ * Converts the messages or record batches of a Produce request into log entries, for Kafka 0.10 and later. The input
+ * must have passed checkEntries(). Throws an AppendRefusal for invalid records.
  *
- * Input that is already in the log's message format normally only gets new offsets and timestamps. Any other input is
- * decoded and re-encoded. So is compressed input that has format 0, consists of several entries, or has inner offsets
- * that do not start at 0.
+ * Normally, only the offsets and timestamps are updated. The input is decoded and re-encoded in these cases:
+ * - Its message format differs from the log's format.
+ * - It is compressed and has message format 0.
+ * - It is compressed and consists of several entries.
+ * - It is compressed, and the offsets inside it do not count up from 0.
  */
 export function acceptSet(entries: readonly Buffer[], acceptance: Acceptance): Buffer[] {
   const { generation, format, maxMessageBytes } = acceptance;
@@ -50,8 +52,9 @@ export function acceptSet(entries: readonly Buffer[], acceptance: Acceptance): B
     const placed = placedSet(first, acceptance);
     if (placed !== null) return [placed];
     if (isSince(generation, '3.9') && format === 2) {
-      // The offsets in this compressed batch do not start at 0, so it would have to be re-encoded. A real broker fails
-      // to do that, because it skips the keys and values when it decodes a batch for validation.
+      // The offsets in this compressed batch do not start at 0, so the batch would have to be re-encoded. A real broker
+      // skips the keys and values when it decodes a batch for validation, so its attempt to re-encode the batch fails.
+      // Return the same error as that broker.
       throw new AppendRefusal('UNKNOWN_SERVER_ERROR', 'a compressed batch whose offsets do not start at 0');
     }
   }
@@ -195,9 +198,9 @@ interface OldAcceptance {
 }
 
 /**
- * Turns a produced message set into the entries that a broker before Kafka 0.10 stores in its log. Uncompressed
- * messages only get new offsets. Compressed messages have their offsets inside the compressed data, so if any message
- * is compressed, all messages are recompressed into one new message set. The individual messages are not validated.
+ * Converts the message set of a Produce request into log entries, for Kafka releases before 0.10. The individual
+ * messages are not validated. If no message is compressed, only the offsets are updated. Otherwise, all messages are
+ * recompressed into one new message set, because the offsets to update are inside the compressed data.
  */
 export function acceptOldSet(entries: readonly Buffer[], acceptance: OldAcceptance): Buffer[] {
   const { generation, maxMessageBytes, nextOffset } = acceptance;

@@ -11,12 +11,13 @@ const ONE_BATCH_SINCE = 3;
 const ZSTD_SINCE = 7;
 
 /**
- * Splits one partition's records from a Produce request into messages or record batches. Throws an AppendRefusal for
- * malformed records. From Produce version 3 on, throws a RequestRefusal unless there is exactly one record batch that
- * the version allows.
+ * Splits the `records` field of a Produce request into messages or record batches.
  *
- * For Kafka 1.1, both errors become a RangeError from Produce version 3 on. That release detects them while it parses
- * the request, and closes the connection.
+ * Throws an AppendRefusal if the data is malformed. From Produce version 3 on, the field must contain exactly one
+ * record batch that is valid for that version. Otherwise, a RequestRefusal is thrown.
+ *
+ * With Kafka 1.1 and Produce version 3 or later, a RangeError is thrown in place of either error, which closes the
+ * connection. A real 1.1 broker closes it too, because it finds these problems while it parses the request.
  */
 export function producedEntries(records: Buffer, generation: Generation, produceVersion: number): Buffer[] {
   if (produceVersion < ONE_BATCH_SINCE) return splitEntries(records);

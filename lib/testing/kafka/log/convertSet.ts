@@ -22,17 +22,18 @@ interface Conversion {
 }
 
 /**
- * The maximum size of one piece of padding. Brokers since Kafka 2.0 announce the size of a response before they
- * down-convert its messages, and add padding if the converted messages are shorter.
+ * The maximum size of one piece of padding in a Fetch response. Brokers since Kafka 2.0 send the size of the response
+ * first, and down-convert the messages afterwards. If the converted messages turn out shorter, padding fills the gap.
  */
 const MAX_FILLED_BYTES = 128 * 1024;
 
 /**
- * Down-converts data that was read from a log to a message format that the client can read. Throws an AppendRefusal for
- * zstd, which the old formats do not support.
+ * Down-converts log data to a message format that the client can read. Throws an AppendRefusal for zstd, which the old
+ * formats do not support.
  *
- * The fetch size limit may have cut the last message or batch short. Such an incomplete entry is not converted, but
- * dropped. If it is the only entry, Kafka 3.9 returns nothing, and other releases return it unchanged.
+ * The data may end with an incomplete message or batch, because of the fetch size limit. The conversion drops that
+ * incomplete entry. If the data has no complete entry at all, the result depends on the imitated release: it is empty
+ * for Kafka 3.9, and is the unchanged input for all other releases.
  */
 export function convertedSet(set: Buffer, conversion: Conversion): Buffer {
   const { generation, format } = conversion;
@@ -61,8 +62,8 @@ function convertedEntry(entry: Buffer, { format, fromOffset }: Conversion): Buff
 }
 
 /**
- * Down-converts entries as Kafka 0.10 does, by re-encoding all their messages with the codec of the first entry. If the
- * first entry is uncompressed, so is the whole result.
+ * Down-converts entries for Kafka 0.10. All their messages are re-encoded together, with the codec of the first entry.
+ * If the first entry is uncompressed, the whole result is uncompressed.
  */
 function mergedEntries(entries: readonly Buffer[], format: MessageFormat): Buffer[] {
   const groups = entries.map(messagesOf);
@@ -72,12 +73,11 @@ function mergedEntries(entries: readonly Buffer[], format: MessageFormat): Buffe
 }
 
 /**
- * Down-converts entries as brokers since Kafka 2.0 do. These brokers convert while they send, so they must announce the
- * size of the result before they know it. They announce the size of the stored data, or the size of the first converted
- * entry if that is larger.
+ * Down-converts entries, and cuts or pads the result to a size that is fixed in advance. This imitates brokers since
+ * Kafka 2.0, which send the size of a response before they have converted all of its entries.
  *
- * If the converted data is longer than announced, it is cut off. If it is shorter, it is padded with bytes that look
- * like an incomplete entry, which clients ignore.
+ * The fixed size is `storedBytes` or the size of the first converted entry, whichever is larger. A longer result is cut
+ * off at that size. A shorter result is padded with bytes that look like an incomplete entry, which clients ignore.
  */
 function filledSet(storedBytes: number, entries: readonly Buffer[], conversion: Conversion): Buffer {
   const parts: Buffer[] = [];
@@ -98,9 +98,10 @@ function filledSet(storedBytes: number, entries: readonly Buffer[], conversion: 
 }
 
 /**
- * Down-converts one message or record batch. A zstd batch cannot be converted: the result for it is null if `mayEnd` is
- * true, and otherwise an AppendRefusal is thrown. `mayEnd` means that the response already has data, so it can end
- * before this batch.
+ * Down-converts one message or record batch. A zstd batch cannot be converted, and normally causes an AppendRefusal.
+ *
+ * @param mayEnd - true if the Fetch response already has data, so that it can end before this entry. For a zstd batch,
+ *   the function then returns null instead of throwing.
  */
 function convertedOrNone(entry: Buffer, conversion: Conversion, mayEnd: boolean): Buffer | null {
   if (mayEnd && codecOfEntry(entry) === ZSTD) return null;

@@ -161,9 +161,11 @@ export function compressedEntries({ codec, format, value }: MessageInEntry): Buf
 }
 
 /**
- * Returns the base offset of a compressed message set of format 1. Adding it to the relative offset of an inner message
- * gives the absolute offset. It is derived from the wrapper message's offset, which is normally the absolute offset of
- * the last inner message. Some producers leave the wrapper's offset at 0, and the base offset is then 0.
+ * Returns the base offset of a compressed message set of format 1. The inner messages of such a set have offsets that
+ * are relative to this base.
+ *
+ * The wrapper message normally carries the absolute offset of the last inner message, so the base is `wrapperOffset`
+ * minus that message's relative offset. Some producers leave the wrapper's offset at 0, and the base is then 0.
  */
 function baseOffset(wrapperOffset: number, lastInside: number): number {
   if (wrapperOffset === 0) return 0;

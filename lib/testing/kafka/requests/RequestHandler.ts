@@ -32,9 +32,9 @@ interface Handling<Q, R> {
   /** Returns an error response that has `errorCode` in every error code field. */
   fail(request: Q, errorCode: number, context: RequestContext): R;
   /**
-   * Returns the error response for a failure that a test has injected with `failNextRequest`. By default, the `fail`
-   * method builds that response. A handler implements this method if the response depends on state from earlier
-   * requests, such as a fetch session.
+   * Returns the error response for a failure that a test has injected with `failNextRequest`. If a handler omits this
+   * method, its `fail` method is used instead. A handler needs this method only if its error response depends on state
+   * from earlier requests, such as a fetch session.
    */
   failOnBroker?(request: Q, errorCode: number, context: RequestContext): R;
   /** Returns the topics that a request refers to. Defaults to an empty list. */

@@ -48,8 +48,8 @@ function supportedVersions(versions: RequestContext['versions']): readonly Suppo
   const supported = [...versions].sort(([a], [b]) => a - b);
   return supported.map(([apiKey, { min, max }]) => ({
     apiKey,
-    // Kafka 4 rejects the oldest Produce versions, but advertises them anyway. librdkafka would disable compression if
-    // Produce version 0 were not advertised.
+    // Kafka 4 rejects the oldest Produce versions, but still lists them in its ApiVersions response. The reason is that
+    // librdkafka disables compression unless Produce version 0 is listed.
     minVersion: apiKey === produce.key ? 0 : min,
     maxVersion: max,
   }));

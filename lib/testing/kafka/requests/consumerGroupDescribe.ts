@@ -27,8 +27,8 @@ const CONSUMER_MEMBER = 1;
 export const consumerGroupDescribeHandler = requestHandler(consumerGroupDescribe, {
   respond({ groupIds, includeAuthorizedOperations }, { groups, brokerId, cluster }) {
     if (!consumerSettings(cluster).isEnabled) return failed(groupIds, UNSUPPORTED_VERSION);
-    // If one group id is empty, Kafka 4.0.0 fails while it encodes the error for that group. As a result, all groups in
-    // the request get UNKNOWN_SERVER_ERROR.
+    // Imitate a quirk of Kafka 4.0.0. If a group id is empty, that release fails to encode the error for that group.
+    // All groups in the request then get UNKNOWN_SERVER_ERROR.
     if (groupIds.includes('')) return failed(groupIds, UNKNOWN_SERVER_ERROR);
     return {
       groups: groupIds.map((groupId) => {

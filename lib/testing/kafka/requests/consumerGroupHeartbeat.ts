@@ -110,8 +110,8 @@ function leave(group: ConsumerGroup, { memberId, instanceId, memberEpoch }: Requ
   if (member instanceof Refusal) return member;
   if (memberEpoch === LEAVE_EPOCH) group.remove([member]);
   else {
-    // A static member that leaves temporarily stays in the group until its session times out. The timeout still counts
-    // from its last heartbeat.
+    // A static member is leaving temporarily. It stays in the group until its session times out. This request does not
+    // restart the session timeout, which keeps counting from the member's previous heartbeat.
     member.epoch = STATIC_LEAVE_EPOCH;
     member.revoked = NO_PARTITIONS;
     member.deadlines.release.stop();
@@ -161,8 +161,9 @@ function admit(group: ConsumerGroup, body: Request): ConsumerMember | Refusal {
     const member = group.get(memberId) ?? new ConsumerMember(memberId);
     return instanceId === null ? unlessFenced(member, body) : member;
   }
-  // Another member has the same instance id. It can be replaced only if it has sent a heartbeat that announces its
-  // leaving, or if it uses the classic protocol, which has no such announcement.
+  // The group already has a member with this instance id. The joining member may replace it only if the existing member
+  // has announced that it is leaving. The classic protocol has no such announcement, so an existing member that uses
+  // the classic protocol can always be replaced.
   if (predecessor.classic === null && predecessor.epoch !== STATIC_LEAVE_EPOCH) {
     return new Refusal(
       UNRELEASED_INSTANCE_ID,
@@ -174,9 +175,11 @@ function admit(group: ConsumerGroup, body: Request): ConsumerMember | Refusal {
 }
 
 /**
- * Returns the member if the request has its current member epoch, and otherwise FENCED_MEMBER_EPOCH. The member's
- * previous epoch is accepted as well, because the response with the new epoch may have been lost. In that case, all
- * partitions that the request reports as owned must still be assigned to the member.
+ * Checks the member epoch of a heartbeat. Returns the member if the epoch is valid, and otherwise FENCED_MEMBER_EPOCH.
+ *
+ * The member's current epoch is always valid. The member may also send its previous epoch, because the response with
+ * the new epoch may have been lost. The previous epoch is valid only if every partition that the heartbeat lists as
+ * owned is still assigned to the member.
  */
 function unlessFenced(
   member: ConsumerMember,

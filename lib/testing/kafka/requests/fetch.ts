@@ -131,8 +131,8 @@ function planIncrementalFetch(session: FetchSession, context: RequestContext): F
   return {
     wanted: partitions,
     finish(responses) {
-      // If the session epoch has changed, a newer request for the same fetch session arrived on another connection
-      // while this request was waiting for data.
+      // Reject this request if a newer request for the same fetch session has advanced the session epoch. The newer
+      // request can arrive on another connection while this request is waiting for data.
       if (session.epoch !== epoch) return { errorCode: INVALID_FETCH_SESSION_EPOCH, sessionId };
       const changed = [...responses].filter(([wanted, one]) => session.report(wanted, outcomeOf(one)));
       return { ...responseOf(new Map(changed), context), sessionId };

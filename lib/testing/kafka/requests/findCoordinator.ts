@@ -41,7 +41,8 @@ interface Found {
 
 export const findCoordinatorHandler = requestHandler(findCoordinator, {
   respond({ key, keyType, coordinatorKeys }, { header, generation, cluster }) {
-    // Only Kafka 3.9 accepts the share group key type. With default settings, Kafka 4.0 rejects it in all versions.
+    // The key type for share groups is accepted only when the brokers imitate Kafka 3.9. Older releases do not know it,
+    // and real Kafka 4.0 with default settings rejects it in every request version.
     const knowsShare = generation === '3.9' && header.version >= FIRST_WITH_SHARE;
     const isKnownType = keyType >= GROUP && (keyType < SHARE || (keyType === SHARE && knowsShare));
     // Up to Kafka 1.1, a broker fails to parse a request with an unknown key type, and closes the connection.

@@ -128,9 +128,9 @@ function add(group: Group, id: string, body: JoinRequest): Result {
 function rejoin(group: Group, member: GroupMember, body: JoinRequest): Result {
   const isSame = member.hasSameProtocols(body.protocols);
   const isLeader = member.id === group.roster.leader;
-  // If a member rejoins with unchanged protocols, it normally gets the current generation again, without a rebalance.
-  // That does not apply to the leader of a stable group: a leader rejoins in order to request a rebalance, for example
-  // because the topics have changed.
+  // If a member rejoins with unchanged protocols, no rebalance starts, and the response repeats the current generation.
+  // The leader of a stable group is a special case. Its JoinGroup always starts a rebalance, because rejoining is how
+  // the leader asks for one, for example after the topics have changed.
   const isRepeated =
     group.state === 'CompletingRebalance' ? isSame : group.state === 'Stable' && isSame && !isLeader;
   if (isRepeated) return joined(group, member.id);
@@ -157,9 +157,9 @@ function restart(group: Group, member: GroupMember, id: string, body: JoinReques
     group.store();
     const isLeader = id === roster.leader;
     if (body.canSkipAssignment) return { ...joined(group, id), skipAssignment: isLeader };
-    // The restarted member must not compute a new assignment, but this JoinGroup version has no `skipAssignment` field
-    // to tell it so. Report the member id that the group leader had before the restart. If the restarted member is the
-    // leader, it does not recognize that id, and so acts as a follower.
+    // The restarted member must not compute a new assignment, even if it is the group leader. This JoinGroup version
+    // has no `skipAssignment` field to say so. Instead, put the leader's member id from before the restart into the
+    // response. A restarted leader has a new id, so it concludes that another member is the leader.
     return { ...joined(group, id), leader: formerLeader ?? '', members: [] };
   }
   const result = member.awaitJoin();

@@ -1,6 +1,7 @@
 /*
- * Handles ListOffsets, versions 0 to 10. Version 0 returns the offsets at which log segments begin and end, and for
- * that purpose each embedded log counts as a single segment. Not implemented: transactions, tiered storage and quotas.
+ * Handles ListOffsets, versions 0 to 10. Version 0 returns the offsets at which log segments begin and end. Embedded
+ * logs have no segments, so the whole log is reported as a single segment.
+ * Not implemented: transactions, tiered storage and quotas.
  */
 import { LIST_OFFSETS } from '../../../kafka/protocol/listOffsets';
 import type { PartitionState } from '../cluster/KafkaState';
@@ -130,8 +131,8 @@ function find(
 }
 
 /**
- * Returns the segment boundaries for a version 0 response, newest first. The log counts as one segment. If it is empty,
- * its start and end offset are equal and are listed only once.
+ * Returns the offsets of the log segment boundaries for a ListOffsets version 0 response, highest first. The whole log
+ * counts as one segment. An empty log starts and ends at the same offset, which is listed only once.
  */
 function segmentOffsets({ log, lastWriteMs }: PartitionState, timestamp: number): number[] {
   const isEmpty = log.endOffset === log.startOffset;

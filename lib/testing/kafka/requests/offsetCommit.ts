@@ -85,9 +85,9 @@ function commitInZookeeper({ groupId }: Request, context: RequestContext): Commi
 }
 
 /**
- * Commits offsets as Kafka 0.8 does. That release treats a commit as a Produce request to the group's partition of
- * __consumer_offsets. The error code therefore depends on whether this broker is the leader of that partition, a
- * follower, or neither. The broker does not check that the committed topics exist.
+ * Commits offsets for Kafka 0.8. That release treats a commit as a Produce request to the group's partition of
+ * __consumer_offsets. The commit succeeds only on the leader of that partition. A follower returns NOT_COORDINATOR, and
+ * any other broker returns COORDINATOR_NOT_AVAILABLE. Kafka 0.8 does not check that the topics in the request exist.
  */
 function commitAsMessages(body: Request, context: RequestContext): Commit {
   const { brokerId, cluster } = context;
@@ -109,7 +109,7 @@ function commitInGroup(body: Request, context: RequestContext): Commit {
   const isAnyKnown = body.topics.some(({ name, partitions }) =>
     partitions.some((partition) => refusalOfPartition(name, partition, context) === null),
   );
-  // If none of the request's partitions exists, the group is neither validated nor created.
+  // Validating the group can create it as a side effect. Skip this step if no partition in the request exists.
   const refusalOfGroup = isAnyKnown ? refusalInGroup(body, context) : null;
   return (topic, partition) => {
     const refusal =

@@ -40,7 +40,8 @@ export const offsetDeleteHandler = requestHandler(offsetDelete, {
         errorCode: remove(name, partitionIndex),
       })),
     }));
-    // Kafka 3.9 deletes an empty group together with its last offset. Kafka 4 does so at the next offset expiry check.
+    // If the group has no members and its last offset was just deleted, Kafka 3.9 deletes the group immediately. Kafka
+    // 4 leaves the group until the next periodic check for expired offsets.
     if (generation === '3.9' && !groups.offsets.has(groupId)) groups.delete(groupId);
     return { errorCode: NONE, topics: results };
   },

@@ -98,8 +98,8 @@ function fetchGroup(groupId: string, wanted: WantedTopics, context: RequestConte
   const { header, generation, brokerId, groups } = context;
   const refusal = groups.refusal(groupId, brokerId);
   if (refusal !== null) {
-    // OffsetFetch version 1 has no top-level error code. Releases before Kafka 3.9 therefore report the error for each
-    // partition, whereas later releases return no partitions at all.
+    // An OffsetFetch response of version 1 has no top-level error code. Releases before Kafka 3.9 therefore put the
+    // error into each requested partition. Kafka 3.9 and later just return an empty topic list.
     const isInPartitions = header.version < FIRST_WITH_ERROR && !isSince(generation, '3.9');
     const topics = isInPartitions ? refusedTopics(wanted ?? [], refusal, context) : [];
     return { errorCode: refusal, topics };
@@ -188,7 +188,10 @@ function fetchOneFromZookeeper(
   }
 }
 
-/** Removes duplicate partitions, because before Kafka 4, a partition that is requested twice is returned only once. */
+/**
+ * Removes duplicate partition numbers. Brokers before Kafka 4 list a partition only once, even if it is requested
+ * twice.
+ */
 function distinct(partitions: readonly number[]): readonly number[] {
   return [...new Set(partitions)];
 }

@@ -140,8 +140,8 @@ export const produceHandler = requestHandler(produce, {
       if (codes.some((code) => code !== NONE)) throw new RangeError(UNREPORTABLE);
       return null;
     }
-    // Kafka 0.8 treats an `acks` value other than -1, 0 and 1 as a number of replicas to wait for. The embedded broker
-    // never reaches that number, so the request times out.
+    // Kafka 0.8 treats an `acks` value other than -1, 0 and 1 as the number of replicas to wait for. The embedded
+    // broker acts as if that many replicas never acknowledge the write, so the request times out.
     if (!isAcksKnown && !isRefused) {
       await elapsed(timeoutMs, context.signal);
       return { responses: responses.map(timedOut) };

@@ -155,8 +155,9 @@ function redirection(
 }
 
 /**
- * Detects log truncation. If the client's last fetched epoch and offset do not match this log, returns a response with
- * the diverging epoch or with OFFSET_OUT_OF_RANGE. Otherwise returns null.
+ * Checks whether the client has read messages that this log has lost, for example in an unclean leader election. The
+ * check compares the client's last fetched leader epoch and its fetch offset with the log. Returns null if they match.
+ * Otherwise, returns a response with the diverging epoch or with OFFSET_OUT_OF_RANGE.
  */
 function divergence(
   { lastFetchedEpoch, fetchOffset }: WantedPartition,

@@ -83,8 +83,8 @@ export class Database {
     this.sessions.remove(session);
     const ephemerals = this.tree.ephemerals.get(session.id);
     this.tree.forgetOwner(session.id);
-    // ZooKeeper 3.8 clones the Java HashSet of the session's ephemeral paths before it deletes those znodes. A clone
-    // can have a different iteration order, so clone the set here to delete them in the same order.
+    // Delete the ephemeral znodes in the same order as a real server. ZooKeeper 3.8 iterates over a clone of the Java
+    // HashSet that holds their paths, and a clone can have a different order than the original set.
     const paths = this.release === '3.8' ? ephemerals?.clone() : ephemerals;
     for (const path of paths?.values() ?? []) this.#announce(this.tree.delete(path, zxid), zxid);
     for (const connection of [...session.connections]) {
@@ -129,8 +129,9 @@ export class Database {
       );
       this.#recordMulti(author, zxid, parts, code);
       const isMoved = code === 'SESSION_MOVED' && this.release === '3.8';
-      // Most errors are returned as the result of the operation that failed. These fail the whole multi request
-      // instead: an injected error, MARSHALLING_ERROR, and in ZooKeeper 3.8, SESSION_MOVED.
+      // Most errors are returned in the multi response, as the result of the operation that failed. Three kinds of
+      // errors are thrown instead, and fail the request as a whole: errors that a test has injected, MARSHALLING_ERROR,
+      // and (only in ZooKeeper 3.8) SESSION_MOVED.
       if (refusal !== null || code === 'MARSHALLING_ERROR' || isMoved) throw error;
       return { failedAt: txns.length, code };
     }

@@ -57,7 +57,8 @@ export class OperationLog {
     for (const operation of [...this.#operations].reverse()) {
       size += sizeOf(operation);
       const isTooMuch = length - first >= MAX_OPERATIONS / 2 || size > MAX_SIZE / 2;
-      // Stop at the first operation that exceeds the limits, unless it is the newest operation, which is always kept.
+      // This loop goes from the newest operation to the oldest. Stop when keeping one more operation would exceed the
+      // limits. The newest operation is always kept, however large it is.
       if (isTooMuch && first < length) break;
       this.#size = size;
       first -= 1;

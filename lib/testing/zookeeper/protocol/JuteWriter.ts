@@ -6,8 +6,8 @@ export class JuteWriter {
   #at = 0;
 
   /**
-   * The bytes written so far. This is a view of the internal buffer, not a copy. A later write may replace that buffer,
-   * so change these bytes only after the last write.
+   * The bytes written so far. This is a view of the internal buffer, not a copy. A later write may move the data to a
+   * larger buffer, so a caller that wants to modify the bytes must get this view after the last write.
    */
   get written(): Buffer {
     return this.#bytes.subarray(0, this.#at);

@@ -74,8 +74,9 @@ export function readCreate(request: JuteReader): CreateArguments {
 }
 
 /**
- * Parses a createTTL request, which always fails before its path is checked. With a TTL flag it gets UNIMPLEMENTED,
- * because servers disable TTL znodes by default. With any other flag it gets BAD_ARGUMENTS.
+ * Parses a createTTL request. The returned operation always fails, without checking the path. If the request's flags
+ * select a TTL mode, the error is UNIMPLEMENTED, because real servers disable TTL znodes by default. With any other
+ * flags, the error is BAD_ARGUMENTS.
  */
 export function readCreateTtl(request: JuteReader): WriteRequest {
   const path = request.textOrNull() ?? '';

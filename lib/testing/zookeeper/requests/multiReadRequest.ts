@@ -23,7 +23,8 @@ export const handleMultiRead: Handler = (request, context, response) => {
   }
   context.mayFail('multiRead', ...parts.flatMap(({ path }) => path ?? []));
   for (const { type, path } of parts) {
-    // A real server fails at an operation without a path, but still sends the results of the earlier operations.
+    // If an operation has no path, a real server stops processing the request at that operation. It sends an error
+    // response that contains the results of the earlier operations.
     if (path === null) {
       writePartsEnd(response);
       return 'cutOff';

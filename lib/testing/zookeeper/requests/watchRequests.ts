@@ -35,8 +35,8 @@ export const handleCheckWatches: Handler = (request, context) => {
   const { path, tables } = readWatch(request, context);
   if (path === null) throw new ZookeeperError('MARSHALLING_ERROR', 'no path');
   context.mayFail('checkWatches', path);
-  // Real servers look up the ancestors of the path to find recursive watches. That lookup fails if the path has no
-  // slash.
+  // Reject a path without a slash, as real servers do. They search the path's ancestors for recursive watches, and that
+  // search fails on such a path.
   if (path !== '' && !path.includes('/')) throw new ZookeeperError('MARSHALLING_ERROR', path);
   if (!tables.some((table) => table.contains(path, context.connection))) {
     throw new ZookeeperError('NO_WATCHER', path);

@@ -150,8 +150,8 @@ export class ClientConversation implements Conversation, Watcher, SessionConnect
       this.#sendHeader({ xid, zxid: NO_ZXID, error: ERROR_NUMBERS.UNIMPLEMENTED });
       this.close();
     } else if (context.hasMoved && this.#core.isLeader && !TRANSACTIONS.has(op)) {
-      // This is a read on a connection whose session has since moved to another server. The ensemble's leader closes
-      // such a connection. Followers do not check for this, and keep serving the reads.
+      // The client has moved its session to another server, but has sent a read request on its old connection. Close
+      // that connection. As in real ZooKeeper, only the ensemble's leader does this. A follower would answer the read.
       this.close();
     } else if (this.#handle(handler, { xid, op }, request, context)) {
       this.#note(op, xid, startMs);

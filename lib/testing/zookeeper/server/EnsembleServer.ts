@@ -129,8 +129,8 @@ export class EnsembleServer implements ServerCore {
       return this.database.openSession(this.nextSessionId(), timeoutMs, this.number);
     }
     const session = this.database.sessions.get(request.sessionId);
-    // The client wants to resume a session. If that session already has a connection to this server, close it. This
-    // comes before the password check, so even a request with a wrong password closes the existing connection.
+    // The client wants to resume a session. If that session already has a connection to this server, close the old
+    // connection. This happens before the password is checked, so even a wrong password closes the old connection.
     for (const connection of [...(session?.connections ?? [])]) {
       if (connection.serverNumber === this.number) connection.close();
     }

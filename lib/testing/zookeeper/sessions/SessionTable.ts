@@ -25,8 +25,8 @@ export class SessionTable {
   #timer: NodeJS.Timeout | null = null;
   #timerDueMs = Infinity;
   /**
-   * When the expiry timer fires, the check of the session deadlines is deferred with setImmediate so that pending I/O
-   * runs first. This is the handle of that setImmediate call.
+   * The handle of the setImmediate call that checks for expired sessions. When the expiry timer fires, that check is
+   * deferred with setImmediate so that pending I/O is processed first.
    */
   #check: NodeJS.Immediate | null = null;
 

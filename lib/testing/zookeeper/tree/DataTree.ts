@@ -99,8 +99,8 @@ export class DataTree {
   }
 
   /**
-   * Returns the number of descendants of a znode. The root can be written as "/" or as "". With "", the result is one
-   * higher, because the root itself is counted.
+   * Returns the number of descendants of a znode. Both "/" and "" refer to the root, but the result for "" is one
+   * higher, because it includes the root itself.
    */
   countBelow(path: string): number {
     const prefix = path === '/' ? path : `${path}/`;

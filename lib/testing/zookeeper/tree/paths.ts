@@ -48,8 +48,8 @@ function isValid(path: string, release: ZookeeperRelease): boolean {
 }
 
 /**
- * The characters that each ZooKeeper release forbids in a path. Both releases name the same character ranges, but 3.4
- * allows the first and last character of each range. NUL is forbidden in both.
+ * The characters that each ZooKeeper release forbids in a path. The patterns differ only at the ends of the character
+ * ranges: 3.8 forbids the first and last character of each range, whereas 3.4 allows them. Both releases forbid NUL.
  */
 const FORBIDDEN: Readonly<Record<ZookeeperRelease, RegExp>> = {
   // eslint-disable-next-line no-control-regex -- the pattern is meant to match control characters

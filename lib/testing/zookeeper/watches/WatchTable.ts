@@ -85,9 +85,9 @@ export class WatchTable {
   }
 
   /**
-   * Returns whether a checkWatches request finds a watch on the path. As on real servers, a watch of any client counts,
-   * not just a watch of `watcher`. The result is also true if `watcher` is recorded as having a recursive watch on this
-   * path.
+   * Returns true if there is a watch on the path, for a checkWatches request. As on real servers, the watch may belong
+   * to any client, not just to `watcher`. The result is also true if `#modes` lists a recursive watch of `watcher` on
+   * the path.
    */
   contains(path: string, watcher: Watcher): boolean {
     if (this.#watchers.has(path)) return true;
@@ -95,8 +95,10 @@ export class WatchTable {
   }
 
   /**
-   * Triggers the watches on a path, and removes those that fire only once. Returns all watchers whose watch was
-   * triggered. Each of them is sent the event, except for those in `informed`, which have already received it.
+   * Triggers the watches on a path, and sends the event to their watchers. One-time watches are removed.
+   *
+   * @param informed - watchers that have already received this event. It is not sent to them again.
+   * @returns all watchers whose watch was triggered, including those in `informed`
    */
   trigger(
     type: EventType,

@@ -30,9 +30,9 @@ export interface GroupOptions {
    */
   readonly leaderEpoch: number;
   /**
-   * Returns true if the group's coordinator is still in charge: the __consumer_offsets partition that stores the group
-   * has a leader, and its leader epoch equals the group's `leaderEpoch`. While it returns false, member sessions do not
-   * expire.
+   * Returns true if the broker that loaded this group is still its coordinator. That is the case if the group's
+   * __consumer_offsets partition has a leader and is still in the leader epoch `leaderEpoch`. Member sessions expire
+   * only while this function returns true.
    */
   readonly isServed: (group: Group) => boolean;
   /** The state to restore the group from, as stored by the previous coordinator. */

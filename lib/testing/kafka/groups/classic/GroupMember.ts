@@ -30,8 +30,9 @@ export interface JoinRequest extends MemberTraits {
   /** True if a member without an id gets MEMBER_ID_REQUIRED with a new id, and must then rejoin with that id. */
   readonly mustKnowMemberId: boolean;
   /**
-   * True if the response to this JoinGroup version has the `skipAssignment` field. The field is for a static member
-   * that restarts while it is the group leader. It tells the member not to compute a new assignment.
+   * True if the client's JoinGroup version supports the `skipAssignment` response field. The coordinator sets that
+   * field when the group leader is a static member and has restarted. It tells the leader not to compute a new
+   * assignment.
    */
   readonly canSkipAssignment: boolean;
 }

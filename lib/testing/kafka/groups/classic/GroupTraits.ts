@@ -20,15 +20,16 @@ export interface GroupTraits {
   /** The generation id in a JoinGroup error response. */
   readonly refusedGeneration: number;
   /**
-   * True if the coordinator has a timeout for SyncGroup, and removes members that do not send it in time after
-   * JoinGroup. While such a coordinator waits for SyncGroup, it responds to heartbeats without an error.
+   * True if members must send SyncGroup within a timeout after JoinGroup, and are removed from the group otherwise. The
+   * flag also decides the response to a heartbeat while the group waits for SyncGroup: no error if true, and
+   * REBALANCE_IN_PROGRESS if false.
    */
   readonly awaitsSync: boolean;
   /** How long a new member may wait for its first JoinGroup response before it is removed, or null for no limit. */
   readonly newMemberTimeoutMs: number | null;
   /**
-   * True if a heartbeat from an unknown member gets REBALANCE_IN_PROGRESS rather than UNKNOWN_MEMBER_ID while the group
-   * is not stable.
+   * Decides which error an unknown member gets for a heartbeat while the group is not stable: REBALANCE_IN_PROGRESS if
+   * true, and UNKNOWN_MEMBER_ID if false.
    */
   readonly hidesUnknownMembers: boolean;
   /**
@@ -37,8 +38,8 @@ export interface GroupTraits {
    */
   readonly checksFirstMember: boolean;
   /**
-   * Decides which error an offset commit from an unknown member gets while the group waits for SyncGroup:
-   * UNKNOWN_MEMBER_ID if true, and REBALANCE_IN_PROGRESS if false.
+   * Decides which error an unknown member gets if it commits offsets while the group is waiting for SyncGroup. The
+   * error is UNKNOWN_MEMBER_ID if true, and REBALANCE_IN_PROGRESS if false.
    */
   readonly checksMemberFirst: boolean;
   /** True if DescribeGroups reports the members' previous assignments during a rebalance, rather than empty ones. */

@@ -73,8 +73,8 @@ export class Roster {
   }
 
   /**
-   * Records a member id that has been handed out. If no member joins with the id within `timeoutMs`, the id is
-   * discarded and `forgotten` is called.
+   * Remembers a member id that the coordinator has sent to a client with MEMBER_ID_REQUIRED. If the client does not
+   * join with that id within `timeoutMs`, the id is discarded and the `forgotten` callback is called.
    */
   addPending(id: string, timeoutMs: number, forgotten: () => void): void {
     const deadline = new Deadline();

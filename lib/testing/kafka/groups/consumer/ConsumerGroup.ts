@@ -13,9 +13,9 @@ export interface ConsumerGroupOptions {
   /** The leader epoch of the group's partition of __consumer_offsets. */
   readonly leaderEpoch: number;
   /**
-   * Returns true if the group's coordinator is still in charge: the __consumer_offsets partition that stores the group
-   * has a leader, and its leader epoch equals the group's `leaderEpoch`. While it returns false, members are not
-   * removed on timeouts.
+   * Returns true if the broker that loaded this group is still its coordinator. That is the case if the group's
+   * __consumer_offsets partition has a leader and is still in the group's `leaderEpoch`. Members are removed for
+   * timeouts only while this function returns true.
    */
   readonly isServed: (group: ConsumerGroup) => boolean;
   /** Replaces the group with a classic group, and makes all members rejoin. */
@@ -223,9 +223,9 @@ export class ConsumerGroup {
   }
 
   /**
-   * Starts the timeout within which a member must release its revoked partitions, or stops the timeout if no partitions
-   * are revoked. Members that use the classic protocol do not get this timeout, because they have a timeout for
-   * rejoining instead.
+   * Starts the timeout within which a member must release its revoked partitions. If the member has no revoked
+   * partitions, stops that timeout. The timeout does not apply to members that use the classic protocol, because they
+   * have a timeout for rejoining instead.
    */
   #awaitRelease(member: ConsumerMember): void {
     if (member.revoked.size > 0 && member.classic === null) {

@@ -18,9 +18,11 @@ import { Refusal } from './Refusal';
 type Cluster = Pick<KafkaState, 'topics' | 'property'>;
 
 /**
- * Converts the members of a classic group into members of a KIP-848 group, or returns the error that prevents the
- * upgrade. Before the members are converted, their pending JoinGroup and SyncGroup requests get REBALANCE_IN_PROGRESS.
- * That is not undone if the conversion of a member fails.
+ * Converts the members of a classic group into members of a KIP-848 group. If the group cannot be converted, returns an
+ * error instead.
+ *
+ * As a side effect, all pending JoinGroup and SyncGroup requests are answered with REBALANCE_IN_PROGRESS. This happens
+ * before the members are converted, so it happens even if converting a member then fails.
  */
 export function upgradedMembers(group: Group, cluster: Cluster): ConsumerMember[] | Refusal {
   const { canUpgrade, maxSize } = consumerSettings(cluster);
