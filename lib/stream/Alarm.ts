@@ -1,8 +1,8 @@
 import type { MonotonicMs } from '../common/delay';
 
 /**
- * A single timer that serves several deadlines. It fires at the earliest deadline and forgets the later ones, so a
- * caller that is still waiting then must call `set` again.
+ * A single timer that several callers share. Each caller passes its deadline to `set`. The timer fires once, at the
+ * earliest deadline, and forgets all later ones. A caller whose deadline has not come yet must then call `set` again.
  */
 export class Alarm {
   readonly #ring: () => void;

@@ -8,8 +8,8 @@ import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
  */
 const CHUNKS_PER_PARTITION = 2;
 /**
- * Limits how far a partition may catch up after it has been fetched less often than the other partitions of its stream.
- * It gets at most this many extra chunks (fetch results).
+ * A partition that has been fetched less often than the others of its stream may exceed the queue's limit in order to
+ * catch up. This is the maximum number of extra chunks (fetch results) that it gets.
  */
 const MAX_MISSED_CHUNKS = 4;
 /**
@@ -31,8 +31,8 @@ export interface BlockingQueueSettings {
   readonly readsAhead: boolean;
   readonly budget: MemoryBudget;
   /**
-   * Wakes the fetchers. With an argument, the call means that the state of that partition has changed. Without one, it
-   * means that the queue has free space. This callback and `wakeLoop` only schedule work, and do none synchronously.
+   * Wakes the fetchers. If a partition is passed, that partition's state has changed. If none is passed, the queue has
+   * free space. This callback and `wakeLoop` only schedule work, and do none synchronously.
    */
   readonly wakeFetchers: (changed?: PartitionTopicInfo) => void;
   readonly wakeLoop: () => void;
@@ -43,9 +43,9 @@ interface Entry {
   chunks: number;
   isQueued: boolean;
   /**
-   * How many chunks (fetch results) the partition has received. If the partition falls far behind the stream's other
-   * partitions, the count is raised to `MAX_MISSED_CHUNKS` below the highest count. That limits how much it may catch
-   * up.
+   * How many chunks (fetch results) the partition has received. A partition with a lower count than the others may be
+   * fetched more often until it has caught up. To limit that, a count that lags far behind is raised to the stream's
+   * highest count minus `MAX_MISSED_CHUNKS`.
    */
   received: number;
   /**
@@ -53,7 +53,7 @@ interface Entry {
    * true until the partition has received as many chunks (fetch results) as every other partition of the stream.
    */
   isStarved: boolean;
-  /** The last time at which the partition received data while it was starved (see `isStarved`). */
+  /** The last time at which the partition received data while `isStarved` was true. */
   fedMs: MonotonicMs;
 }
 
@@ -68,10 +68,10 @@ interface Entry {
  * {@link accepts} before it fetches. One fetch may return more chunks than there is space for, so the queue can exceed
  * its limit by one chunk per partition.
  *
- * Free space goes to the first fetcher that checks for it. A fetcher that is waiting in a long poll for another stream
- * would always check too late, and its partitions would starve. So a partition that has received fewer chunks than the
- * others may be fetched even if the queue is full. Such a partition may have one chunk waiting, or up to
- * `MAX_MISSED_CHUNKS` if the stream reads fast enough to fetch ahead.
+ * Free space goes to the first fetcher that checks for it. That is unfair to a fetcher that is waiting for a slow fetch
+ * response, because it always checks too late. Its partitions could starve. So a partition may be fetched despite a
+ * full queue if it has received fewer chunks than the others. It may then have one chunk waiting, or up to
+ * `MAX_MISSED_CHUNKS` if the stream reads quickly.
  */
 export class BlockingQueue {
   readonly budget: MemoryBudget;
@@ -116,9 +116,9 @@ export class BlockingQueue {
   // --- called by the fetchers --------------------------------------------------------------------------------------
 
   /**
-   * True if the shared limit of this queue is not delaying any fetch. That is the case if the queue is empty, or if
-   * each partition has its own limit instead. If a partition has no fetched data at such a time, the network is the
-   * bottleneck.
+   * True if the stream's shared queue limit is not holding back any fetch. That is the case if the queue is empty, or
+   * if each partition has its own limit. A partition that runs out of data at such a time is limited by the network, so
+   * larger fetches may help it.
    */
   get isDry(): boolean {
     return this.#limitsEach || this.#chunks === 0;
@@ -246,8 +246,9 @@ export class BlockingQueue {
     if (this.#chunks < this.#settings.maxChunks || this.#readAhead?.isDue === true) return true;
     const entry = this.#entries.get(partition);
     if (entry === undefined || entry.received === this.#mostReceived) return false;
-    // This partition has been fetched less often than the others, so it may exceed the queue's limit. A fast stream is
-    // allowed several chunks (fetch results), because it would use up a single one long before the next fetch.
+    // This partition has been fetched less often than the others, so it may have one chunk (fetch result) waiting
+    // although the queue is full. If the stream reads quickly, the partition may have several. A fast stream would
+    // finish a single chunk long before the next fetch returns.
     return entry.chunks < (this.#readAhead?.isFast === true ? MAX_MISSED_CHUNKS : 1);
   }
 

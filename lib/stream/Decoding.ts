@@ -16,7 +16,9 @@ type State<K, V> =
  * `cancel` lets the caller stop waiting for it.
  */
 export class Decoding<K, V> {
-  /** The message that is being decoded. After the decoding has ended, the last message that it started on. */
+  /**
+   * The message that is being decoded. Once decoding has ended, this is the last message that was passed to a decoder.
+   */
   current: Message | undefined;
   /** Resolves when the decoding has finished or has been cancelled. */
   readonly ended: Promise<void>;
@@ -44,8 +46,8 @@ export class Decoding<K, V> {
   async #run(decoder: MessageDecoder<K, V>, raws: readonly Message[]): Promise<void> {
     const messages: Message<K, V>[] = [];
     let failure: Decoded<K, V>['failure'] = null;
-    // Let the constructor return before any decoder runs. A decoder may call seek or shutdown, which makes the stream's
-    // loop cancel this decoding. The loop can do that only once it has a reference to this object.
+    // Let the constructor return before any decoder runs, so that the stream's loop has a reference to this object. The
+    // loop needs that reference to cancel the decoding if a decoder calls seek or shutdown.
     await Promise.resolve();
     for (const raw of raws) {
       if (this.#state.name !== 'running') return;

@@ -25,8 +25,10 @@ const WARN_AFTER_MS = 5_000;
 type Leaders = Pick<Cluster, 'lookUpOffsets'>;
 
 /**
- * Looks up and tracks the offsets at which a loop with the `until` option stops. A partition delivers nothing until its
- * end offset is known. Messages that the application produces from inside the loop therefore lie beyond the end.
+ * Looks up and tracks the offsets at which a loop with the `until` option stops.
+ *
+ * A partition delivers no messages until its end offset is known. So if the application produces messages from inside
+ * the loop, they come after the end offset, and the loop does not read them.
  */
 export class EndOffsets {
   readonly #settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel };
@@ -102,9 +104,9 @@ export class EndOffsets {
   }
 
   /**
-   * Looks up the end offsets, and keeps checking them until the signal is aborted. A log can become shorter (if its
-   * topic is recreated, or after an unclean leader election), and the loop would then never reach the original end
-   * offset.
+   * Looks up the end offsets, and then rechecks them periodically until the signal is aborted. The rechecks detect a
+   * log that has become shorter, so that the loop does not wait for an offset that no longer exists. A log can become
+   * shorter if its topic is recreated, or after an unclean leader election.
    */
   async #keepEnds(cluster: Leaders, signal: AbortSignal): Promise<void> {
     const { logger, isolationLevel } = this.#settings;
@@ -123,8 +125,9 @@ export class EndOffsets {
     };
     const onError = (partition: PartitionTopicInfo, cause: unknown): void => {
       error = cause;
-      // OFFSET_INVALID means that the end offset is too large for a JavaScript number. The fetcher stops such a
-      // partition with an error. Let the loop run without an end offset, so that it gets to that error and throws it.
+      // OFFSET_INVALID means that the end offset is too large for a JavaScript number. The fetcher will queue an error
+      // for such a partition. But the loop reads nothing from a partition whose end offset is unknown. So set "no end
+      // offset", which lets the loop reach the queued error and throw it.
       if (ConnectorError.is(cause) && cause.code === 'OFFSET_INVALID') onOffset(partition, NO_END);
     };
     for (let failures = 0; !signal.aborted;) {

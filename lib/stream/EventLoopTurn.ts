@@ -1,8 +1,8 @@
 /** How long streams may deliver messages before they must yield to the event loop. */
 const SLICE_MS = 3;
 /**
- * If delivery has blocked the event loop for this long, the streams yield for two iterations of the event loop instead
- * of one. A single iteration does not always let timers run, because after an I/O callback Node runs `setImmediate`
+ * If delivery has blocked the event loop for this long, the streams yield twice instead of once, so that timers get to
+ * run. Yielding once with `setImmediate` is not always enough. After an I/O callback, Node runs `setImmediate`
  * callbacks before any timer.
  */
 const LONG_SLICE_MS = 20;
@@ -13,13 +13,15 @@ interface Waiter {
 }
 
 /**
- * Makes the streams yield to the event loop regularly. A loop over messages that are already fetched would otherwise
- * never leave the microtask queue, and would starve pings, heartbeats and the application's own timers.
+ * Makes the streams yield to the event loop regularly. Without that, iterating over already fetched messages would run
+ * entirely in microtasks. It would starve ZooKeeper pings, heartbeats and the application's own timers.
  *
  * All streams share one time slice per iteration of the event loop. Only one stream, called the holder, delivers at a
- * time. Without that rule, all streams would take a message at once, and then process them back to back without
- * yielding. Another stream becomes the holder when the microtask queue is empty, because the holder is then waiting for
- * something.
+ * time. Otherwise every stream could take a message before the slice ends, and all those messages would be processed
+ * without a break.
+ *
+ * When the microtask queue is empty, the holder must be waiting for something, such as I/O. The next stream then
+ * becomes the holder.
  */
 export class EventLoopTurn {
   /** The instance that all connectors in the process use, because they share one event loop. */
@@ -33,8 +35,8 @@ export class EventLoopTurn {
   #holder: object | null = null;
   #heldSinceMs = 0;
   /**
-   * True if the stream that is now delivering has just finished waiting for its permission to deliver. It may then
-   * deliver one message or batch even if the time slice is used up.
+   * True if the delivering stream has only just been resumed after a call of `wait`. That stream may deliver one
+   * message or batch even if the time slice is used up.
    */
   #isResumed = false;
   /** The streams that wait for permission to deliver, in the order in which they began to wait. */
@@ -71,8 +73,8 @@ export class EventLoopTurn {
   }
 
   /**
-   * Returns the total time for which other streams have occupied the event loop. Processing that they do after awaiting
-   * I/O is not included.
+   * Returns the total time for which other streams have occupied the event loop. Each delivery is measured only until
+   * the application first waits for I/O. Processing after that wait is not included.
    */
   heldByOthersMs(stream: object): number {
     return this.#totalHeldMs - (this.#heldMs.get(stream) ?? 0);
@@ -94,9 +96,9 @@ export class EventLoopTurn {
   }
 
   /**
-   * Called when the stream that is delivering has no more microtasks to run. Lets the next waiting stream deliver, but
-   * only after one more `process.nextTick`. The delay is needed for `toReadable`, whose consumer receives its message
-   * only in that tick.
+   * Called when the delivering stream has no more microtasks to run. Lets the next waiting stream deliver, after a
+   * delay of one `process.nextTick`. The delay is for streams that are read through `toReadable`: a Node `Readable`
+   * passes its message to the application one tick later.
    */
   readonly #onHolderWaits = (): void => {
     if (this.#waiting.length > 0) afterMicrotasks(this.#passOn);

@@ -76,8 +76,8 @@ export interface LoopSource<K, V> {
 /** The base class of all loops over a stream. It decides when a loop may deliver, how it waits, and when it ends. */
 export abstract class Loop<K, V> {
   /**
-   * Measures how long each batch blocks the event loop, since a long block can make the group session expire. Null if
-   * the loop delivers single messages, or if the connector has no group session.
+   * Measures how long the processing of each batch blocks the event loop. Blocking it for too long can make the group
+   * session expire. Null if single messages are delivered, or if the connector has no group session.
    */
   readonly batchTimer: BatchTimer | null;
   protected readonly source: LoopSource<K, V>;
@@ -87,7 +87,7 @@ export abstract class Loop<K, V> {
   protected readonly filler: BatchFiller | null;
   /** True if the loop has been woken since it last checked the queue for messages. */
   protected isWoken = true;
-  /** True while this loop is not allowed to deliver, because the event loop or other streams must run first. */
+  /** True while this stream must wait before it delivers, so that I/O, timers or other streams can run first. */
   protected waitsForTurn = false;
   /**
    * True if the loop has had to wait for messages since its last delivery. A newly arrived message can then be
@@ -100,13 +100,13 @@ export abstract class Loop<K, V> {
   readonly #until: LoopOptions['until'];
   readonly #minMessages: number;
   /**
-   * True if the last check found that the group session cannot have expired. This caches `lease.isValid`, which reads
-   * the monotonic clock. The cache is cleared whenever the loop is woken or Date.now() has changed.
+   * The cached result of `lease.isValid`, which is true while the group session cannot have expired. The cache saves
+   * reading the monotonic clock for each message. It is cleared whenever the loop is woken or Date.now() has changed.
    */
   #wasValid = false;
   /**
-   * Resolves the promise that `sleep` has returned, which wakes the loop. It is a plain callback, because the `Wakeup`
-   * helper would add and remove an abort listener for each message.
+   * Wakes the loop by resolving the promise that `sleep` has returned. The `Wakeup` class is not used for this, because
+   * it would add and remove an abort listener for each message.
    */
   #resume: (() => void) | null = null;
   /** The timer for `consumer.timeout.ms`. It runs while the loop has nothing to deliver. */
@@ -189,8 +189,8 @@ export abstract class Loop<K, V> {
     const maxBytes = queue.budget.batchBytes / concurrency;
     const size = this.safeSize(partition, maxMessages);
     if (this.filler !== null) {
-      // Wait for more messages only if they can still join this batch. They cannot if an offset reset, an error or the
-      // end offset of the `until` option comes next.
+      // Wait for more messages only if they could still be added to this batch. Nothing can be added if the next item
+      // is an offset reset or an error, or if the end offset of the `until` option has been reached.
       if (reader.fill(decoder, size, maxBytes) && this.filler.mustWait(partition)) return undefined;
       this.filler.forget(partition);
     }
@@ -252,8 +252,8 @@ export abstract class Loop<K, V> {
   protected mayDeliver(): boolean {
     if (this.waitsForTurn) return false;
     const { lease, isPaused, settings, wake } = this.source;
-    // Check the clock before each delivery. When a suspended process resumes, its session may have expired although no
-    // timer has fired yet.
+    // Read the clock before each delivery, instead of relying on a timer. If the process was suspended, the group
+    // session may have expired before any timer has had a chance to fire.
     const nowMs = Date.now();
     if (nowMs !== this.checkedMs) this.#wasValid = false;
     this.checkedMs = nowMs;
@@ -275,10 +275,11 @@ export abstract class Loop<K, V> {
   }
 
   /**
-   * Starts the timer for `consumer.timeout.ms`, or throws if it has expired. Called when the loop has nothing to
-   * deliver.
+   * Called when the loop has nothing to deliver. Starts the timer for `consumer.timeout.ms`, or throws if that timer
+   * has expired.
    *
-   * @param hasDelayed - returns true if the loop has messages that it will deliver later. The timer then starts again.
+   * @param hasDelayed - returns true if the loop is holding back messages for later delivery. An expired timer is then
+   *   restarted, and nothing is thrown.
    * @throws ConnectorError CONSUMER_TIMEOUT
    */
   protected checkTimeout(hasDelayed: () => boolean): void {

@@ -1,9 +1,11 @@
 import { Readable } from 'node:stream';
 
 /**
- * Wraps a loop over messages in a Node `Readable`. It takes a message from the loop only when its consumer requests
- * one, because taking a message marks the previous one as processed. `Readable.from` and any `highWaterMark` above 0
- * would read ahead. Reading ahead would gain nothing anyway, since fetched messages are already in memory.
+ * Wraps a message iterator in a Node `Readable` that never reads ahead.
+ *
+ * Taking a message from the iterator marks the previous one as processed. So a message may be taken only when the
+ * application requests it. That rules out `Readable.from` and any `highWaterMark` above 0. Reading ahead would gain
+ * nothing anyway, since fetched messages are already in memory.
  */
 export class MessageReadable extends Readable {
   readonly #loop: AsyncIterableIterator<unknown>;
@@ -36,9 +38,9 @@ export class MessageReadable extends Readable {
   }
 
   /**
-   * Works around `readable` listeners that read only one message per event. Node would never call such a listener
-   * again, because this stream fills its buffer only on request. So if a listener has emptied the buffer without
-   * requesting another message, `readable` is emitted again.
+   * Supports `readable` listeners that call `read()` only once per event. Such a call empties the buffer without
+   * requesting another message. This stream fills its buffer only on request, so Node would never emit `readable`
+   * again. This override detects that situation, and emits the event once more.
    */
   override emit(event: string | symbol, ...args: unknown[]): boolean {
     const isHeard = super.emit(event, ...args);

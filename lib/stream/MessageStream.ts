@@ -146,8 +146,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
 
   async commitOffsets(...given: readonly unknown[]): Promise<void> {
     assertNoOffsets(given);
-    // Mark the current message as processed, so that the commit includes it. This does not let a rebalance continue
-    // early: it waits until the application has really finished with the message.
+    // Mark the current message as processed, so that the commit includes it. A rebalance ignores this mark, and still
+    // waits until the application has really finished with the message.
     this.inProgress?.partition.reader.markProcessed();
     await this.settings.commit(this);
   }
@@ -253,8 +253,9 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   }
 
   /**
-   * The message that the body of a `for await` loop is processing; for a batch, its last message. Null once the
-   * application has left the loop, because the processing of that message may have failed.
+   * The message that the body of a `for await` loop is processing. For a batch, this is its last message. The value is
+   * null once the application has left the loop. That keeps the message from being committed, since its processing may
+   * have failed.
    */
   get inProgress(): { readonly partition: PartitionTopicInfo; readonly offset: number } | null {
     const partition = this.#loop === null ? null : this.#inProgress;
@@ -274,8 +275,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   }
 
   /**
-   * Called when a rebalance has given partitions to this stream. `lease` tells for how long the group session is
-   * certain to be alive. The stream delivers messages only during that time.
+   * Called when a rebalance has given partitions to this stream. The stream delivers messages only while `lease` is
+   * valid, that is, while the group session is certain to be alive.
    */
   start({
     lease,

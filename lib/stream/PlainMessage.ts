@@ -25,9 +25,12 @@ function fill<K, V>(
 fill.prototype = Object.prototype;
 
 /**
- * A constructor that creates messages as plain objects. It is faster than an object literal. V8 watches whether the
- * first objects from a literal survive a garbage collection, as the messages of a batch may. If they do, it allocates
- * all later objects from that literal in the old generation, which halves the throughput for the life of the process.
+ * A constructor that creates messages as plain objects. It avoids a V8 optimization that makes object literals slow
+ * here.
+ *
+ * V8 watches whether the first objects created by a literal survive a garbage collection. The messages of a batch often
+ * do. V8 then allocates all later objects of that literal in the old generation. That halves the throughput for the
+ * life of the process.
  */
 export const PlainMessage = fill as unknown as new <K, V>(
   origin: Origin,

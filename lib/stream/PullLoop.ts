@@ -38,8 +38,8 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   #state: 'idle' | 'running' | 'waiting' | 'done' = 'idle';
   #awaited: Awaited<K, V> | null = null;
   /**
-   * The partition of the last delivered message. The next message is taken from it on a fast path. Reset to null
-   * whenever the loop is woken or switches partitions.
+   * The partition of the last delivered message. While this is set, the loop takes its next message directly from that
+   * partition, and skips most checks. Reset to null whenever the loop is woken or switches partitions.
    */
   #following: PartitionTopicInfo | null = null;
   /** The time measurement for the batch that the application is processing. Undefined if batches are not timed. */
@@ -221,8 +221,9 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     this.#deliver(partition, jumps, nextOffset);
     if (this.#maxMessages === null) return last as Item;
     this.#timed = this.batchTimer?.start(partition, messages.length, startMs);
-    // With `minMessages`, switch to the next partition after each batch. The loop normally switches when a partition's
-    // fetch result is used up. But these batches span several fetch results, so that moment might never come.
+    // With `minMessages`, switch to the next partition after each batch, so that no partition starves. The usual rule
+    // is to switch when a batch uses up a fetch result. That might never happen here, because batches are collected
+    // across fetch results.
     if (this.filler !== null) {
       this.source.queue.lineUp(partition);
       this.#nextTurn();

@@ -21,7 +21,7 @@ export interface JsonDecoder {
 }
 
 /**
- * The key of the property that holds a built-in decoder's `DecoderKind`. This key and the next one are global symbols,
+ * The key of the property that holds a built-in decoder's `DecoderKind`. It is a global symbol, as is `WRONG_DECODER`,
  * because a stream may be given decoders from another copy of this package.
  */
 const KIND = Symbol.for('zookeeper-consumer-connector.DecoderKind');
@@ -29,8 +29,8 @@ const KIND = Symbol.for('zookeeper-consumer-connector.DecoderKind');
 const WRONG_DECODER = Symbol.for('zookeeper-consumer-connector.WrongDecoder');
 
 /**
- * How a built-in decoder treats its input bytes. `view` returns them unchanged. The result of a `borrower` never refers
- * to them, so the input buffer can be reused.
+ * How a built-in decoder treats its input bytes. A `view` decoder returns the bytes unchanged. A `borrower` decoder
+ * keeps no reference to the bytes, so their buffer can be reused afterwards.
  */
 type DecoderKind = 'view' | 'borrower';
 
@@ -157,15 +157,16 @@ function overlap(a: ArrayBufferView, b: ArrayBufferView): boolean {
 
 /**
  * Returns true if the error was caused by a mistake in the application's decoder, not by the message. Such an error is
- * not passed to `onFailure`, which would otherwise receive every valid message as a failed one.
+ * not passed to `onFailure`. It would occur for every message, so `onFailure` would receive all valid messages as
+ * failures.
  */
 export function isWrongDecoder(error: unknown): boolean {
   return ConnectorError.is(error) && error.code === 'CONFIG_INVALID';
 }
 
 /**
- * Wraps the application's synchronous decoders in case they return a promise by mistake. The wrapper logs a warning,
- * and keeps a rejection from ending the process as an unhandled rejection.
+ * Wraps the application's synchronous decoders to catch a mistake: returning a promise. If a decoder does so, the
+ * wrapper logs a warning. It also handles the promise's rejection, which could otherwise end the process.
  */
 export function withPromiseGuards<K, V>(options: StreamOptions<K, V>, logger: Logger): StreamOptions<K, V> {
   let hasWarned = false;
@@ -229,8 +230,8 @@ export class MessageDecoder<K, V> {
   readonly #key: Decoder<K> | undefined;
   readonly #value: Decoder<V> | undefined;
   /**
-   * True if the stream has a key or value decoder. `read` and `decode` test this flag and leave the decoding to other
-   * methods, so that they stay small enough for V8 to inline.
+   * True if the stream has a key or value decoder. The methods `read` and `decode` only test this flag, and call a
+   * helper if it is set. That keeps both methods small enough for V8 to inline.
    */
   readonly #hasDecoders: boolean;
   readonly #borrowsKey: boolean;
@@ -326,8 +327,8 @@ function decodeField<T>(decoder: Decoder<T>, bytes: Buffer, at: DecodedField): T
 }
 
 /**
- * Decodes a key or value with a synchronous or asynchronous decoder. The result is wrapped in an array, so that a
- * promise returned by a synchronous decoder is not awaited.
+ * Decodes a key or value with a synchronous or asynchronous decoder. The result is wrapped in a one-element array. If a
+ * synchronous decoder returns a promise, the array keeps that promise from being awaited.
  */
 async function decodeAnyField<T>(
   decoder: AnyDecoder<T> | undefined,

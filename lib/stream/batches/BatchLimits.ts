@@ -4,8 +4,8 @@ import type { TopicPartition } from '../../common/types';
 
 interface TopicLimits {
   /**
-   * The maximum number of messages in a batch of this topic. It was set the last time that processing a batch of the
-   * topic blocked the event loop for too long.
+   * The maximum number of messages in a batch of this topic. It is recomputed whenever the processing of a batch blocks
+   * the event loop for too long.
    */
   readonly shrunk: number;
   /**
@@ -16,8 +16,9 @@ interface TopicLimits {
 }
 
 /**
- * Makes batches smaller if processing them blocks the event loop for so long that heartbeats are late. A connector has
- * one instance, so the limits survive the end of a loop or a session.
+ * Makes batches smaller if processing them blocks the event loop for so long that heartbeats are late. Each connector
+ * has one instance, so the limits still apply after the application restarts its iteration, or after a new group
+ * session begins.
  *
  * One slow batch lowers the limit for its whole topic. Otherwise each partition could cause a session timeout of its
  * own. Limits are raised for each partition separately, so that a fast partition cannot raise the limit of a slow one.
@@ -42,8 +43,9 @@ export class BatchLimits {
   }
 
   /**
-   * Adjusts the limit after a batch of `size` messages that has blocked the event loop for up to `blockedMs` at a time.
-   * The goal is that a batch blocks for half of `dangerousMs`.
+   * Adjusts the batch size limit after a batch has been processed. `size` is its number of messages, and `blockedMs` is
+   * the longest time for which it blocked the event loop. The new limit aims at a blocking time of half of
+   * `dangerousMs`.
    */
   adjust(at: TopicPartition, size: number, blockedMs: number): void {
     const goalMs = this.dangerousMs / 2;

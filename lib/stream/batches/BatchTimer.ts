@@ -5,8 +5,9 @@ import type { TopicPartition } from '../../common/types';
 import type { BatchLimits } from './BatchLimits';
 
 /**
- * How many times the timer checks for a blocked event loop within `BatchLimits.dangerousMs`, the length of a block that
- * endangers the group session. Blocks that are shorter than the time between two checks cannot be detected reliably.
+ * Sets how often a timer checks whether the event loop has been blocked. The interval is `BatchLimits.dangerousMs` (the
+ * blocking time that endangers the group session) divided by this number. A blocking time shorter than that interval
+ * cannot be detected reliably.
  */
 const SAMPLES_PER_LIMIT = 8;
 
@@ -14,16 +15,17 @@ const SAMPLES_PER_LIMIT = 8;
 export interface TimedBatch {
   readonly at: TopicPartition;
   readonly size: number;
-  /** The value of `BatchTimer.now()` at the last sample. */
+  /** The time, from `BatchTimer.now()`, at which this batch was last checked for blocking the event loop. */
   sampledMs: MonotonicMs;
   longestMs: number;
 }
 
 /**
- * Measures the longest time for which the event loop is blocked during each batch of one loop, and reports it to
- * `BatchLimits`. A timer takes samples, so a block shows up as a long interval between two samples, even if the
- * blocking code follows an `await`. Time in which the process was idle, or another stream was delivering, does not
- * count.
+ * Measures how long the processing of each batch blocks the event loop, and reports the result to `BatchLimits`.
+ *
+ * While a batch is being processed, a timer fires at short intervals. The timer cannot fire while the event loop is
+ * blocked. So the longest gap between two firings is taken as the blocking time. This also catches slow code that runs
+ * after an `await`. Time in which the process was idle, or another stream was delivering, is subtracted.
  */
 export class BatchTimer {
   readonly #limits: BatchLimits;
@@ -64,7 +66,10 @@ export class BatchTimer {
     this.#limits.adjust(batch.at, batch.size, batch.longestMs);
   }
 
-  /** Stops all measurements, because the loop has ended. Batches that are still being processed are not reported. */
+  /**
+   * Stops all measurements. Called when the application's iteration over the stream has ended. Batches that are still
+   * being processed are not reported to `BatchLimits`.
+   */
   clear(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -74,8 +79,8 @@ export class BatchTimer {
   #sample(batch: TimedBatch): void {
     const nowMs = this.now();
     let blockedMs = nowMs - batch.sampledMs;
-    // Subtract the time in which the event loop was idle, so that a suspended process does not look like a blocked one.
-    // Reading the idle time is too slow to do for every batch, so do it only if the interval was long.
+    // Subtract the time in which the event loop was idle. Otherwise a suspension of the process would be mistaken for
+    // slow code. Reading the idle time is too expensive to do for every batch, so do it only if `blockedMs` is large.
     if (blockedMs > this.#intervalMs) blockedMs -= performance.eventLoopUtilization().idle - this.#idleMs;
     batch.longestMs = Math.max(batch.longestMs, blockedMs);
     batch.sampledMs = nowMs;

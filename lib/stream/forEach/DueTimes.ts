@@ -13,9 +13,9 @@ import type { PartitionReader } from '../partition/PartitionReader';
 const MAX_STEP_MS = 10_000;
 
 /**
- * A message that the option `notBefore` is holding back. The record has either the time at which the message is due, or
- * the error that the `notBefore` callback threw for it. It applies only while the message is the next one of its
- * partition, so a seek or a rebalance makes it stale.
+ * A message that the option `notBefore` is holding back. `dueMs` is the time at which the message may be delivered. If
+ * the `notBefore` callback has thrown, `error` is set instead. This object is valid only while the message is the next
+ * one of its partition. A seek or a rebalance therefore makes it stale.
  */
 type Refused =
   | { readonly message: Message; readonly dueMs: number }
@@ -36,8 +36,8 @@ export class DueTimes {
   }
 
   /**
-   * Returns true if the message may be delivered now. `notBefore` is not called again for a message that is already
-   * waiting, because a callback that returns `Date.now() + 1000` would otherwise delay the message forever.
+   * Returns true if the message may be delivered now. The `notBefore` callback is not called again for a message that
+   * is already waiting. Otherwise a callback such as `() => Date.now() + 1000` would delay the message forever.
    */
   readonly isDue = (message: Message): boolean => {
     if (this.#refused?.message === message) return !this.#mustWait(this.#refused);

@@ -175,9 +175,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   override isWorkingOn(which: Selection): boolean {
     if (this.isWoken) return true;
-    // Besides running tasks, count a task that has not started although later tasks of its partition have. It must run
-    // before the partition is released. It may be waiting for the `concurrency` limit, for the event loop, or for an
-    // interrupted callback that has the same message key.
+    // The loop is working on a partition if one of its tasks is running. It is also working on it if a task has been
+    // overtaken: later tasks have started, but this one has not. Such a task must run before the partition is released.
+    // It may be waiting for a free `concurrency` slot, for the event loop, or for an interrupted callback with the same
+    // message key.
     const mayStart = this.waitsForTurn || this.#freeCount <= 0;
     return this.#select(which).some(
       ({ running, hasOvertaken }) =>
@@ -219,23 +220,24 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   /**
-   * Called after a task has succeeded. Returns the partition's next task, which the caller runs at once. This is a
-   * shortcut that avoids the scheduling in `run`. Returns undefined if that scheduling is needed, because something has
-   * changed or other partitions should be served first.
+   * Called after a task has succeeded. Returns the partition's next task, so that the caller can run it at once and
+   * bypass the slower scheduler in the method `run`. Returns undefined if the scheduler must decide, because the loop's
+   * state has changed or other partitions should be served first.
    */
   continueAfter(task: Task, work: PartitionWork): Task | undefined {
     if (this.#state !== 'running' || this.isWoken || !work.mayContinueAfter(task) || !this.mayDeliver())
       return undefined;
     const { startedMs, callNumber } = task;
-    // Check whether other work is waiting to run. With `order: 'key'`, always assume so, because the partition's unread
-    // messages may have other keys.
+    // Check whether other work is waiting to run. With `order: 'key'`, always assume that it is. The partition's unread
+    // messages may have other keys, and could then run concurrently.
     const othersWait = this.#ready.length > 0 || this.#plan.order === 'key';
     if (othersWait && (callNumber >= MAX_RUN_CALLS || startedMs !== this.checkedMs)) return undefined;
     const makesRoom = this.#plan.order === 'key' && work.isFull;
     const next = work.continueAfter(task);
     if (next === undefined) return undefined;
-    // The partition had reached its read-ahead limit, and the finished task may have made room. Wake the loop now to
-    // start messages with other keys. They must not wait for the next task of this key, which may be slow.
+    // The partition had too many waiting messages to read more. Now that a task has finished, there may be room again.
+    // Wake the loop, so that it can start messages with other keys. Otherwise they would have to wait until this key's
+    // next task has finished, which may take long.
     if (makesRoom) {
       this.#enqueue(work);
       if (this.#freeCount > 0) this.resume();
@@ -330,9 +332,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   /**
-   * Records a failure. The loop rejects with the first failure that occurs. If a message with a lower offset in the
-   * same partition fails afterwards, its failure replaces the recorded one. Only those earlier messages may still be
-   * retried; all other retries are cancelled.
+   * Records a failure, and decides which error the loop rejects with. Normally that is the first error that occurs. But
+   * if a message with a lower offset in the same partition fails later, its error is used instead. Messages before the
+   * failed one in that partition may still be retried. All other retries are cancelled.
    */
   #fail(failure: Failure): void {
     if (this.#state === 'running') this.#state = 'failing';
@@ -349,8 +351,8 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     if (this.#state !== 'running') return true;
     if (this.isStarting) return false;
     if (this.source.ends.areReached()) return true;
-    // Do not apply `consumer.timeout.ms` while any callback is running, even one from an earlier loop. Messages may
-    // have arrived, and only be waiting for that callback to return.
+    // Do not apply `consumer.timeout.ms` while any `forEach` callback is running, even one that an earlier loop has
+    // started. The stream may not be idle at all: new messages may be waiting for that callback to return.
     if (this.#runningCount === 0 && this.source.interrupted.count === 0)
       this.checkTimeout(() => this.#select(ALL).some((one) => one.hasWaitingMessages));
     return false;

@@ -4,9 +4,9 @@ import type { PartitionWork } from './PartitionWork';
 import { oldestTasksOf, type TaskPlace } from './SlowTasks';
 
 /**
- * Tracks calls of a `forEach` callback that are still running although their loop has ended. This happens because a
- * loop does not wait for a call whose partition has been given up. Until such a call returns, the stream's later loops
- * count it when they enforce the options `order` and `concurrency`.
+ * Tracks `forEach` callbacks that are still running after `forEach` itself has returned. That can happen because
+ * `forEach` does not wait for a callback whose partition has been given up. If the application reads the stream again,
+ * these callbacks must still count towards the options `order` and `concurrency`.
  */
 export class InterruptedWork {
   /** The number of calls from earlier loops that are still running. */

@@ -15,9 +15,12 @@ export class KeyOrder {
   readonly #ready: Task[] = [];
   #waitingBytes = 0;
   /**
-   * A task that waits for its message key keeps its whole fetch response in memory, until `unpin` copies its messages.
-   * This is the index of the oldest waiting task that has not been copied, or Infinity. `#passedBytes` is the size of
-   * the later tasks that did not have to wait; when it gets large, `unpin` is called.
+   * These two fields decide when to copy the messages of waiting tasks (see `unpin`). Until it is copied, a message
+   * keeps its whole fetch response in memory.
+   *
+   * `#pinningIndex` is the index of the oldest waiting task whose messages have not been copied, or Infinity.
+   * `#passedBytes` is the total message size of the tasks that have overtaken that task. The messages are copied when
+   * this size reaches `MAX_WAITING_BYTES`.
    */
   #pinningIndex = Infinity;
   #passedBytes = 0;

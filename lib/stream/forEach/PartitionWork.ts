@@ -33,9 +33,10 @@ export interface WorkSource {
  * Manages the `forEach` tasks of one partition. A task is the processing of one message or batch. This class decides
  * which task may start next, and how far the partition's position may advance.
  *
- * The position is always the offset of the oldest unfinished task, so no commit can skip that task. A callback may
- * still be running after a seek or an interruption. Its result no longer advances the position, but later messages wait
- * for it if the option `order` requires that.
+ * The position is always the offset of the oldest unfinished task, so no commit can skip that task.
+ *
+ * A seek or a rebalance can make a task stale while its callback is still running. A stale task no longer advances the
+ * position. But if the option `order` requires it, later messages still wait for that callback to return.
  */
 export class PartitionWork {
   /** True if this partition is in the loop's list of partitions that may have a task to start. */
@@ -133,9 +134,9 @@ export class PartitionWork {
   }
 
   /**
-   * When the partition is being stopped, only waiting tasks with an index below this value are still run. These are the
-   * tasks that come before one that has already started, so finishing them lets more offsets be committed. Tasks after
-   * a failed or interrupted task are excluded, because the position cannot pass that task.
+   * When the partition is being stopped, a waiting task may still start if its index is below this limit. That admits
+   * the tasks that a later task has overtaken, because finishing them lets more offsets be committed. The limit is
+   * never above a failed or interrupted task, because no offset after such a task can be committed.
    */
   get #overtakenBelow(): number {
     return Math.min(this.#startedIndex, this.#unfinishedIndex);
@@ -151,18 +152,18 @@ export class PartitionWork {
   }
 
   /**
-   * Returns true if a task that has been started may still call the application's callback. A stale task may not. While
-   * the partition is being stopped, a task may do so only if a later task has already started, and no earlier one has
-   * failed or been interrupted.
+   * Returns true if this started task may still call the application's callback. The result is false for a stale task.
+   * If the partition is being stopped, the result is true only under two conditions: a later task has already started,
+   * and no earlier task has failed or been interrupted.
    */
   wants({ isVoid, index }: Task): boolean {
     return !isVoid && (this.#isOpen || index < this.#overtakenBelow);
   }
 
   /**
-   * Records that the callback is receiving a batch that ends before `nextOffset`. With `autoMark`, the whole batch
-   * counts as processed when the callback returns, even if the application has committed only a part of it. The record
-   * is used to warn about that mistake.
+   * Records that the `forEachBatch` callback is receiving a batch that ends before `nextOffset`. This is needed only to
+   * warn an application that commits a part of a batch and then returns. With `autoMark`, the whole batch then counts
+   * as processed, which the application may not expect.
    */
   handOver(nextOffset: number): void {
     if (this.#schedule.autoMark) this.#partition.reader.markWorkEnd(nextOffset);
@@ -185,8 +186,9 @@ export class PartitionWork {
     this.followSeek();
     if (this.#partition.isPaused || (isFailing && this.#unfinishedIndex === Infinity)) return undefined;
     if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
-    // While the partition is stopping, start a task only if a later task has already started. Leaving such a task out
-    // would keep the later messages from being committed, and the next owner would process them again.
+    // While the partition is stopping, start a task only if a later task has already started. The later task's offset
+    // cannot be committed until the earlier task is done. Without that commit, the next owner would process the later
+    // messages again.
     const isOpen = this.#isOpen && !isFailing;
     if (isOpen && this.#partition.isHeld) return undefined;
     const below = isOpen ? Infinity : this.#overtakenBelow;
@@ -204,8 +206,8 @@ export class PartitionWork {
   }
 
   /**
-   * Returns true if another task may start directly after the given one, because it waits for nothing else. That is the
-   * next task of the partition or, with `order: 'key'`, the next task with the same message key.
+   * Returns true if the successor of this task may start as soon as this task is done. The successor is the partition's
+   * next task. With `order: 'key'`, it is the next task with the same message key.
    */
   mayContinueAfter(task: Task): boolean {
     if (task.isVoid || this.#partition.isHeld || this.#partition.reader.jumps !== this.#jumps) return false;
@@ -328,15 +330,16 @@ export class PartitionWork {
   }
 
   /**
-   * Appends new messages to a batch that is about to be delivered again, as far as the batch limits allow. The callback
-   * has returned without marking this batch as processed, perhaps because it needs the following messages to process
-   * it.
+   * Appends new messages to a batch before it is delivered again, as far as the batch size limits allow. A batch is
+   * delivered again if the callback did not mark it as processed. The callback may have been waiting for the messages
+   * that follow, so the same batch alone would not help it.
    */
   #extend(task: Task): void {
     const { reader, queue, isDeliveryPaused } = this.#partition;
     const { maxMessages } = this.#schedule;
-    // `safeSize` shrinks batches that block the event loop for too long. Ignore it if the last call of the callback
-    // marked no message as processed. The callback may need a larger batch, and would never make progress without one.
+    // `safeSize` returns a lower size limit if batches have blocked the event loop for too long. Do not apply that
+    // limit if the callback marked no message as processed in its last call. The callback may need a larger batch to
+    // make any progress.
     const size =
       task.callsWithoutMark > 0 ? maxMessages : this.#source.loop.safeSize(this.#partition, maxMessages);
     const count = size - task.messages.length;
@@ -381,8 +384,8 @@ export class PartitionWork {
       if (this.#newest === null) this.#oldest = task;
       else this.#newest.next = task;
       this.#newest = task;
-      // If this is the oldest unfinished task, move the position up to it. There may be a gap before it, because an
-      // earlier loop may have processed the messages in between out of order.
+      // If this is the oldest unfinished task, advance the partition's position to the task's offset. The position may
+      // be lower, because an earlier `forEach` call may have finished the messages in between out of order.
       if (task === this.#oldest) partition.reader.markProcessed(task.offset);
       if (this.#keys === null || this.#keys.acquire(task)) return task;
     }
@@ -393,8 +396,8 @@ export class PartitionWork {
     while (this.#oldest?.state === 'done') {
       const done: Task = this.#oldest;
       this.#oldest = done.next;
-      // Unlink the finished task. A context object that is kept for reuse may still refer to it, and would otherwise
-      // keep all later tasks in memory through this link.
+      // Clear the finished task's link to the next task. A reusable context object may still refer to the finished
+      // task. Through the link, that object would keep all later tasks in memory.
       done.next = null;
     }
     if (this.#oldest === null) this.#newest = null;

@@ -6,8 +6,8 @@ import type { Task } from './Task';
 
 export const SLOW_CHECK_MS = 250;
 /**
- * A warning about a slow task is logged after this time if the task is blocking its partition, because the later
- * messages have reached the `maxAhead` limit. For any other task, the warning comes after `WARN_AFTER_MS`.
+ * How long a task may run before a warning is logged. `FULL_THRESHOLD_MS` applies if the task is stalling its
+ * partition, because later messages have reached the `maxAhead` limit. Otherwise `WARN_AFTER_MS` applies.
  */
 const FULL_THRESHOLD_MS = 1_000;
 const WARN_AFTER_MS = 10_000;
@@ -87,9 +87,9 @@ export function placeOf({ topic, partition, offset }: TaskPlace): TaskPlace {
 }
 
 /**
- * Returns, for each partition, the offset that keeps its position from advancing. This is normally the offset of its
- * oldest running task. But if the callback keeps returning without marking any message of the oldest batch as
- * processed, it is the offset of that batch.
+ * Returns, for each partition, the offset of the task that keeps the partition's position from advancing. Normally that
+ * is the oldest running task. The exception is a batch that is redelivered again and again because the callback marks
+ * none of its messages as processed. If the oldest batch is of that kind, its offset is returned.
  */
 export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = false): TaskPlace[] {
   return partitions.flatMap((work) => {

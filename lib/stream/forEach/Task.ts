@@ -34,8 +34,8 @@ export class Task {
   /** The task's messages that are not processed yet, in undecoded form. */
   messages: readonly Message[];
   /**
-   * The context object of the `forEachBatch` callback call that is running, or null. Only this context may mark
-   * messages as processed.
+   * The context object that was passed to the running `forEachBatch` callback. Null if no callback is running. Only
+   * this context may mark the task's messages as processed.
    */
   call: WorkContext | null = null;
   /** How many of the task's messages the running callback has marked as processed. */

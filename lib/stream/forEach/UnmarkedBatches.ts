@@ -10,8 +10,8 @@ import { RETRY_BACKOFF, type Task } from './Task';
 const WARN_AFTER_CALLS = 4;
 
 /**
- * Holds the batches of one partition whose callback has returned without marking all messages as processed. They are
- * delivered again.
+ * Holds the batches of one partition that must be delivered again. A batch ends up here if the `forEachBatch` callback
+ * returns without having marked all its messages as processed.
  */
 export class UnmarkedBatches {
   readonly #alarm: Alarm;

@@ -12,7 +12,8 @@ const WARN_EVERY_MS = 10_000;
 type Consequence = 'is retried' | 'goes to onFailure';
 
 /**
- * Counts and logs the errors of a connector's `forEach` callbacks, which retries and `onFailure` would otherwise hide.
+ * Counts and logs the errors that a connector's `forEach` callbacks throw. An error that is handled by a retry or by
+ * `onFailure` would otherwise go unnoticed.
  */
 export class WorkFailures {
   readonly #totals = { failedCalls: 0, retries: 0, failedMessages: 0 };

@@ -46,8 +46,9 @@ export interface TaskOwner {
    */
   waitForTurn(): Promise<void> | undefined;
   /**
-   * Records that the application is not stuck, just as a request for the next message does. Called for each failed
-   * attempt and each call of `markProcessed`.
+   * Records that the application is active, so that it does not exceed `max.poll.interval.ms`. This has the same effect
+   * as a request for the next message. Called after each failed attempt, and whenever the application calls
+   * `markProcessed`.
    */
   countAsPoll(): void;
   /**

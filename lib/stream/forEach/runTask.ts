@@ -12,8 +12,8 @@ import type { TaskPlace } from './SlowTasks';
 import { RETRY_BACKOFF, TaskContext, type Outcome, type Task } from './Task';
 
 /**
- * A task must not call the application while the group session may have expired. This is how often such a waiting task
- * checks whether the session is known to be alive again.
+ * How often a waiting task checks whether the group session is known to be alive again. A task waits while the session
+ * may have expired, because it must not call the application's callback in that time.
  */
 const LEASE_CHECK_MS = 100;
 
@@ -48,9 +48,12 @@ export async function runTask<Item, Raw>(
           if (item !== undefined && !(await untilValid(task, owner))) break;
         }
         if (decodeAwaited !== null || retries > 0) {
-          // Several tasks may resume at the same moment, so yield to the event loop if it has been blocked for too
-          // long. Do not add an await between this check and the callback. All those tasks would then pass the check
-          // first, and run their callbacks back to back without yielding.
+          // Yield to the event loop if it has been blocked for too long. That can happen here because several waiting
+          // tasks may resume at the same moment.
+          //
+          // Do not add an await between this check and the call of the callback. With such an await, all resumed tasks
+          // would pass the check before any callback has run. Their callbacks would then run back to back without
+          // yielding.
           for (let turn = owner.waitForTurn(); turn !== undefined; turn = owner.waitForTurn()) await turn;
           if ((decodeAwaited !== null && item === undefined) || !mayCall(task, work, owner, retries > 0)) {
             outcome = 'split';
@@ -155,8 +158,8 @@ function delayAfter(
 }
 
 /**
- * Returns true if the callback may still be called after the task has waited, since a seek, pause or rebalance may have
- * happened meanwhile. A pause stops first attempts, but not retries.
+ * Returns true if a task that has waited may still call the application's callback. A seek, pause or rebalance during
+ * the wait can forbid the call. A pause forbids only the first attempt, not a retry.
  */
 function mayCall(task: Task, work: PartitionWork, owner: TaskOwner, isRetry: boolean): boolean {
   work.followSeek();

@@ -26,8 +26,8 @@ const LOANS = 1 / 4;
 /** The largest fraction of `queued.max.bytes` that reusable response buffers may take from the common pool. */
 const BUFFERS = 1 / 4;
 /**
- * The free memory is divided so that this many decompressed record batches fit into it. One batch may use only its
- * part.
+ * How many decompressed record batches should fit into the free memory at once. One batch may use at most the free
+ * memory divided by this number, or by the number of partitions if that is smaller.
  */
 const EXPECTED_SETS = 8;
 /** A `queued.max.bytes` below this value causes a warning, because the user probably meant MiB. */
@@ -87,10 +87,11 @@ export class MemoryBudget {
   }
 
   /**
-   * Returns how much this fetcher's next fetch may borrow from the common memory pool, so that fetchers share the pool
-   * fairly. If other fetchers have a backlog, it gets half of what is available. If none has, the result is Infinity,
-   * and only `loanBytes` limits it. Without this rule, a fetcher that had borrowed everything would always be the first
-   * to borrow it again.
+   * Returns how many bytes this fetcher's next fetch may borrow from the common memory pool.
+   *
+   * If other fetchers have a backlog, the result is half of the available memory. That keeps the pool fair: a fetcher
+   * that could borrow everything would also be the first to borrow it again after returning it. If no other fetcher has
+   * a backlog, the result is Infinity, and only `loanBytes` limits the fetch.
    */
   loanBytesFor(fetcher: object): number {
     const others = this.#borrowers.size - Number(this.#borrowers.has(fetcher));

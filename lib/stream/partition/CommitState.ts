@@ -17,14 +17,15 @@ export class CommitState {
   #failure: unknown = null;
   #isManual = false;
   /**
-   * The target offset of the last seek or offset reset. Reset to null once this offset or a higher one has been
-   * committed, or a commit with retries has been requested for it.
+   * The offset to which the last seek or offset reset has moved the position, while that offset still needs a commit.
+   * It becomes null when a commit of this or a higher offset succeeds. If such a commit is retried on failure, the
+   * field becomes null as soon as the commit is requested.
    */
   #jumpOffset: number | null = null;
   /**
-   * Offsets that were delivered to the application, but that the log has since lost through truncation or the
-   * recreation of its topic. Other messages may have these offsets now. `isStored` is true if the committed offset
-   * points into the lost part of the log.
+   * The range of offsets that the log has lost after they were delivered to the application. The cause is log
+   * truncation or the recreation of the topic, so other messages may have these offsets now. `isStored` is true if the
+   * committed offset points into the lost part of the log.
    */
   #truncation: { readonly from: number; readonly to: number; isStored: boolean } | null = null;
 
@@ -61,8 +62,9 @@ export class CommitState {
   }
 
   /**
-   * True if a seek or offset reset has moved the position, and the new position still needs a commit. Becomes false
-   * when such a commit succeeds, or as soon as one is requested with retries.
+   * True if a seek or offset reset has moved the position, and the new position still needs a commit. The flag is
+   * cleared when that commit succeeds. If the commit is one that is retried on failure, the flag is cleared as soon as
+   * the commit is requested.
    *
    * Even a seek to the committed offset sets this flag, because a commit in flight may be about to replace that offset.
    */
@@ -74,7 +76,8 @@ export class CommitState {
   get isUnstored(): boolean {
     const { processedOffset } = this.#reader;
     if (processedOffset === null || this.#committedOffset !== null) return false;
-    // A commit skips offsets that have no message, so compare the offset after such a gap with the stored offset.
+    // If offsets without messages follow the position, a commit stores the first offset after that gap. So check
+    // whether that offset needs a commit.
     return this.needs(this.#reader.pastGap(processedOffset));
   }
 
@@ -205,8 +208,8 @@ export class CommitState {
   }
 
   /**
-   * Records that the last seek needs no further commit, if `nextOffset` is at or after the seek's target. A commit of a
-   * lower offset does not count, because it may come from processing that began before the seek.
+   * Called for a commit of `nextOffset`. If that offset is at or after the target of the last seek, the seek counts as
+   * committed. A lower offset does not count, because its commit may come from processing that began before the seek.
    */
   #coverJump(nextOffset: number): void {
     if (nextOffset >= (this.#jumpOffset ?? 0)) this.#jumpOffset = null;

@@ -91,7 +91,8 @@ export class FetchCursor {
 
   /**
    * The end offset from which the lag is computed: the last stable offset with `read_committed`, otherwise the high
-   * watermark. Fetch responses update it, but it can also be updated while the partition is not being fetched.
+   * watermark. It normally comes from fetch responses. The metrics code can also update it, for partitions that are not
+   * being fetched.
    */
   get readableEnd(): number {
     return this.#readableEnd;
@@ -170,9 +171,9 @@ export class FetchCursor {
   /**
    * Makes the fetcher ignore the responses to all fetches in flight for this partition.
    *
-   * @param end - the log's new end offset, if the log has become shorter. The known high watermark is lowered to it.
-   *   With the old high watermark, a loop with the `until` option would mistake an out-of-range position for a valid
-   *   one, and end too early.
+   * @param end - the log's new end offset, if the log has become shorter. The cached high watermark is lowered to this
+   *   offset. Otherwise a position beyond the new end would look valid, and a loop with the `until` option could
+   *   wrongly conclude that it has finished.
    */
   stop(end = Infinity): void {
     this.#revision += 1;

@@ -8,9 +8,9 @@ import type { EpochRange } from '../../kafka/records/messageSet';
 const MAX_RANGES = 64;
 
 /**
- * Identifies the log that a partition's offsets refer to: which incarnation of the topic it is, and which leader epoch
- * wrote each range of fetched offsets (KIP-320). This is needed because the same offsets may hold other messages after
- * an unclean leader election.
+ * Identifies the log that a partition's offsets refer to. Offsets alone are ambiguous: they may hold other messages
+ * after the topic is recreated, or after an unclean leader election. So this class stores the identity of the topic,
+ * and the leader epoch of each range of fetched offsets (KIP-320).
  */
 export class LogHistory {
   #topic: TopicIdentity | null;
@@ -25,8 +25,9 @@ export class LogHistory {
   }
 
   /**
-   * The incarnation of the topic that the offsets belong to. It is null if unknown, as after a seek in a deleted or
-   * recreated topic, until the next leader is found.
+   * The identity of the topic that the offsets belong to, which distinguishes it from other topics that have had the
+   * same name. Null while unknown. For example, a seek in a deleted or recreated topic leaves the identity unknown
+   * until the partition's leader has been found.
    */
   get topic(): TopicIdentity | null {
     return this.#topic;

@@ -140,8 +140,9 @@ export class PartitionReader {
   }
 
   /**
-   * If `nextOffset` lies in a known range of offsets without messages, returns the end of that range, otherwise
-   * `nextOffset`. Committing the result leaves no lag after the last message (KIP-1094).
+   * Skips a gap, that is, a known range of offsets without messages. Returns the end of the gap if `nextOffset` lies
+   * inside it, and otherwise `nextOffset`. Commits use this offset, so that a consumer that has read the last message
+   * shows no lag (KIP-1094).
    */
   pastGap(nextOffset: number): number {
     const gap = this.#gap;
@@ -248,8 +249,8 @@ export class PartitionReader {
   /**
    * Reads messages from the current chunk (fetch result), up to the given limits. Returns undefined if there are none.
    *
-   * @param isDue - if it returns false for a message, reading stops and that message is put back. Only undecoded
-   *   messages can be put back, so with `isDue`, `decoder` must be one that leaves keys and values as bytes.
+   * @param isDue - called for each message. If it returns false, reading stops, and the message is kept for later. Only
+   *   undecoded messages can be kept. So if you pass `isDue`, pass a `decoder` that leaves keys and values as bytes.
    */
   take<K, V>(
     decoder: MessageDecoder<K, V>,
@@ -271,7 +272,8 @@ export class PartitionReader {
       if (message === undefined || (isDue !== undefined && !this.#admits(message as Message, isDue))) break;
       messages.push(message);
     }
-    // Discard the messages if the application's `notBefore` callback, which `isDue` runs, has called seek.
+    // `isDue` calls the application's `notBefore` callback, which may have called seek. In that case the messages are
+    // stale, so discard them.
     return isDue === undefined || jumps === this.#jumps ? messages : undefined;
   }
 
@@ -307,9 +309,9 @@ export class PartitionReader {
   /**
    * Removes and returns the next queued offset reset or error, if no messages come before it.
    *
-   * @param isHeld - true if delivery is paused. In that case only an authorization error is returned, wherever it is in
-   *   the queue. Delivery may be paused until an end offset has been looked up, and without the permission that would
-   *   never happen.
+   * @param isHeld - true if delivery is paused. Only an authorization error is returned then, even if messages come
+   *   before it. That error must not wait for the pause to end: the pause may be waiting for an end offset, which
+   *   cannot be looked up without the permission.
    */
   takeNotice(isHeld: boolean): Notice | undefined {
     const waiting = this.#waiting;
@@ -334,8 +336,9 @@ export class PartitionReader {
   #advance(decoder: MessageDecoder<unknown, unknown>): MessageCursor | null {
     const chunk = this.#chunk;
     if (chunk === null) return null;
-    // Stop at the end offset of the `until` option. But if this chunk (fetch result) has no messages left, go on and
-    // close it. An error may be queued behind it, for example because the log has become shorter.
+    // Stop if the end offset of the `until` option has been reached. The exception is a chunk (fetch result) with no
+    // messages left, which must still be closed. Otherwise the loop would never see an error that is queued behind the
+    // chunk, such as one about a log that has become shorter.
     if (this.#partition.isBeyondEnd(this.#readOffset) && this.#readOffset < chunk.nextOffset) return null;
     const { cursor } = chunk;
     try {

@@ -59,11 +59,12 @@ const ENTERED_FROM: Readonly<Record<PartitionState, readonly PartitionState[]>> 
 const IGNORED_IN: Readonly<Partial<Record<PartitionState, readonly PartitionState[]>>> = {
   // `claim` is also called for a newly created partition, whose initial state is already `claimed`.
   claimed: ['claimed'],
-  // A shutdown or rebalance requests `draining` for every partition that the member remembers. Some of them are already
-  // stopped, lost or given up.
+  // Ignore a request for `draining` if the partition is already in that state or a later one. Such requests are normal,
+  // because a shutdown or rebalance may make this request for every partition that the member knows.
   draining: ['draining', 'stopped', 'releasing', 'lost', 'released'],
-  // Once the application has finished its current messages, a rebalance or shutdown requests `stopped` for all
-  // partitions that it was stopping. Some of them may have been stopped or given up already.
+  // Ignore a request for `stopped` if the partition is already stopped or given up. Such requests are normal. A
+  // rebalance or shutdown first waits for the application, and then makes this request without checking each
+  // partition's current state.
   stopped: ['stopped', 'releasing', 'released'],
 };
 
@@ -151,8 +152,9 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Changes the state, unless `next` cannot follow the current state. An unexpected request emits a process warning,
-   * which tests treat as a failure. It does not throw, because a rebalance would catch the error and retry.
+   * Changes the state to `next`. If that transition is illegal, the state stays unchanged. Illegal transitions that are
+   * not listed in `IGNORED_IN` are bugs, and emit a process warning, which makes tests fail. Throwing an error would
+   * hide the bug, because a rebalance would catch the error and retry.
    */
   enter(next: PartitionState): void {
     if (!this.#isIn(ENTERED_FROM[next])) {
@@ -164,9 +166,9 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#state = next;
     if (this.isDraining) this.reader.discard();
     else if (!this.isRunning) {
-      // The partition is not being read, so apply a pending offset reset, and make later fetches start at the position.
-      // In the state `draining` this would be too early, because the application's current messages can still move the
-      // position.
+      // The partition is not being read. Apply any pending offset reset, and make the next fetch start after the last
+      // delivered message. This is not done in the state `draining`, because the application is then still finishing
+      // messages, which can move the position.
       this.#applyRewind();
       this.#fetchAgain();
     }
@@ -245,8 +247,8 @@ export class PartitionTopicInfo implements TopicPartition {
     const position = this.reader.deliveredOffset;
     if (this.#state !== 'reading' || this.#endOffset === END_UNKNOWN) return false;
     if (position === null || !this.isBeyondEnd(position)) return false;
-    // The position is at or after the end offset. If it is after it, it may be out of range and about to be reset. So
-    // count it as the end only once a fetch has shown that the position exists in the log.
+    // A position beyond the end offset may be out of range, and about to be reset. Such a position counts as the end
+    // only after a fetch has shown that it exists in the log. A position exactly at the end offset always counts.
     return (
       position === this.#endOffset || position <= this.highWatermark || position < (this.fetch.offset ?? 0)
     );
@@ -267,8 +269,9 @@ export class PartitionTopicInfo implements TopicPartition {
 
   setHeld(isHeld: boolean): void {
     this.#isHeld = isHeld;
-    // Notify the queue only if there is something to deliver. This method is called for each periodic renewal of a
-    // committed offset, mostly on idle partitions. Thousands of such calls should not wake the fetchers.
+    // Wake the stream and its fetchers only if the partition has something to deliver. Delivery is briefly suspended
+    // whenever a committed offset is rewritten to keep it from expiring. That happens periodically for thousands of
+    // mostly idle partitions, and should not wake the fetchers each time.
     if (!this.reader.isEmpty) this.queue.changed(this);
   }
 
@@ -303,8 +306,8 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Sets the position to the committed offset. Null means that none is committed. An error means that the offset could
-   * not be read, and the partition is not fetched for now.
+   * Sets the position to the committed offset `stored`. If `stored` is null, no offset is committed, and the position
+   * stays unknown. If it is an error, the offset could not be read, and the partition is not fetched for now.
    */
   startAt(stored: StoredPosition | null | ConnectorError): void {
     this.#setFailure(ConnectorError.is(stored) ? stored : null);
@@ -363,9 +366,11 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Returns true if the application's commit of `nextOffset` must also act as a seek, so that it takes precedence over
-   * `auto.offset.reset`. That is the case if the partition has no position yet. It is also the case if
-   * `auto.offset.reset` has chosen a higher offset, and nothing has been delivered since.
+   * Called when the application commits `nextOffset`. Returns true if the position must also move to that offset,
+   * because the application's choice takes precedence over `auto.offset.reset`. There are two such cases:
+   *
+   * - The partition has no position yet.
+   * - `auto.offset.reset` has chosen a higher offset, and nothing has been delivered since.
    */
   overridesAutoReset(nextOffset: number): boolean {
     const position = this.reader.deliveredOffset;
@@ -396,9 +401,9 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Advances the position over offsets without messages, applies queued offset resets, and throws queued errors. A loop
-   * calls this only when all messages that it has taken are processed, because the position would otherwise skip
-   * unfinished messages.
+   * Handles everything that comes before the partition's next message: skips offsets without messages, applies queued
+   * offset resets, and throws queued errors. Call this only when all messages taken so far have been processed.
+   * Otherwise the position would move past unfinished messages.
    *
    * @throws ConnectorError if the partition cannot be read
    */
@@ -439,9 +444,9 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * If the log was truncated below the delivered offset, moves the position back now. Normally that happens only when a
-   * loop reaches the queued offset reset. It must be done before the partition's last commit, because the next owner
-   * may not be able to detect the truncation.
+   * Moves the position back at once if the log was truncated below it. Normally the position moves back only after the
+   * application has read the messages that were fetched before the truncation. But the partition's final commit must
+   * already have the corrected position, because the next owner may be unable to detect the truncation.
    */
   #applyRewind(): void {
     const { deliveredOffset, processedOffset } = this.reader;

@@ -6,9 +6,9 @@ export interface StartEvidence {
    */
   readonly isAdded: boolean;
   /**
-   * Present if the partition's age could not be looked up, so that `isAdded` is only an assumption. Repeats the
-   * look-up, and resolves with true if the partition existed before the group began to read its topic. Called once the
-   * partition has a leader.
+   * Present if the look-up of the partition's age has failed, so that `isAdded` is only a guess. This function repeats
+   * the look-up, and is called once the partition has a leader. It resolves with true if the partition existed before
+   * the group began to read the topic.
    */
   readonly provesOld?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
   /**
@@ -17,9 +17,9 @@ export interface StartEvidence {
    */
   readonly readSinceMs?: number;
   /**
-   * The partition's end offset at the time it was assigned to this member. Present only if the committed offset could
-   * not be read then. If it turns out that none is committed, reading starts no later than here. Messages that arrived
-   * during the wait are therefore not skipped.
+   * The partition's end offset at the time of its assignment to this member. Present only if the committed offset could
+   * not be read at that time. A later read may show that no offset is committed. Consumption then starts at this offset
+   * or earlier, so that messages produced since the assignment are not skipped.
    */
   readonly endAtClaim?: number | undefined;
   /** True if the group is known to have committed an offset for any partition. */

@@ -14,8 +14,8 @@ import { WorkThread, type WorkThreadSettings } from './WorkThread';
 
 const MAX_BATCH_MESSAGES = 1000;
 /**
- * How often the main thread marks the messages that the worker thread has finished as processed, while a batch is
- * running.
+ * While the worker thread runs a batch, the main thread periodically checks which messages are finished, and marks them
+ * as processed. This is the interval between those checks.
  */
 const MARK_INTERVAL_MS = 100;
 
@@ -91,8 +91,8 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
 
   override interrupt(which: Selection, why: string): void {
     const batch = this.#batch?.task.isAborted === false ? this.#batch : null;
-    // Mark the messages that the thread has finished as processed now. After `super.interrupt`, that would have no
-    // effect.
+    // The worker thread may have finished some messages of the batch. Mark them as processed first, because
+    // `super.interrupt` makes the batch stale, and later marks would be ignored.
     if (batch !== null && which(batch.work.partition)) this.#markFinished();
     super.interrupt(which, why);
     if (batch?.task.isAborted === true) batch.thread.abort(batch.task.signal.reason);

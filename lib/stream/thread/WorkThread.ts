@@ -129,8 +129,8 @@ export class WorkThread {
   #onReport(report: Report | null | undefined): void {
     if (report?.report === 'output') process[report.to].write(report.chunk, report.encoding);
     if (report?.report === 'loaded') this.#loaded(report.error && { error: unpackError(report.error) });
-    // Ignore a `done` report from a thread that is being terminated, because finishing the batch here would let the
-    // loop send it another one. The batch is finished when the thread exits instead.
+    // Ignore a `done` report from a thread that is being terminated. If the batch counted as finished now, the loop
+    // could send the next batch to the dying thread. The batch counts as finished when the thread exits.
     if (report?.report === 'done' && this.#state === 'ready')
       this.#finish({
         failure: report.error && { error: unpackError(report.error) },

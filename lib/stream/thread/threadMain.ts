@@ -111,8 +111,8 @@ function pollingController(): AbortController {
   const created = new AbortController();
   const { signal } = created;
   const isAborted = (): boolean => {
-    // Check the port for an `abort` command only while a batch is running. Between batches, this could take a `run`
-    // command from the port, and the port's listener would never see it.
+    // Poll the message port for an `abort` command only while a batch is running. Between batches, the next command may
+    // be `run`. Polling would remove that command from the port, so the port's listener would never receive it.
     const received = isRunning ? receiveMessageOnPort(port) : undefined;
     if (received !== undefined) obey(received.message as Command);
     return Reflect.get(AbortSignal.prototype, 'aborted', signal);

@@ -15,9 +15,11 @@ export function threadScript(): string {
 }
 
 /**
- * Returns the path of the worker thread's entry file, which lies next to this file. The package's build does not bundle
- * this file, so that `__dirname` is correct. Throws if the entry file cannot be found. That happens, for example, if
- * the application bundles this package as ESM, where `__dirname` does not exist.
+ * Returns the path of the worker thread's entry file, which is in the same directory as this file. The path is derived
+ * from `__dirname`, so the package's build leaves this file out of its bundle.
+ *
+ * Throws if the entry file cannot be found. That happens, for example, if the application bundles this package as ESM,
+ * where `__dirname` does not exist.
  */
 function mainFile(): string {
   const file = typeof __dirname === 'string' && path.join(__dirname, `threadMain${path.extname(__filename)}`);
