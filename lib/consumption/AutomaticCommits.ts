@@ -33,8 +33,8 @@ export class AutomaticCommits {
   /** False if only the application may choose start offsets (`auto.offset.reset=none`). */
   readonly #mayChoose: boolean;
   /**
-   * `#found` wakes `storeFirstPositions`, and `#changed` wakes `untilPositioned`, when a partition's position has
-   * changed.
+   * Both are triggered when a partition's position has changed. The method `storeFirstPositions` waits on `#found`, and
+   * the method `untilPositioned` waits on `#changed`.
    */
   readonly #found = new Wakeup();
   readonly #changed = new Wakeup();
@@ -66,11 +66,13 @@ export class AutomaticCommits {
   }
 
   /**
-   * Makes the last commits before partitions are given up. Never rejects.
+   * Performs the final commits for partitions that this member is about to give up. Never rejects.
    *
-   * With automatic commits, it commits any seek that came after the last commit, so that the seek also applies to the
-   * next owner. With manual commits, it preserves the committed offsets instead: it restores those that have
-   * disappeared from the store, and writes the others again so that they do not expire.
+   * If automatic commits are on, a position is committed here only if a seek or offset reset has moved it since the
+   * last commit. The next owner then starts at the new position.
+   *
+   * If automatic commits are off, the existing committed offsets are preserved. Offsets that have disappeared from the
+   * store are restored. The others are written again, so that they do not expire.
    */
   async storeAtRelease(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     if (!this.#isEnabled) {
@@ -86,16 +88,17 @@ export class AutomaticCommits {
   }
 
   /**
-   * Corrects committed offsets that point into a truncated part of the log, or at a range of offsets without messages,
-   * such as a transaction marker. If automatic commits are off, only partitions for which the application has committed
-   * are corrected.
+   * Corrects two kinds of committed offset. The first kind points into a part of the log that has been truncated. The
+   * second points at an offset that holds no message, such as that of a transaction marker. If automatic commits are
+   * off, a partition is corrected only if the application has committed an offset for it.
    */
   async correctStored(partitions: Iterable<TopicPartition>): Promise<void> {
     const owned = this.#partitions
       .ownedAmong(partitions)
       .filter(({ commits }) => this.#isEnabled || commits.isManual);
-    // Commit the correction even if the old topic is gone. The start of the recreated topic is a valid offset, although
-    // its leader may not be known yet.
+    // If the topic was deleted and recreated, the corrected offset is the start of the new topic. That offset is valid
+    // even before the new topic's leader is known. Remove the old topic's identity from the commit, because a commit
+    // for a deleted topic would be dropped.
     const wanted = wantedOf(owned, ({ commits }) => commits.correctedOffset(this.#mayChoose)).map((one) =>
       one.identity?.isGone === true ? { ...one, identity: null } : one,
     );
@@ -103,8 +106,9 @@ export class AutomaticCommits {
   }
 
   /**
-   * Commits offsets again that have disappeared from the store since this member last owned these partitions. Otherwise
-   * the next owner would fall back to `auto.offset.reset`. Retries until the signal is aborted, and never rejects.
+   * Restores committed offsets that have disappeared from the store since this member last owned these partitions.
+   * Without them, the next owner would fall back to `auto.offset.reset`. Retries until the signal is aborted, and never
+   * rejects.
    */
   async restoreMissing(partitions: Iterable<TopicPartition>, signal: AbortSignal): Promise<void> {
     const { logger } = this.#context;
@@ -133,16 +137,16 @@ export class AutomaticCommits {
   };
 
   /**
-   * Runs until the signal is aborted, and immediately commits each offset that `auto.offset.reset` chooses. Otherwise
-   * `largest` would be looked up again after a crash, and the messages that arrived in between would be skipped. Never
-   * rejects.
+   * Commits each start offset as soon as `auto.offset.reset` has chosen it. Without that commit, a consumer with
+   * `auto.offset.reset=largest` could lose messages in a crash: it would restart at the new end of the log, and skip
+   * everything that had arrived in between. Runs until the signal is aborted, and never rejects.
    */
   async storeFirstPositions(signal: AbortSignal): Promise<void> {
     const isOver = (): boolean => signal.aborted;
     let failures = 0;
     while (this.#isEnabled && !isOver()) {
-      // Leave out partitions whose topic was deleted or recreated. Commits skip them until the fetcher has found a
-      // position in the new topic.
+      // Leave out the partitions of a deleted or recreated topic. Their offsets cannot be committed until the fetcher
+      // has found a position in the new topic.
       const unstored = this.#partitions.owned.filter(
         ({ commits, reader }) => commits.isUnstored && reader.history.topic?.isGone !== true,
       );
@@ -154,8 +158,8 @@ export class AutomaticCommits {
       try {
         await this.storeProcessed(unstored, ONCE);
         this.#changed.wake();
-        // If the commit has skipped a partition, wait before trying again. Such a commit does no I/O, so retrying at
-        // once would block the event loop forever.
+        // The commit may have skipped a partition without an error. In that case, wait before trying again. A commit
+        // that skips all its partitions does no I/O, so an immediate retry could block the event loop forever.
         if (unstored.some(({ commits }) => commits.isUnstored))
           await this.#found.wait(signal, backoff(failures, BACKOFF));
       } catch (error) {
@@ -168,15 +172,18 @@ export class AutomaticCommits {
   }
 
   /**
-   * Resolves when each owned partition either has a start offset or has failed. With automatic commits, the offset must
-   * also be committed. From then on, no newly produced message can be skipped. If this takes more than a few seconds,
-   * it logs a warning that names the remaining partitions, and resolves anyway.
+   * Waits until each owned partition has a start offset or has failed. With automatic commits, it also waits until the
+   * start offsets are committed. A message that is produced after this point cannot be skipped.
+   *
+   * The wait is limited to a few seconds. After that time, this method logs a warning about the remaining partitions,
+   * and resolves anyway.
    */
   async untilPositioned(signal: AbortSignal): Promise<void> {
     const hasClaim = (): boolean => this.#partitions.claim !== null;
     if (!hasClaim()) return;
     const deadline = new Deadline(POSITIONS_LIMIT_MS);
-    // Wake `storeFirstPositions`, because the rebalance listener may have called seek.
+    // The rebalance listener may have called seek. Wake the background task `storeFirstPositions`, so that it commits
+    // the new position.
     this.#found.wake();
     while (!signal.aborted) {
       const missing = this.#partitions.owned.filter((partition) => !this.#isPositioned(partition));
@@ -211,8 +218,9 @@ export class AutomaticCommits {
 
   #isPositioned({ failure, reader, commits }: PartitionTopicInfo): boolean {
     if (failure !== null) return !(failure instanceof NotKnownYet);
-    // With `auto.offset.reset=none`, do not wait for a position. Only a seek can set it, and the application may be
-    // waiting for this call.
+    // With `auto.offset.reset=none`, a partition without a position counts as ready. Only a seek by the application can
+    // give it a position. Waiting for that seek could deadlock, because the application may itself be waiting for all
+    // partitions to be ready.
     if (reader.processedOffset === null) return !this.#mayChoose;
     return !this.#isEnabled || !commits.isUnstored;
   }

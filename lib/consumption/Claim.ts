@@ -28,19 +28,21 @@ export interface Claim {
 }
 
 /**
- * A token that this member gets each time it acquires a partition. Comparing the new token with the previous one shows
- * whether another member has owned the partition in between. If the two tokens agree in at least one field, no other
- * member has. Comparing committed offsets would not be enough, because another owner may not have committed anything.
+ * Shows whether another member has owned a partition between two assignments to this member. This member gets a token
+ * with each assignment, and compares it with the previous token. If at least one field is equal, nobody else has owned
+ * the partition in between.
+ *
+ * Comparing committed offsets would not be enough, because another owner may not have committed anything.
  */
 export interface OwnershipToken {
   /**
-   * The previous token's symbol is reused if this member has observed that nobody else owned the partition in between.
-   * Otherwise this is a new symbol.
+   * Two consecutive tokens of a partition have the same symbol here if this member has observed that nobody else owned
+   * the partition in between. Otherwise their symbols differ.
    */
   readonly watched: symbol;
   /**
-   * Two tokens have the same value if no other member has acquired any partition of the topic between them. Null if
-   * that is unknown.
+   * Compared between two tokens of the same partition. Equal values mean that no other member has acquired any
+   * partition of the topic in the time between those tokens. Null if this member cannot tell.
    */
   readonly othersInTopic: string | null;
 }

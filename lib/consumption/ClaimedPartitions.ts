@@ -129,8 +129,9 @@ export class ClaimedPartitions {
     const isRemembered =
       found === null && last !== undefined && isSameTopic(last, topic, evidence.get(key)?.isAdded === true);
     const stored = isRemembered ? storedBy(last.partition) : found;
-    // Check whether this member already knew the committed offset. If so, it also knows which topic the offset belongs
-    // to, in case the topic has since been deleted and recreated under the same name.
+    // Check whether the committed offset is one that this member has read or written before. If so, tag the offset with
+    // the identity that the topic had then. The tag exposes the offset as stale if the topic has since been deleted and
+    // recreated under the same name.
     const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
     const before = isUnbroken(last?.token, token) ? last?.partition : undefined;
     const partition = this.#partitionFor(
@@ -141,9 +142,9 @@ export class ClaimedPartitions {
     );
     if (partition.reader.history.topic === null) partition.bind(topic.identity);
     if (entry?.outdatedBy === 'replaced cluster') partition.commits.replaces(entry.partition.commits);
-    // The store has lost the committed offset, so have it written again. But Kafka also deletes offsets when their
-    // topic is deleted. So for offsets in Kafka, do this only if this member would have noticed a recreation of the
-    // topic.
+    // If the store has lost the committed offset, schedule a commit that restores it. Kafka needs extra care, because
+    // it deliberately deletes the offsets of a deleted topic. So restore an offset in Kafka only if this member can
+    // rule out that the topic was deleted and recreated.
     if (isRemembered && (showsRecreation(topic) || !store.forgets)) partition.commits.foundMissing();
     partition.forgetIfGone();
     partition.setPaused(this.#pauses.has(at));
@@ -154,10 +155,13 @@ export class ClaimedPartitions {
   /**
    * Returns the state object for a newly assigned partition. Reading normally starts at the committed offset.
    *
-   * Reading instead continues where this member left off if two conditions hold: no other member has owned the
-   * partition in between, and nobody (such as a tool) has committed another offset. If such a partition has moved to
-   * another stream or had failed, it continues after the last processed message rather than the last delivered one. The
-   * old stream may not have finished that delivered message.
+   * If this member has owned the partition before, reading may instead continue where it stopped. Two conditions must
+   * hold: no other member has owned the partition in between, and nobody (such as an admin tool) has committed a
+   * different offset.
+   *
+   * Reading then continues after the last delivered message. But if the partition has failed or has moved to another
+   * stream, reading continues after the last processed message. The application may not have finished the messages
+   * after that one.
    *
    * @param stored - the committed offset, null if there is none, or the error if it could not be read
    * @param before - the state object from this member's previous ownership; undefined if other members may have owned
@@ -182,23 +186,25 @@ export class ClaimedPartitions {
 }
 
 /**
- * Returns true if a recreation of the topic would be noticed, because the topic has an id or a znode that would change.
+ * Returns true if this client can detect that the topic is deleted and recreated. That requires a topic id or a topic
+ * znode, because the new topic would have a different one.
  */
 function showsRecreation({ identity, createdBy }: KnownTopic): boolean {
   return identity.id !== null || createdBy !== null;
 }
 
 /**
- * Returns true if the remembered offsets still belong to this topic. If the topic was recreated, the same offsets refer
- * to other messages.
+ * Returns true if the offsets that this member remembers for a partition are valid in the current topic. They are
+ * invalid if the topic has since been deleted and recreated, because the same offsets then refer to other messages.
  *
  * @param isAdded - true if the partition was created after the group began to read the topic
  */
 function isSameTopic({ partition, wasRecreated }: Entry, topic: KnownTopic, isAdded: boolean): boolean {
   const { identity } = topic;
   if (!isAdded && !identity.isRecreated) return true;
-  // The topic was recreated, or the partition was added, at some point. If that was before this member last acquired
-  // the partition, the remembered offsets are valid. So check that the topic has not changed since then.
+  // At some time, the topic was recreated or the partition was added. The remembered offsets are valid only if that
+  // happened before this member last acquired the partition. So check that the topic has not changed since that
+  // acquisition.
   return (
     showsRecreation(topic) &&
     partition.reader.history.topic === identity &&

@@ -26,9 +26,11 @@ export interface Loss {
 
 /**
  * Moves this member's partitions through their states (see `PartitionState`), and runs the fetchers and streams for
- * them. The rebalance code (`Handover`) only decides which partitions to consume. It calls `claim` and `start`, and
- * later `stop` and `release`, or `abandon` if the partitions are lost. Each call affects only the partitions that it
- * names.
+ * them.
+ *
+ * This class does not decide which partitions to consume. The rebalance code (`Handover`) does. To begin consuming
+ * partitions, that code calls `claim` and then `start`. To give them up, it calls `stop` and then `release`. If they
+ * are lost, it calls `abandon`. Each call affects only the partitions that it names.
  */
 export class Consumption {
   readonly budget: MemoryBudget;
@@ -51,13 +53,14 @@ export class Consumption {
   /** Aborted when this member has given up all its partitions. */
   #claimEnds = new AbortController();
   /**
-   * Callbacks that resume the application's calls, such as commits and seeks, that are waiting for the next assignment.
+   * A commit or seek by the application may have to wait for the next assignment of partitions. Each callback in this
+   * set ends one such wait.
    */
   readonly #onClaimed = new Set<() => void>();
   #awaited = new AbortController();
   /**
-   * The partitions that were owned at the end of the last rebalance. `#kept` has those that have not been stopped
-   * since.
+   * `#settled` lists the partitions that this member owned at the end of the last rebalance. `#kept` is the subset that
+   * has been consumed without interruption since then.
    */
   #settled: readonly PartitionTopicInfo[] = [];
   #kept = new Set<PartitionTopicInfo>();
@@ -76,8 +79,8 @@ export class Consumption {
   }
 
   /**
-   * All owned partitions, plus those that were released or lost since the last assignment, because they may still have
-   * to be stopped.
+   * All owned partitions, plus those that were released or lost since the last assignment. The latter are included
+   * because a rebalance or shutdown may still have to call `stop` for them.
    */
   get partitions(): ReadonlySet<PartitionTopicInfo> {
     return new Set(this.claimed.all);
@@ -119,9 +122,12 @@ export class Consumption {
     }
     void this.automaticCommits.restoreMissing(claim.partitions, this.#claimEnds.signal);
     this.automaticCommits.positionsChanged();
-    // Resume the application's commits and seeks that are waiting for an assignment. If a cooperative member got no
-    // partitions, let them keep waiting, because the partitions may come in a follow-up rebalance. That cannot block
-    // the rebalance listener, which is not called for an empty assignment.
+    // The application may have called commit or seek while this member had no partitions. Let those waiting calls
+    // continue now.
+    //
+    // The exception is an empty assignment in a cooperative rebalance. The calls then keep waiting, because a follow-up
+    // rebalance may bring partitions. This cannot block a call from the rebalance listener, since the listener does not
+    // run for an empty assignment.
     if (claim.partitions.length > 0 || !this.isCooperative) for (const resolve of this.#onClaimed) resolve();
   }
 
@@ -169,8 +175,9 @@ export class Consumption {
   }
 
   /**
-   * Stops all delivery immediately, because the shutdown may have to wait for a running rebalance before it can call
-   * `stop`. The shutdown's `rebalance.drain.timeout.ms` counts from this call.
+   * Stops the delivery of messages as soon as a shutdown begins. Leaving that to `stop` would be too late, because the
+   * shutdown may first have to wait for a running rebalance. This call also starts the shutdown's
+   * `rebalance.drain.timeout.ms`.
    */
   beginShutdown(): void {
     this.#shutdownMs ??= performance.now();
@@ -200,8 +207,8 @@ export class Consumption {
     else await this.streams.drain((partition) => stopping.has(partition) && partition.isDraining, 0);
     for (const partition of stopping) {
       partition.enter(partition.state === 'lost' ? 'released' : 'stopped');
-      // Force the partition's final commit to check again whether the topic has been recreated. If it stored an offset
-      // of the old topic, no later commit would correct that.
+      // Before the partition's final commit, force a new check of whether the topic has been recreated. That commit
+      // must not store an offset of the old topic, because no later commit would correct it.
       partition.reader.history.topic?.expireConfirmation();
     }
   }
@@ -247,12 +254,12 @@ export class Consumption {
   }
 
   /**
-   * Makes an application call, such as a commit or seek, wait while this member owns no partitions. Resolves when
-   * partitions are assigned, or when `attempt` (the current rebalance attempt) has ended.
+   * Waits until partitions are assigned, or until `attempt` (the current rebalance attempt) has ended. Used when the
+   * application calls commit or seek while this member owns no partitions.
    *
-   * The application may make that call while it processes a message, or from its rebalance listener. A rebalance
-   * normally waits for both, which would be a deadlock here. So the rebalance stops waiting for them while this method
-   * is pending.
+   * The application may make such a call from its message handler or its rebalance listener. A rebalance normally waits
+   * for that code to return, which would be a deadlock here. So while this method is pending, the rebalance does not
+   * wait for that code.
    */
   async untilClaimed(attempt: Promise<void>): Promise<void> {
     this.claimed.releaseLost();
@@ -269,8 +276,8 @@ export class Consumption {
   }
 
   /**
-   * Shows whether the application is waiting for an assignment. The signal is aborted while one of its commits or seeks
-   * is waiting in `untilClaimed`, and is replaced with a new signal afterwards.
+   * A signal that is aborted when a commit or seek by the application begins to wait for an assignment (see
+   * `untilClaimed`). Once no such call is waiting any more, this getter returns a fresh signal.
    */
   get awaited(): AbortSignal {
     return this.#awaited.signal;
@@ -283,8 +290,8 @@ export class Consumption {
   }
 
   /**
-   * Ends the streams of these topics. Normally a rebalance has already released their partitions. If that rebalance has
-   * failed, `error` is its error, and the partitions are dropped without a commit.
+   * Ends the streams of these topics. Normally a rebalance has already released the topics' partitions. If that
+   * rebalance has failed, the caller passes the failure as `error`, and the partitions are dropped without a commit.
    */
   removeTopics(topics: ReadonlySet<string>, error: ConnectorError | null): void {
     const left = this.claimed.owned.filter(({ topic }) => topics.has(topic));
@@ -309,8 +316,9 @@ export class Consumption {
     for (const partition of stopping) {
       partition.enter(state);
       staying.delete(partition);
-      // Remove the partition from `#kept`, the partitions that a rebalance reports as unchanged. Do not do so if only
-      // the shutdown is stopping it. A rebalance that ends during the shutdown would otherwise report it as moved.
+      // At the end of a rebalance, the partitions in `#kept` are reported as unchanged. A stopped partition normally
+      // leaves that set. But it stays if the shutdown is what stops it. Otherwise a rebalance that ends during the
+      // shutdown would wrongly report the partition as moved.
       if (this.#shutdownMs === null || state === 'lost') this.#kept.delete(partition);
     }
     for (const stream of this.streams) stream.stop();

@@ -75,8 +75,8 @@ export class ManualPositions {
     // If there is an assignment, continue without any await. Messages could be delivered during an await, and would
     // wrongly be included in this commit.
     if (claimed.claim === null) await this.#untilClaimed();
-    // Fail if this member has no assignment, except inside the rebalance listener, where having nothing to commit is
-    // normal.
+    // Throw if this member has no assignment. Do not throw for a call from the rebalance listener, because it is normal
+    // to have nothing to commit at that point.
     if (claimed.claim === null && this.#options.hasStreams() && !this.#options.isListener()) {
       const why =
         this.#whyLeft() ??
@@ -162,8 +162,8 @@ export class ManualPositions {
   }
 
   /**
-   * Resumes partitions or whole topics. They need not be owned: a paused partition may have moved to another member,
-   * and must not be paused any more when it comes back.
+   * Resumes partitions or whole topics. This member need not own them. For example, the application may resume a paused
+   * partition that has moved to another member. The partition is then no longer paused if it comes back.
    */
   resume(partitions: Iterable<PauseTarget>): void {
     this.#consumption.claimed.setPaused(pauseTargetsGiven('resume', partitions), false);
@@ -204,8 +204,9 @@ export class ManualPositions {
   }
 
   /**
-   * Asks the leader for the earliest or latest offset, or the offset for a time. Returns null if this member gave up
-   * the partition in the meantime; the caller tries again, because the partition may come back.
+   * Asks the partition's leader for the earliest offset, the latest offset, or the offset for a time. Returns null if
+   * this member gives up the partition during the look-up. The caller should then try again, because the partition may
+   * be assigned to this member again.
    */
   async #lookUp(partition: PartitionTopicInfo, place: LogPlace): Promise<number | null> {
     const { claims } = partition;
@@ -258,8 +259,8 @@ export class ManualPositions {
   }
 
   /**
-   * Logs that a commit was ignored. Only the first message for each partition is a warning, because workers that commit
-   * out of order would fill the log.
+   * Logs that a commit was ignored. The first such commit of each partition is logged as a warning, and later ones at
+   * debug level. An application that often commits out of order would otherwise fill the log with warnings.
    */
   #warnOfIgnored(partition: PartitionTopicInfo, nextOffset: number, why: string): void {
     const level = this.#ignored.has(partition) ? 'debug' : 'warn';

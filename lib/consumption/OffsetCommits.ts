@@ -24,9 +24,9 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 export interface WantedCommit extends NewPosition {
   readonly source: PartitionTopicInfo;
   /**
-   * How often this member had acquired the partition when the commit was requested. `jumps` is how often the
-   * partition's position had been set by then. If the partition's own counters differ later, it has been reassigned, or
-   * a seek or offset reset has happened.
+   * Snapshots of two counters of the partition, taken when the commit was requested. `claims` counts how often this
+   * member has acquired the partition. `jumps` counts how often a seek or offset reset has set its position. Comparing
+   * them with the current counters shows whether either has happened since.
    */
   readonly claims: number;
   readonly jumps: number;
@@ -36,8 +36,8 @@ export interface WantedCommit extends NewPosition {
    */
   readonly onIgnored?: (why: string) => void;
   /**
-   * True if this commit only restores an offset that the store has lost. Any other commit for the partition replaces
-   * it.
+   * True if this commit only restores an offset that the store has lost. It is dropped if any other commit is waiting
+   * for the same partition.
    */
   readonly isRestore?: true;
 }
@@ -62,9 +62,10 @@ export function wantedOf(
 }
 
 /**
- * Creates commit requests that restore the committed offsets that have disappeared from the store. `jumps: -1` marks
- * each request as older than any seek. A later commit may therefore store a lower offset, which is needed after a seek
- * backwards.
+ * Creates a commit request for each partition whose committed offset has disappeared from the store.
+ *
+ * The value `jumps: -1` makes a request count as older than any seek. The restored offset then does not become a lower
+ * bound for later commits. That matters after a backward seek, whose lower offset must still be committed.
  */
 export function wantedRestores(partitions: readonly PartitionTopicInfo[]): WantedCommit[] {
   const wanted = wantedOf(partitions, ({ commits }) => (commits.isMissing ? commits.storedOffset : null));
@@ -90,10 +91,12 @@ interface Batch extends CommitTarget {
 type Outcomes = ReadonlyMap<PartitionTopicInfo, unknown>;
 
 /**
- * Writes offsets to the offset store, one commit at a time. An unchanged offset is written again only if the store
- * would otherwise let it expire. While this member owns a partition, its committed offset never decreases, except after
- * a seek or reset. An offset from a topic that has since been recreated is dropped, because it would make the next
- * owner skip the first messages of the new topic.
+ * Writes offsets to the offset store, one commit at a time. It follows three rules:
+ *
+ * - An unchanged offset is written again only to keep it from expiring.
+ * - While this member owns a partition, the committed offset never decreases, except after a seek or offset reset.
+ * - If a topic has been deleted and recreated, the offsets of the old topic are dropped. Committing them would make the
+ *   next owner skip the first messages of the new topic.
  */
 export class OffsetCommits {
   readonly #events: Events;
@@ -101,8 +104,8 @@ export class OffsetCommits {
   /** Runs one commit at a time, so that an earlier commit can never overwrite a later one. */
   readonly #queue = new PQueue({ concurrency: 1 });
   /**
-   * The commit requests that have arrived during the current write, merged into one next write. If each were written
-   * separately, they could pile up, and the final commit for a partition that is being given up could time out behind
+   * The next write. All commit requests that arrive during the current write are merged into it. Separate writes could
+   * pile up in the queue. The final commit before a partition is given up could then time out while it waits behind
    * them.
    */
   #waiting: Batch | null = null;
@@ -181,8 +184,8 @@ export class OffsetCommits {
   }
 
   /**
-   * Resolves when all commits that were requested so far have ended. Commits that are requested later are not waited
-   * for, because other partitions may never stop committing.
+   * Resolves when all commits that were requested before this call have ended. It does not wait for later commits,
+   * because new ones may keep coming for as long as any partition is being consumed.
    */
   async finished(): Promise<void> {
     await this.#queue.add(() => undefined);
@@ -197,9 +200,9 @@ export class OffsetCommits {
         : commits.needs(nextOffset) || (store.forgets && nextOffset === commits.storedOffset),
     );
     const outcomes = new Map<PartitionTopicInfo, unknown>();
-    // If the previous commit has failed, skip the partitions that this member is giving up. The rebalance is waiting
-    // for their commit, and has already waited for the failed one. An unavailable store must not delay it a second
-    // time.
+    // If the previous commit has failed, do not commit for the partitions that this member is giving up. The store is
+    // probably unavailable. The rebalance has already had to wait for the failed commit, and should not have to wait
+    // for a second one.
     const claimed = needed.filter(
       (one) => !isNoLongerOwned(one) && (one.source.isOwned || batch.followsFailure !== true),
     );
@@ -313,8 +316,8 @@ function behind(offset: number | null): string {
 }
 
 /**
- * Returns true if this member has lost or released the partition since the commit was requested. That holds even if it
- * has got the partition back, because the commit is stale by then.
+ * Returns true if this member has lost or released the partition since the commit was requested. The result is true
+ * even if the member has since acquired the partition again, because the commit is stale in that case too.
  */
 function isNoLongerOwned({ source, claims }: Pick<WantedCommit, 'source' | 'claims'>): boolean {
   return claims !== source.claims || !(source.isOwned || source.state === 'releasing');

@@ -7,15 +7,16 @@ interface ExactCommit {
   readonly nextOffset: number;
   readonly jumps: number;
   /**
-   * If the committed offset lies inside the batch that was being processed, the offset after that batch. Otherwise
-   * null.
+   * Set if the application committed `nextOffset` in the middle of a batch that it was processing. The value is the
+   * offset after that batch's last message. Otherwise null.
    */
   batchEnd: number | null;
 }
 
 /**
- * Warns if the application commits an offset in the middle of a batch and then returns, as is common with kafkajs. This
- * client counts the whole batch as processed, so the next automatic commit skips the rest of it.
+ * Warns about a pattern that is common with kafkajs: the application commits an offset in the middle of a batch, and
+ * then returns from its batch handler. Unlike kafkajs, this client then counts the whole batch as processed. The next
+ * automatic commit therefore skips the rest of the batch.
  */
 export class PartialBatches {
   readonly #logger: Logger;
@@ -33,10 +34,11 @@ export class PartialBatches {
   onExactCommit(partition: PartitionTopicInfo, nextOffset: number): void {
     const { jumps, processedOffset, receivedOffset } = partition.reader;
     const last = this.#commits.get(partition);
-    // Ignore an offset that is not higher than the last one. Concurrent batches may finish in any order.
+    // Ignore this commit unless its offset is higher than that of the previous one. Commits can come out of order,
+    // because concurrent batches may finish in any order.
     if (last?.jumps === jumps && last.nextOffset >= nextOffset) return;
-    // Keep the existing record if it describes a batch that has ended with only a part of it committed. The warning for
-    // that batch is logged at the next automatic commit, and replacing the record now would lose it.
+    // `last` may describe an earlier batch that the application has left after committing only a part of it. In that
+    // case, do not overwrite `last`. The next automatic commit needs it to log the warning about that batch.
     const leftEnd = last?.jumps === jumps ? (last.batchEnd ?? Infinity) : Infinity;
     if ((processedOffset ?? 0) >= leftEnd && nextOffset > leftEnd) return;
     const end = receivedOffset ?? 0;

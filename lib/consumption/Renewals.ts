@@ -11,11 +11,15 @@ import type { Streams } from './Streams';
 
 /** The longest time for which a transaction can stay open: the brokers' default for `transaction.max.timeout.ms`. */
 const LONGEST_TRANSACTION_MS = 15 * 60_000;
-/** A warning is logged only after this many failed renewals in a row, because any rebalance can make one fail. */
+/**
+ * A renewal writes a committed offset again, so that it does not expire. A warning is logged only after this many
+ * renewals in a row have failed, because any rebalance can cause a single failure.
+ */
 const WARN_AT_FAILURES = 3;
 /**
- * A renewal reads a committed offset and writes it back, and suspends delivery meanwhile. This is the longest time for
- * which it may delay a message during the read. The same limit applies again during the write.
+ * How long a renewal may delay the delivery of a message. A renewal reads a committed offset and writes it back, so
+ * that the offset does not expire. Delivery is suspended in the meantime. The limit applies separately to the read and
+ * to the write.
  */
 const MAX_HOLD_MS = 1_000;
 /**
@@ -24,8 +28,8 @@ const MAX_HOLD_MS = 1_000;
  */
 const ATTEMPT_BACKOFF = { firstMs: 500, maxMs: 60_000 };
 /**
- * An offset can be renewed only while the application is not processing messages of its partition. This is the backoff
- * between checks for that.
+ * How often to check whether the application has finished its current messages of a partition. Only then can the
+ * partition's committed offset be renewed (written again, so that it does not expire).
  */
 const WORK_BACKOFF = { firstMs: 5, maxMs: 200 };
 
@@ -84,8 +88,8 @@ export class Renewals {
    * long time. Never rejects.
    */
   async renewQuiet(): Promise<void> {
-    // Step 1: read the committed offsets to find those that need renewal. Delivery continues meanwhile, so an
-    // unavailable coordinator does not stop any partition.
+    // Step 1: read the committed offsets, and find those that must be written again so that they do not expire.
+    // Delivery continues during this read, so an unavailable coordinator does not stop any partition.
     const isOnlooker = this.#isOnlooker;
     const due: PartitionTopicInfo[] = [];
     const running = this.#partitions.owned.filter((one) => mayRenew(one) && !this.#renewing.has(one));
@@ -96,9 +100,9 @@ export class Renewals {
     const hasFailedWrite = running.some((one) => (this.#seen.get(one)?.attempts ?? 0) > 0);
     if (hasRead && !hasFailedWrite) this.#failures = 0;
 
-    // Step 2: for the partitions that need renewal, suspend delivery, read the offsets again, and write them back. Idle
-    // partitions are renewed together. Each of the others is renewed separately, once the application has finished its
-    // current messages.
+    // Step 2: renew the offsets that are due. For each, suspend the partition's delivery, read the offset again, and
+    // write it back. Idle partitions are renewed together. A busy partition is renewed separately, once the application
+    // has finished its current messages.
     const idle = due.filter((partition) => this.#isIdle(partition));
     for (const partition of due) if (!this.#isIdle(partition)) void this.#renewSeen([partition]);
     await this.#renewSeen(idle);
@@ -138,9 +142,12 @@ export class Renewals {
   }
 
   /**
-   * Returns true if the application may have a newer offset pending in an open transaction that the broker cannot
-   * report. Renewing the committed offset would then be unsafe. This is assumed only with manual commits, and only if
-   * the application has received a message that the committed offset does not cover.
+   * Returns true if an open transaction may be about to replace the committed offset. Writing the old offset again
+   * would then be unsafe. The result is true only if all of these hold:
+   *
+   * - The broker cannot report offsets that are pending in transactions.
+   * - Automatic commits are off.
+   * - The application has received a message at or after the committed offset.
    */
   #mayBePending({ reader }: PartitionTopicInfo, { nextOffset, isStable }: FoundOffset): boolean {
     if (isStable || this.#context.config['auto.commit.enable']) return false;
@@ -159,8 +166,9 @@ export class Renewals {
     const isIdle = this.#isIdle(partition);
     const isQuiet = isIdle && seen.deliveredOffset === deliveredOffset;
     seen.deliveredOffset = deliveredOffset;
-    // If the application is still processing the first uncommitted message, it will probably commit soon. So postpone
-    // the time at which the offset is renewed regardless of activity.
+    // When the deadline `patience` passes, the offset is written again even if the partition is busy. Restart that
+    // deadline if the application is still processing the first uncommitted message, because the application will
+    // probably commit a new offset soon.
     if (!isIdle && (reader.processedOffset ?? 0) <= reader.pastGap(found.nextOffset))
       seen.patience = seen.patience.restarted();
     if (seen.pause?.isOver === false) return false;
@@ -173,7 +181,10 @@ export class Renewals {
     this.#seen.set(partition, { nextOffset, deliveredOffset, patience, attempts: 0, pause: null });
   }
 
-  /** Renews the offsets that `#review` has selected, unless they have changed since. */
+  /**
+   * Writes again the committed offsets that the periodic check (`#review`) has found to be due. Skips any offset that
+   * has changed since that check.
+   */
   async #renewSeen(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     const isUnchanged: IsDue = (partition, { nextOffset }) =>
       mayRenew(partition) && this.#seen.get(partition)?.nextOffset === nextOffset;
@@ -206,8 +217,9 @@ export class Renewals {
       partition.setHeld(true);
     }
     let limit: NodeJS.Timeout | undefined;
-    // Delivery matters more than the renewal. If the renewal takes longer than `MAX_HOLD_MS`, resume the partitions
-    // that have a message to deliver. The others can stay suspended at no cost.
+    // Delivering messages matters more than renewing offsets. So if the renewal takes longer than `MAX_HOLD_MS`, resume
+    // delivery for each partition that has a message waiting. Partitions without messages lose nothing by staying
+    // suspended.
     const restartLimit = (): void => {
       clearInterval(limit);
       limit = setInterval(() => {
@@ -219,8 +231,9 @@ export class Renewals {
       restartLimit();
       const hasSucceeded = await this.#exchange(partitions, (partition, found) => {
         if (!partition.isHeld || !isDue(partition, found)) return false;
-        // Before the write, restart the limit on how long delivery stays suspended. A write cannot be cancelled once it
-        // is sent, so it gets the full `MAX_HOLD_MS` however long the read took.
+        // Delivery may stay suspended for only `MAX_HOLD_MS`. Restart that timer before the offsets are written. The
+        // write cannot be cancelled once it is sent, so it should get the full time, even if reading the offsets was
+        // slow.
         if (written.size === 0) restartLimit();
         written.add(partition);
         return true;
@@ -237,11 +250,12 @@ export class Renewals {
   }
 
   /**
-   * Waits until no message of the partition is being processed. Resolves with true then, or with false if it gives up.
+   * Waits until the application is processing no message of the partition. Resolves with true at that point, or with
+   * false if the wait is abandoned.
    *
-   * Delivery is suspended during this wait. If the application processes messages concurrently, that delays other
-   * messages, so the wait ends after `MAX_HOLD_MS`. If it processes them one at a time, there is no time limit, because
-   * the next message has to wait anyway.
+   * No new messages of the partition are delivered during the wait. If the application processes messages concurrently,
+   * this delays messages that could otherwise start. The wait is then limited to `MAX_HOLD_MS`. If the application
+   * processes one message at a time, nothing is delayed, so there is no time limit.
    */
   async #untilIdle(partition: PartitionTopicInfo): Promise<boolean> {
     const { signal } = this.#context;
@@ -286,9 +300,9 @@ export class Renewals {
 }
 
 /**
- * Returns true if the partition's state allows its committed offset to be renewed periodically. In all other states a
- * rebalance is under way, and the application's rebalance listener may be committing through another client. A renewal
- * could overwrite that commit.
+ * Returns true if the partition's committed offset may be renewed periodically (written again, so that it does not
+ * expire). That is not allowed during a rebalance. The application's rebalance listener may then be committing through
+ * another client, and a renewal could overwrite that commit.
  */
 function mayRenew({ state }: PartitionTopicInfo): boolean {
   return state === 'reading' || state === 'listenerFailed';

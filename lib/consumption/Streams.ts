@@ -77,8 +77,8 @@ export class Streams implements Iterable<ConnectorStream> {
   }
 
   /**
-   * Returns whether the application is processing messages of the partition. All streams are checked, because
-   * processing that began before a rebalance may run in another stream than the one that has the partition now.
+   * Returns whether the application is processing messages of the partition. It checks all streams, because a rebalance
+   * may have moved the partition to a new stream while the old stream is still processing a message.
    */
   activityOf(at: TopicPartition): Activity {
     for (const stream of this) {

@@ -9,14 +9,14 @@ const UNREAD_LIMIT_MS = 30_000;
 /** The interval at which to check for streams that the application does not read. */
 const UNREAD_INTERVAL_MS = 5_000;
 /**
- * The interval at which manually committed offsets are corrected, for example to skip a transaction marker that was
- * read after the commit.
+ * The interval at which manually committed offsets are checked and corrected. For example, the client may find a
+ * transaction marker at an offset that is already committed. The committed offset is then moved past the marker.
  */
 const CORRECT_INTERVAL_MS = 1_000;
 /**
- * The shortest interval between checks for committed offsets that must be written again before they expire. A partition
- * that has delivered nothing between two checks counts as idle. With a shorter interval, it could count as idle while
- * the application is still committing its last message.
+ * Committed offsets are checked periodically, and those of idle partitions are written again so that they do not
+ * expire. This is the shortest interval between two checks. A partition counts as idle if it has delivered nothing for
+ * one interval. A shorter interval could make it look idle while the application is still committing its last message.
  */
 const MIN_RENEW_INTERVAL_MS = 1_000;
 /** A periodic task sleeps at most this long at a time, so that it notices if its interval has been shortened. */

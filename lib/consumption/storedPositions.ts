@@ -36,11 +36,11 @@ export async function readPositions(
 }
 
 /**
- * Retries reading the committed offsets that could not be read during the rebalance, until all are known. The affected
- * partitions wait meanwhile, and the others are consumed. Never rejects.
+ * Keeps trying to read the committed offsets that could not be read during the rebalance. Each affected partition waits
+ * until its offset is known. Other partitions are consumed in the meantime. Never rejects.
  *
- * A stream receives an error once for each topic that it lacks permission for, and for each partition whose committed
- * offset is invalid. Other errors may be temporary, and are only logged.
+ * Two kinds of error are passed to the streams. A missing permission is reported once per topic and stream. An invalid
+ * committed offset is reported once per partition. Other errors may be temporary, so they are only logged.
  *
  * @param onPosition - called when one of the waiting partitions can be fetched
  */
