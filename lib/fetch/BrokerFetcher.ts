@@ -32,16 +32,17 @@ const SLOW_MS = 1_000;
 const LAST_BY_NAME = 12;
 
 /**
- * The kind of broker that a fetcher reads from. Usually only `client.rack` (KIP-392) makes a partition move between
- * these kinds.
+ * The role of the broker that a fetcher reads from. Roles other than `leader` usually occur only if `client.rack` is
+ * set (KIP-392).
  *
- * - `leader`: the leader serves the partition, or names a replica in the client's rack to read from.
- * - `replica`: a follower serves the partition. It may lag, or lack an offset that the leader has. So after any error
- *   the partition returns to its leader, which alone decides whether an offset is out of range.
- * - `fallback`: the leader serves the partition after a follower has failed. The leader is not asked for a replica,
- *   because it could name the failed follower again.
+ * - `leader`: the broker leads the partition. It either serves the fetch, or redirects the client to a replica in the
+ *   client's rack.
+ * - `replica`: the broker is a follower. It may lag, or lack an offset that the leader has. So after any error, the
+ *   client fetches from the leader again. Only the leader decides whether an offset is out of range.
+ * - `fallback`: the broker leads the partition, and is used because a follower has failed. The client does not ask for
+ *   a redirection, because the leader could name the failed follower again.
  *
- * Whenever the leaders are refreshed (`metadata.max.age.ms`), `replica` and `fallback` become `leader` again.
+ * At each metadata refresh (`metadata.max.age.ms`), all partitions return to the role `leader`.
  */
 export type ReadSource = 'leader' | 'replica' | 'fallback';
 
@@ -90,9 +91,9 @@ export interface BrokerFetcherSettings {
 }
 
 /**
- * Fetches from one broker (like the JVM's ConsumerFetcherThread), over one connection and with one request in flight at
- * a time. It ends when it has no partitions left. It also ends at its first connection error, and then returns its
- * partitions to its manager.
+ * Fetches messages from one broker, like the JVM's ConsumerFetcherThread. It uses one connection, and has one request
+ * in flight at a time. The fetcher ends when it has no partitions left, or at its first connection error. After such an
+ * error, it hands its partitions back to `ConsumerFetcherManager`.
  */
 export class BrokerFetcher {
   /** Aborting this controller ends the fetch loop. */
@@ -117,8 +118,9 @@ export class BrokerFetcher {
   /** The time by which the broker should respond to the fetch in flight. Infinity if no fetch is in flight. */
   #dueMs: MonotonicMs = Infinity;
   /**
-   * How much memory each partition was allowed to use when the fetch sizes of all partitions were last sent to the
-   * broker. If that allowance changes, the sizes must be sent again, even for idle partitions in the fetch session.
+   * The memory allowance per partition, as of the last time that the fetch sizes of all partitions were computed. When
+   * the allowance changes, the broker must be sent the new fetch sizes. That includes idle partitions, because the
+   * broker's fetch session remembers their old sizes.
    */
   #shareBytes = 0;
   #hasConnected = false;
@@ -146,8 +148,9 @@ export class BrokerFetcher {
   }
 
   /**
-   * The partitions whose fetch response is overdue, or whose responses stay empty although the broker has messages. An
-   * unresponsive broker is reported here long before its connection times out.
+   * The partitions that are stalled at this broker. Either their fetch response is overdue, or their responses stay
+   * empty although the broker has messages. This list reveals an unresponsive broker long before the connection times
+   * out.
    */
   get stalls(): Stall[] {
     const broker = this.#broker;
@@ -294,9 +297,12 @@ export class BrokerFetcher {
   }
 
   /**
-   * Returns the highest Fetch version that is safe to use. From version 11 on, followers serve fetches. Unless the
-   * request has a leader epoch, a broker that has lost the leadership would then keep responding without an error. From
-   * version 13 on, a request needs the ids of all its topics.
+   * Returns the highest Fetch version that is safe to use. Two things can limit the version:
+   *
+   * - From version 11 on, a follower may serve fetches. A broker that has lost the leadership then reports no error,
+   *   unless the request has a leader epoch. So a fetch from a leader may use version 11 only if the leader epochs are
+   *   known.
+   * - From version 13 on, a request identifies topics by id. So all topic ids must be known.
    */
   #maxVersion(): number {
     const { source } = this.#settings;
@@ -354,9 +360,10 @@ export class BrokerFetcher {
   }
 
   /**
-   * Handles partitions that a loop with the `until` option cannot finish, because their fetches stay empty before the
-   * end offset. Only the leader can tell whether messages are left. So if this fetcher reads from a follower, it hands
-   * the partitions back to be read from their leaders.
+   * Handles partitions whose fetches keep coming back empty before the end offset of the `until` option. The
+   * application's loop would wait forever for these partitions. Only a partition's leader can tell whether any messages
+   * are left. So a fetcher that reads from a follower gives the partitions up, and they are fetched from their leaders
+   * instead.
    */
   async #endEmpty(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     if (this.#settings.source === 'replica') for (const assigned of empty) this.#refer(assigned, null);
@@ -430,11 +437,11 @@ function partitionsOf(partitions: readonly AssignedPartition[]): PartitionTopicI
 }
 
 /**
- * Records that the fetched topics have not been deleted or recreated. Called after a fetch that names topics by id: if
- * none of a topic's partitions has an error, the topic still exists under that id.
+ * Uses a fetch response as proof that its topics have not been deleted or recreated. The request must have identified
+ * the topics by id. If no partition of a topic has an error, the topic still exists under that id.
  *
- * In a fetch session, a response omits unchanged partitions, but it lists every partition that has an error. A
- * throttled or incomplete response may not list them all, so it confirms nothing.
+ * In a fetch session, the response omits unchanged partitions. The proof still holds, because a partition with an error
+ * is always listed. But a throttled or incomplete response may lack such partitions, so it proves nothing.
  */
 function confirmTopics(topics: ReadonlyMap<string, TopicIdentity>, response: FetchResponse): void {
   const { errorCode, throttleMs, isCut, partitions } = response;

@@ -46,8 +46,8 @@ export class BrokerLink {
   /**
    * Sends a Fetch request.
    *
-   * @param onHeldBack - called if the response is overdue although the broker is alive, which means that it is
-   *   enforcing a quota
+   * @param onHeldBack - called if the response is overdue although the broker is alive. The broker is then delaying the
+   *   response to enforce a quota.
    */
   fetch(
     args: FetchArguments,

@@ -50,14 +50,15 @@ export class ConsumerFetcherManager {
   readonly #leaderFinder: LeaderFinder;
   readonly #stalled: StalledPartitions;
   /**
-   * The authorization errors that have been reported to streams, keyed by topic and thread id. `revision` records how
-   * often fetching of the partition had been restarted at the time of the report. If that counter has changed, a seek
-   * may have discarded the error before the application saw it.
+   * The authorization errors that have been reported to streams, keyed by topic and thread id.
+   *
+   * `revision` is the value that `partition.fetch.revision` had when the error was reported. A seek increments that
+   * counter, and discards queued errors. So if the counter has changed, the application may never have seen the error.
    */
   readonly #unauthorized = new Map<string, Stall & { readonly revision: number }>();
   /**
-   * The partitions whose nearest replica has failed. They are read from their leaders until the leaders are next
-   * refreshed.
+   * The partitions for which fetching from a follower has failed. They are fetched from their leaders until the next
+   * periodic metadata refresh.
    */
   readonly #replicaFailed = new Set<PartitionTopicInfo>();
   /** The partitions that the client is not authorized to read, and that wait for the next attempt. */
@@ -179,8 +180,8 @@ export class ConsumerFetcherManager {
       onThrottled: (by) => this.#warnOfQuota(by),
       onUnauthorized: (partition, error) => this.#reportUnauthorized(partition, error),
       onReferred: (partition, leader, id) => {
-        // Follow a redirection to a replica only if it comes from the leader. Two replicas could otherwise redirect to
-        // each other forever.
+        // A broker has redirected the client to another replica. Follow the redirection only if it comes from the
+        // leader. Two followers could otherwise redirect the client to each other forever.
         const replica = source === 'leader' && id !== null ? cluster.broker(id) : undefined;
         if (replica === undefined) {
           this.#replicaFailed.add(partition);
@@ -198,8 +199,9 @@ export class ConsumerFetcherManager {
   }
 
   /**
-   * Handles the refreshed leader of a partition. Reassigns the partition if its leader, leader epoch or topic has
-   * changed, or if the leader should be asked again for the nearest replica.
+   * Called when the periodic metadata refresh has returned a partition's current leader. Reassigns the partition if its
+   * leader, leader epoch or topic has changed. A partition that was redirected to a follower is always reassigned, so
+   * that the leader can choose the nearest replica again.
    */
   #review(partition: PartitionTopicInfo, leader: Leader): void {
     const current = this.#assignments.get(partition);
@@ -233,8 +235,9 @@ export class ConsumerFetcherManager {
     this.#stalled.remove(partition);
     const key = streamOf(partition);
     const reported = this.#unauthorized.get(key);
-    // Report the error again after a seek, because a seek discards an error that has not been delivered yet. Report
-    // nothing if the partition has already failed, for example because its committed offset cannot be read.
+    // Queue the error if the stream has not been given it yet. Queue it again after a seek, because a seek discards
+    // undelivered errors. Do not queue it if the partition has already failed, for example because its committed offset
+    // cannot be read.
     if (
       partition.failure === null &&
       (reported === undefined || reported.revision !== reported.partition.fetch.revision)

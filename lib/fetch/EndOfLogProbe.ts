@@ -11,8 +11,8 @@ import { isOutdated, type AssignedPartition, type FetcherPartitions } from './Fe
 import type { Stall } from './StalledPartitions';
 
 /**
- * If a loop with the `until` option makes no progress on a partition, extra fetches (probes) check whether any messages
- * are left before its end offset. This is the interval between those probes.
+ * The interval between probes. A probe is an extra fetch for a partition that has stopped advancing before the end
+ * offset of the `until` option. It checks whether any messages are left before that offset.
  */
 const PROBE_INTERVAL_MS = 1_000;
 const MIN_EMPTY_PROBES = 3;
@@ -31,19 +31,20 @@ interface Tail {
   readonly sinceMs: MonotonicMs;
   emptyProbes: number;
   /**
-   * Set if repeated fetches return nothing for the partition although the broker says that messages are left. The error
-   * explains why the loop has not reached its end offset yet.
+   * Set if fetches for the partition keep coming back empty although the broker says that messages are left. The error
+   * tells the user why reading has not reached the end offset of the `until` option.
    */
   error: ConnectorError | null;
 }
 
 /**
- * Lets a loop with `until: 'end'` finish before its end offset if no message is left up to that offset, as happens
- * after compaction or with down-converted transaction markers.
+ * Detects that a partition has no messages left before its end offset, so that a loop with `until: 'end'` can finish.
+ * The last offsets of a log may hold no messages because of compaction, or because they are transaction markers that
+ * the broker has down-converted.
  *
- * An empty fetch response does not prove that no message is left: the broker may be throttling, out of room in the
- * response, or still reading from remote storage. So a partition that is not advancing is probed with separate fetches
- * outside the fetch session. If those stay empty, ListOffsets is used to look for remaining messages.
+ * One empty fetch response is no proof. The broker may be throttling the client, may have run out of room in the
+ * response, or may still be reading from remote storage. So when a partition stops advancing, it gets extra fetches
+ * (probes) outside the fetch session. If the probes are empty too, ListOffsets is used to look for remaining messages.
  */
 export class EndOfLogProbe {
   readonly #context: Context;
@@ -111,8 +112,9 @@ export class EndOfLogProbe {
   }
 
   /**
-   * Lowers the end offsets of these partitions to their fetch offsets, so that the loop can finish. Skips partitions
-   * for which the leader reports that messages are left.
+   * Lets a loop with the `until` option finish although these partitions have not reached their end offsets. To do so,
+   * it lowers each end offset to the partition's fetch offset. A partition is left unchanged if its leader reports that
+   * more messages exist.
    */
   async endAtPositions(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     const version = link.connection.versions.of(LIST_OFFSETS) ?? 0;
@@ -123,9 +125,9 @@ export class EndOfLogProbe {
       const waiting: AssignedPartition[] = [];
       ending = ending.filter((assigned) => {
         const { offset = null, errorCode = UNSUPPORTED_VERSION } = offsets.get(assigned.key) ?? {};
-        // The broker has returned no offset. If it has found none or does not support the query, assume that no
-        // messages are left. After any other error, keep the partition waiting, and ask again after the next empty
-        // fetch.
+        // ListOffsets has returned no offset. If the broker has found none, or does not support the query, assume that
+        // the partition has no messages left. After any other error, make no decision. The query is repeated after the
+        // next empty fetch.
         if (offset === null) return errorCode === NONE || errorCode === UNSUPPORTED_VERSION;
         const hasMore = (assigned.partition.fetch.offset ?? 0) < (time === 'newest' ? offset + 1 : offset);
         if (hasMore) waiting.push(assigned);
@@ -162,9 +164,8 @@ export class EndOfLogProbe {
 }
 
 /**
- * Returns true if the partition has not been fetched up to the end offset of the `until` option, although the broker's
- * log is readable up to there. The second condition matters because a follower or a newly elected leader may lag
- * behind.
+ * Returns true if the fetch offset is below the end offset of the `until` option, and the broker can serve all offsets
+ * up to that end. A follower or a newly elected leader may lag behind, and then cannot serve them yet.
  */
 function isBeforeEnd({ fetch: { offset, readableEnd }, endOffset }: PartitionTopicInfo): boolean {
   return offset !== null && offset < endOffset && endOffset <= readableEnd;

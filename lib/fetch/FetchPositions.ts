@@ -13,7 +13,8 @@ import { lookUpResets } from './lookUpResets';
 import { logTruncated } from './positionErrors';
 
 /**
- * The state of the search for the last offset up to which the leader's log matches what this client has read (KIP-320).
+ * The state of one check for log truncation (KIP-320). The check finds the offset up to which the leader's log matches
+ * what this client has read.
  */
 interface Validation {
   readonly assigned: AssignedPartition;
@@ -47,8 +48,8 @@ export class FetchPositions {
       if (partition.fetch.validatedEpoch === leader.epoch) return false;
       const hasEpochs = leader.epoch !== NO_EPOCH && partition.knownEpoch !== NO_EPOCH;
       if (hasEpochs && connection.versions.of(OFFSET_FOR_LEADER_EPOCH) !== null) return true;
-      // There are no leader epochs to compare, so treat the offset as validated. Everything fetched from now on comes
-      // from this leader.
+      // Log truncation cannot be detected without leader epochs to compare, so treat the fetch offset as valid. It
+      // needs no further check under this leader, because all messages from now on come from this leader's log.
       partition.fetch.validated(leader.epoch);
       return false;
     });
@@ -116,9 +117,11 @@ export class FetchPositions {
   }
 
   /**
-   * Checks whether the log was truncated below each fetch offset (KIP-320). It asks the leader where the offset's
-   * leader epoch ends in the leader's log. If the log was truncated, the offset moves back. It may then lie in an
-   * earlier epoch, which must be checked in the same way. Returns the validations that need such another request.
+   * Checks whether each partition's log was truncated below the fetch offset (KIP-320).
+   *
+   * It takes the leader epoch of the last fetched message, and asks the leader at which offset that epoch ends. An end
+   * below the fetch offset means truncation, and the offset is moved back. The new offset may lie in an earlier epoch,
+   * which needs the same check. Returns the validations that need this further request.
    */
   async #validate(
     validations: readonly Validation[],
@@ -153,9 +156,9 @@ export class FetchPositions {
         this.#complete(validation);
         continue;
       }
-      // If the leader's log lacks the leader epoch that we asked about, the leader answers for an earlier epoch. Its
-      // log then agrees with what we have read only up to the end of that earlier epoch. That end may differ between
-      // the two, so take the lower offset.
+      // The leader's log may lack the leader epoch that the request named. The leader then returns the end offset of an
+      // earlier epoch instead. This client may have recorded a different end offset for that earlier epoch. The fetched
+      // messages match the leader's log only up to the lower of the two offsets, so use that one.
       const lacksEpoch = leaderEpoch < history.epochBefore(offset);
       const nextOffset = Math.min(endOffset, lacksEpoch ? history.endOf(leaderEpoch) : Infinity);
       if (nextOffset >= offset) {

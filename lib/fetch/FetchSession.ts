@@ -19,8 +19,8 @@ import type { AssignedPartition, RequestedPartition } from './FetcherPartitions'
 
 const NO_SESSION = 0;
 /**
- * The session epoch of a full fetch, which lists all partitions. Such a fetch closes the session that it names, and
- * requests a new one.
+ * The session epoch that marks a full fetch, that is, a request that lists all partitions. A full fetch asks the broker
+ * for a new fetch session. If it carries the id of an existing session, the broker closes that session.
  */
 const FULL = 0;
 /** The session epoch of a fetch that only closes its fetch session. */
@@ -80,10 +80,13 @@ export async function closeAbandonedSessions(cluster: Cluster): Promise<void> {
 export type FetchContent = Pick<FetchArguments, 'partitions' | 'session' | 'topicNames' | 'maxVersion'>;
 
 /**
- * Tracks what a broker remembers about one fetcher's partitions in an incremental fetch session (KIP-227). After a full
- * fetch, a request lists only the partitions that have changed, and a response only those with messages, an error or
- * new watermarks. If the broker has no free slot, it refuses the session; every fetch is then a full one, and requests
- * a session again.
+ * Tracks what a broker remembers about one fetcher's partitions in an incremental fetch session (KIP-227).
+ *
+ * The first request is a full fetch, which lists all partitions. Later requests list only the partitions that have
+ * changed. Their responses list only the partitions with messages, an error or new watermarks.
+ *
+ * A broker with no free slot refuses to create a session. The fetcher then keeps sending full fetches, and each of them
+ * asks for a session again.
  */
 export class FetchSession {
   /** The ids of the fetch sessions that earlier fetchers have left open on this broker. */
@@ -121,9 +124,11 @@ export class FetchSession {
   }
 
   /**
-   * Starts a new fetch session with the next request if the current one can no longer be used. That is the case if the
-   * Fetch version has changed, or if a partition has left this fetcher and come back. The old session would not send
-   * that partition's watermarks again, and may have an outdated topic id for it.
+   * Makes the next request start a new fetch session if the current one is unusable. There are two such cases:
+   *
+   * - The Fetch version has changed.
+   * - A partition has left this fetcher and come back. In the old session, the broker would not send the partition's
+   *   watermarks again, and might use an outdated topic id.
    */
   restartIfOutdated(active: readonly AssignedPartition[], version: number): void {
     const isReassigned = (one: AssignedPartition): boolean =>
@@ -168,8 +173,8 @@ export class FetchSession {
   }
 
   /**
-   * Updates the session id and epoch from a response. Returns true if the response has a session error, which the
-   * following full fetch will repair.
+   * Updates the session id and session epoch from a response. Returns true if the broker has reported an error about
+   * the fetch session itself. Such an error needs no further handling, because the next request starts a new session.
    */
   advance({ errorCode, sessionId, isCut }: FetchResponse): boolean {
     const wasOpen = this.isOpen;
@@ -182,9 +187,9 @@ export class FetchSession {
   }
 
   /**
-   * Records that the fetch session is left open, so that the next fetcher for this broker, or the shutdown, closes it.
-   * A fetcher that is being stopped cannot close the session, because its connection is still waiting for a fetch
-   * response.
+   * Leaves the fetch session open on the broker, and saves its id for later cleanup. The next fetcher for this broker
+   * closes the session, or else the shutdown does. A stopping fetcher cannot close the session itself, because its
+   * connection is still waiting for a fetch response.
    */
   abandon(): void {
     if (this.#id !== NO_SESSION) this.#abandoned.push(this.#id);

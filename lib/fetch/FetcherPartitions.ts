@@ -35,15 +35,15 @@ export interface FetchChoice {
   readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
   /**
-   * A partition is starved if it has run out of fetched data although the broker has more. If this fetch leaves out
-   * such partitions, this is the time since any of them last received data (see `BlockingQueue.sinceStarvedChunkMs`).
-   * Otherwise it is Infinity.
+   * The time since a starved partition last received data, if this fetch leaves out such a partition. With several, it
+   * is the shortest of their times. With none, it is Infinity. A partition is starved if it has run out of fetched data
+   * although the broker has more (see `BlockingQueue.sinceStarvedChunkMs`).
    */
   readonly starvedMs: number;
   /**
-   * An upper limit for this fetch's `fetch.min.bytes`. When memory is short, the fetch requests fewer bytes than usual
-   * for partitions with a backlog. The broker should not wait for more bytes than were requested, so this is the
-   * smallest of those reduced sizes. Infinity if no size was reduced.
+   * An upper limit for this fetch's `fetch.min.bytes`, so that the broker does not wait for more bytes than were
+   * requested. When memory is short, the fetch size of a partition with a backlog may be reduced. This value is the
+   * smallest such reduced size, or Infinity if no size was reduced.
    */
   readonly enoughBytes: number;
 }
@@ -65,8 +65,9 @@ export class FetcherPartitions {
   readonly #partitions = new Map<string, AssignedPartition>();
   #active = new Set<AssignedPartition>();
   /**
-   * The partitions that are only waiting for new messages, grouped by the queue of their stream. None of them holds
-   * fetched data. So if the queue has space for one partition of a group, it has space for any of them.
+   * The partitions that are only waiting for new messages, grouped by the queue of their stream. The grouping lets the
+   * fetcher check for queue space once per group. None of these partitions holds fetched data, so the check would give
+   * the same result for every partition of a group.
    */
   readonly #idle = new Map<BlockingQueue, Set<AssignedPartition>>();
   /** Caches the result of `leaders`. Reset to null when a partition is added or removed. */
@@ -146,9 +147,9 @@ export class FetcherPartitions {
   }
 
   /**
-   * Marks the partitions that are caught up, paused or failed as inactive, so that they are skipped when later requests
-   * are built. The fetch session needs no updates for them. Must be called after the session has recorded the current
-   * request.
+   * Marks partitions as inactive if they are caught up, paused or failed. Inactive partitions are skipped when later
+   * requests are built, because the broker's fetch session needs no updates about them. Call this only after
+   * `FetchSession` has recorded the current request.
    */
   deactivateQuiet(): void {
     for (const assigned of this.#active) {
@@ -166,10 +167,13 @@ export class FetcherPartitions {
    * Chooses the partitions for the next fetch, and reserves memory for them until `settle` is called. Returns null if
    * no partition has space for more data.
    *
-   * Partitions are served in rotation, by moving those that were served to the end of the list. Before Fetch version 3,
-   * a request cannot limit the size of the whole response. So this method chooses only as many partitions as fit into
-   * the limit, and moves all of them to the end. From version 3 on, it requests all partitions, and the broker serves
-   * them in order until the response is full. Only those that return messages are then moved to the end.
+   * The partitions are kept in a list. A partition moves to the end once it has been served, so that all are served in
+   * rotation. What counts as served depends on the Fetch version:
+   *
+   * - Before version 3, a request cannot limit the size of the whole response. This method therefore chooses only as
+   *   many partitions as fit into the size limit. All chosen partitions count as served.
+   * - From version 3 on, this method chooses all partitions. The broker serves them in order until the response is
+   *   full. Only the partitions that return messages count as served.
    */
   choose(
     candidates: readonly AssignedPartition[],
@@ -194,8 +198,9 @@ export class FetcherPartitions {
         ? partition.memory.allowFetch(partition.fetch, isBehind, leftToBorrow)
         : null;
       if (allowance === null) {
-        // Keep a caught-up partition in the fetch session even though it has no space. Otherwise thousands of
-        // partitions would leave and rejoin the session whenever their stream is full for a moment.
+        // There is no space for more data of this partition. If the partition has no backlog, keep it in the fetch
+        // session anyway. Otherwise thousands of partitions would leave and rejoin the session whenever their stream's
+        // queue is full for a moment.
         if (isInSession && !isBehind && unmoved?.loanBytes === 0)
           requested.push((assigned.requested = unmoved));
         else leftOut = 'full';

@@ -16,8 +16,8 @@ export interface LeaderFinderSettings {
   /** Receives the partitions whose leaders cannot be found, so that they are reported as stalled. */
   readonly stalled: StalledPartitions;
   /**
-   * The partitions that are assigned to fetchers. Each assignment has a new object as its value. Comparing the values
-   * before and after a look-up therefore shows whether a partition was reassigned meanwhile.
+   * The partitions that are assigned to fetchers. A partition's value is replaced with a new object each time the
+   * partition is assigned. So if the value changes during a leader look-up, the partition was reassigned in that time.
    */
   readonly assignments: ReadonlyMap<PartitionTopicInfo, object>;
   /** Called when the leader of a partition has been found. */
@@ -29,8 +29,9 @@ export interface LeaderFinderSettings {
 }
 
 /**
- * Looks up the leaders of partitions (like the JVM's leader-finder thread): first for all partitions, and later for
- * those that fetchers have given back. It waits at least `refresh.leader.backoff.ms` between look-ups.
+ * Looks up the leaders of partitions, like the JVM's leader-finder thread. It looks up each partition when fetching
+ * starts, and again whenever a fetcher can no longer read the partition from its broker. It waits at least
+ * `refresh.leader.backoff.ms` between look-ups.
  */
 export class LeaderFinder {
   /**

@@ -11,8 +11,8 @@ const MIN_POOLED_BYTES = 128 * 1024;
  */
 const SPARE_ROOM = 1 / 4;
 /**
- * How long a response buffer is kept after its response has arrived, either for messages that are still unread or for
- * reuse.
+ * How long the buffer of a fetch response is kept after the response has arrived. During this time, unread messages can
+ * stay in the buffer. Once they have been read, a later response can reuse the buffer.
  */
 export const LINGER_MS = 1_000;
 
@@ -31,9 +31,9 @@ interface Pooled extends Response {
  * Provides the buffers for one fetcher's responses. Large buffers are reused, because a new one costs a page fault per
  * 4 KiB and makes V8 run a full garbage collection sooner.
  *
- * Each partition's messages are read from the buffer through a cursor. A buffer is overwritten only when all its
- * cursors are done. For that to be safe, the fetcher must create all cursors for a response before it sends the next
- * request. Cursors never give the application a view into a buffer that will be reused.
+ * Each partition's messages are read from the buffer through a cursor. A buffer is reused only when all its cursors
+ * have finished. The fetcher must therefore create all cursors for a response before it sends the next request.
+ * Otherwise the buffer would look unused too early. The application never receives a view into a reusable buffer.
  */
 export class ResponseBuffers {
   readonly #budget: MemoryBudget;
@@ -42,9 +42,9 @@ export class ResponseBuffers {
   /** The buffer of the most recent response, or null if that buffer is not from the pool. */
   #current: Pooled | null = null;
   /**
-   * The message cursors that read from responses outside the buffer pool. Each cursor keeps its whole response in
-   * memory, and the memory budget does not count that. So once the next response has arrived, these cursors are made to
-   * copy their unread data and let go of the response.
+   * The message cursors of responses whose buffers are not pooled. Each cursor keeps its whole response in memory, and
+   * the memory budget does not count that memory. So when the next response arrives, each cursor must copy its unread
+   * data. The old response can then be garbage-collected.
    */
   readonly #pinning: Response = { cursors: [], sinceMs: 0 };
 
@@ -79,9 +79,9 @@ export class ResponseBuffers {
   }
 
   /**
-   * Frees the buffers that are at least `ageMs` old. Their cursors first copy the data that they have not read yet,
-   * which is usually nothing. Without this, one small unread part could keep a large buffer alive for hours in a slow
-   * or paused stream.
+   * Frees the buffers that are at least `ageMs` old. Any unread data is first copied out of them; usually there is
+   * none. If old buffers were not freed, a few unread messages in a slow or paused stream could keep a large buffer
+   * alive for hours.
    */
   async release(ageMs = LINGER_MS): Promise<void> {
     const oldMs = performance.now() - ageMs;

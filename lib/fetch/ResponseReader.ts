@@ -113,8 +113,8 @@ export class ResponseReader {
       return;
     }
     partition.fetch.accepted();
-    // Queue the messages. If there are none, wake the stream anyway if its loop has the `until` option: the new high
-    // watermark may show that the loop has reached its end.
+    // Queue the fetched messages. If there are none, the stream may still need waking. A loop with the `until` option
+    // must see the new high watermark, which may show that the loop has reached its end offset.
     if (this.#enqueue(requested, fetched, isCut, sizes, outcome.failures)) {
       outcome.hasMoved = true;
       this.#partitions.moveToEnd(assigned);
@@ -160,9 +160,9 @@ export class ResponseReader {
       // The fetch was too small for the next message. If it was smaller than usual only because memory was short, just
       // fetch again. The partition's normal fetch size may well be large enough.
       if (maxBytes < fetch.sizeBytes && !isCut) return true;
-      // The response has no complete message, so request more next time, up to `fetch.max.bytes`. Fail if the message
-      // cannot fit into that limit. That is also certain if the response was so large that the connection cut it off
-      // (`isCut`).
+      // The response has no complete message, so request more bytes next time, up to `fetch.max.bytes`. Fail the
+      // partition if a larger fetch cannot help. That is the case if the fetch size is already at that limit, or if the
+      // response was so large that the connection cut it off (`isCut`).
       const limitBytes = config['fetch.max.bytes'];
       if (scan.partial && (isCut || fetch.sizeBytes >= limitBytes)) {
         failures.set(
@@ -171,10 +171,12 @@ export class ResponseReader {
         );
       }
       fetch.resize(Math.min(limitBytes, Math.max(scan.needsBytes, fetch.sizeBytes * 2)));
-      // Report progress only if the data has the beginning of a message, which a larger fetch will complete. Other data
-      // without a new message is either the padding of a down-converted batch (transaction markers), or a compressed
-      // batch whose last messages were compacted away. In those cases the next message may need a larger fetch, but it
-      // may also not have been written yet.
+      // Return true (progress) only if the data contains the beginning of a message. A larger fetch will then return
+      // the whole message.
+      //
+      // Otherwise the data is one of two things: the padding that a broker sends for down-converted transaction
+      // markers, or a compressed batch whose last messages were removed by compaction. Neither shows that another
+      // message exists. The next message may need a larger fetch, or may not have been produced yet.
       return scan.partial;
     }
     fetch.advance(nextOffset, scan);

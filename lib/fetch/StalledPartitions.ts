@@ -23,7 +23,8 @@ export interface Stall {
 
 interface Entry extends Stall {
   /**
-   * Since when the partition has been ready for more data without a break, that is, neither paused nor out of space.
+   * The start of the period in which the partition has continuously needed data. The period starts again whenever the
+   * partition is paused or has no space for more data.
    */
   wantedSinceMs: number;
   isLogged: boolean;

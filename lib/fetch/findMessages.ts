@@ -19,9 +19,9 @@ import { scanMessageSet } from '../kafka/records/messageSet';
 import { partitionFailure } from './fetchErrors';
 
 /**
- * The fetch sizes per partition that a search for a message tries, in this order. The first is small, because the
- * search usually needs only one message, but a broker fills whatever size is requested. The second, 16 KiB, is the Java
- * producer's default batch size.
+ * The fetch sizes per partition for a search for a message. They are tried in this order. The first size is small,
+ * because a search usually needs only one message, and a broker sends as many bytes as are requested. The second size,
+ * 16 KiB, is the Java producer's default batch size.
  */
 const FETCH_SIZES = [1 << 10, 1 << 14, 1 << 17, 1 << 20, 1 << 24];
 /**
@@ -80,8 +80,8 @@ interface LeaderAccess {
 }
 
 /**
- * Runs several searches for messages by fetching from one leader. Their promises are all resolved at the same time, at
- * the end. If the callers then start further searches, those start together and can share Fetch requests.
+ * Runs several searches for messages by fetching from one leader. No search gets its result until all have finished.
+ * The callers therefore resume at the same time, so that their follow-up searches can share Fetch requests.
  */
 export async function findMessages(
   questions: Iterable<MessageQuestion>,
@@ -103,8 +103,9 @@ export async function findMessages(
         if (isTooSmall) return;
         await fetchFor(leader, some, maxBytes);
         const found = some.filter(({ time }) => time !== undefined).length;
-        // If the smallest fetch size was too small for most partitions of this request, it probably is for the
-        // remaining partitions as well. Skip their requests of this size, and go on with the next larger size.
+        // If the smallest fetch size was too small for most partitions of this request, it is probably too small for
+        // the other partitions too. In that case, skip the remaining requests of this size, and continue with the next
+        // size.
         isTooSmall = maxBytes === FETCH_SIZES[0] && found < some.length / 2;
         report?.(found);
       }),

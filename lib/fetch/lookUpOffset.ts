@@ -39,18 +39,21 @@ export function lookUpOffset<P extends TopicPartition>(
   if (typeof place !== 'number') return source.list(at, place);
   // Clamp the time to 0, because ListOffsets gives negative timestamps special meanings.
   return new TimeSearch(at, Math.max(0, place), source).run().catch((error: unknown) => {
-    // Return an error that concerns only this partition, and rethrow any other, such as a connection error. A fetcher
-    // may stop the partition because of a returned error, which would be wrong for a connection error.
+    // If the error concerns only this partition, return it. Rethrow any other error, such as a connection error. The
+    // difference matters because a fetcher may stop reading a partition after a returned error. A connection error must
+    // not have that effect.
     if (ConnectorError.is(error) && error.context.topic !== undefined) return error;
     throw error;
   });
 }
 
 /**
- * Finds the offset for a timestamp, working around a limitation of ListOffsets. An offset that ListOffsets returns is
- * correct, but it may wrongly return none. The broker searches only the first log segment that seems new enough. It
- * finds nothing there if compaction has emptied that segment, or if the segment's matching messages lie before the log
- * start offset. In those cases this class fetches and searches the messages itself.
+ * Finds the offset for a timestamp. It first uses ListOffsets. If that request finds nothing, this class may fetch the
+ * messages and search them itself.
+ *
+ * The fallback is needed because ListOffsets can miss a matching message, although it never returns a wrong offset. The
+ * broker searches only the first log segment that seems new enough. It finds nothing if compaction has emptied that
+ * segment, or if the segment's matching messages lie before the log start offset.
  */
 class TimeSearch<P extends TopicPartition> {
   readonly #at: P;
@@ -70,9 +73,9 @@ class TimeSearch<P extends TopicPartition> {
     const found = await this.#listSince(this.#timeMs);
     if (found !== null) return found;
 
-    // The broker has found no message for this time, which suggests the end offset as the result. But a matching
-    // message may arrive at any moment. So get the end offset first, and return it only if a later check still finds no
-    // match.
+    // The broker has found no message at or after the wanted time, so the result is probably the end offset. But a
+    // matching message may arrive at any moment, and must not be skipped. So read the end offset first, and then check
+    // again that no message matches.
     const end = orThrow(await list(this.#at, 'largest'));
     const newest = await this.#newest();
     if (newest !== null && newest.timestampMs < this.#timeMs) return end;
@@ -99,8 +102,9 @@ class TimeSearch<P extends TopicPartition> {
   }
 
   /**
-   * Returns true if the last message of the log is older than the wanted time. Transaction markers and gaps may follow
-   * that message, so it is searched for backwards from the end, in growing steps.
+   * Returns true if the last message of the log is older than the wanted time. That message need not be at the last
+   * offset, because transaction markers or gaps may follow it. So this method searches backwards from the end of the
+   * log, in growing steps.
    */
   async #endsOlder(start: number, end: number): Promise<boolean> {
     for (let to = end, step = 1; to > start; to -= step, step *= 2) {
@@ -114,10 +118,12 @@ class TimeSearch<P extends TopicPartition> {
   }
 
   /**
-   * Returns an offset, as high as possible, before which all messages are older than the wanted time. It uses a binary
-   * search. Timestamps need not be in order, so an old message does not prove that the messages before it are old. For
-   * each old message that it finds, the search therefore asks the broker for the first offset with that timestamp or a
-   * later one. All messages before that offset are certain to be older.
+   * Skips as many messages as possible that are older than the wanted time, using a binary search. All messages before
+   * the returned offset are certain to be older than that time.
+   *
+   * Timestamps need not be in order. So when the search finds an old message, the messages before it may still be new.
+   * To be safe, the search sends that message's timestamp to the broker with ListOffsets. It skips only up to the
+   * offset that the broker returns, because everything before that offset has a lower timestamp.
    */
   async #skipOlder(start: number, end: number): Promise<number> {
     let [proven, low, high] = [start, start, end];
@@ -161,8 +167,9 @@ class TimeSearch<P extends TopicPartition> {
   async #find(query: MessageQuery): Promise<SearchEnd> {
     const found = await this.#source.find(this.#at, query);
     if (!ConnectorError.is(found) || found.context.nextOffset === undefined) return orThrow(found);
-    // A message is unreadable. Such an error normally has a `nextOffset` to which the application can seek to skip the
-    // message. Throw an error without it, because here that seek would also skip unread messages before the bad one.
+    // The search has hit an unreadable message. Throw a new error that has no `nextOffset` field. That field normally
+    // tells the application where to seek in order to skip the bad message. Here such a seek would also skip earlier
+    // messages that the application has not read.
     throw this.#impossible(
       `message ${found.context.offset ?? query.from} cannot be read (${found.code})`,
       found,

@@ -17,7 +17,7 @@ import { askedTogether, type OffsetSource } from './offsetSource';
 import { offsetMissing, offsetOutOfRange } from './positionErrors';
 
 /**
- * The offset at which a partition continues and the reason for that choice, or the error that keeps it from continuing.
+ * The result of an offset reset for one partition: either the new offset and the reason why it was chosen, or an error.
  */
 type Reset = (Exclude<FoundOffset, ConnectorError> & Pick<Start, 'reason'>) | ConnectorError;
 

@@ -18,9 +18,9 @@ type Listed =
   { readonly offset: number; readonly leaderEpoch: number; readonly timestampMs: number } | ConnectorError;
 
 /**
- * Returns true if the error means that the leader has responded to ListOffsets, but has found no offset. Such an error
- * has the error code NONE and names the broker. The error for a partition without a leader may have the same code, but
- * names no broker.
+ * Returns true if the error means that the leader has answered a ListOffsets request, but has found no offset. Such an
+ * error has the code NONE and names the broker. Checking the code alone is not enough: a partition without a leader may
+ * also yield the code NONE, but its error names no broker.
  */
 export function isNotFound({ context }: ConnectorError): boolean {
   return context.brokerCode === NONE && context.broker !== undefined;
@@ -115,8 +115,9 @@ function listIn(
 }
 
 /**
- * Returns the function with which an `OffsetSource` searches for a message by fetching. It does not look up the
- * partition's leader, because the ListOffsets request that precedes each search has just put it into the cache.
+ * Returns the `find` function of an `OffsetSource`, which searches for a message by fetching. The function takes the
+ * partition's leader from the metadata cache. The cache has that leader, because a ListOffsets request for the same
+ * partition precedes each search.
  */
 function findIn(
   { metadata, pool }: Cluster,

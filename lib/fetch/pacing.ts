@@ -5,19 +5,19 @@ import type { FetchResponse } from '../kafka/protocol/fetch';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
 /**
- * The throttle time to aim for. If a broker throttles a fetch for longer than this, the next fetch is made smaller, so
+ * The longest acceptable throttle time. If a broker throttles a fetch for longer, the next fetch is made smaller, so
  * that messages arrive sooner.
  *
- * Smaller fetches help only with a byte quota, not with a quota on request time. The latter never throttles for longer
- * than one second (`quota.window.size.seconds`), so it stays within this value.
+ * Smaller fetches help against a byte-rate quota, but would be useless against a request-time quota. A request-time
+ * quota never exceeds this value, because it throttles for at most one second (`quota.window.size.seconds`).
  */
 const WANTED_HOLD_MS = 1_000;
 /** The fetch size is multiplied by this factor after an empty response whose throttle time exceeds `WANTED_HOLD_MS`. */
 const LONG_CUT = 0.25;
 /**
  * The fetch size is multiplied by this factor after an empty response with a short throttle time. The size must shrink
- * at least a little: older brokers never serve a fetch that is larger than the quota allows for a whole quota window,
- * even if only slightly.
+ * at least a little, or the fetcher could be stuck forever. Older brokers never serve a fetch that exceeds the byte
+ * allowance of a whole quota window, however small the excess is.
  */
 const SHORT_CUT = 0.99;
 /**
@@ -37,9 +37,11 @@ const MAX_RESPONSE_MS = 500;
  */
 export const SHORT_WAIT_MS = 10;
 /**
- * Limits how long the broker may hold a fetch that leaves out a starved partition. A partition is starved if it has run
- * out of fetched data despite a backlog. It should be fetched as soon as it has space, but must wait for the fetch in
- * flight. So that fetch may wait only for this fraction of the time since the partition last received data.
+ * Shortens the maximum wait time of a fetch that leaves out a starved partition. A partition is starved if it has run
+ * out of fetched data although the broker has more. Such a partition should be fetched soon, but no new fetch can be
+ * sent while the broker holds the current one.
+ *
+ * The wait time is limited to this fraction of the time since the starved partition last received data.
  */
 const STARVED_WAIT_SHARE = 1 / 3;
 /**
@@ -49,10 +51,11 @@ const MIN_ROUND_MS = 10;
 /** The backoff after empty responses that arrive immediately. Its maximum is the default of `fetch.wait.max.ms`. */
 const EMPTY_BACKOFF = { firstMs: MIN_ROUND_MS, maxMs: 100 };
 /**
- * Limits how often a fetcher with a fetch session sends requests: at least 1 ms must pass between two fetches for every
- * this many partitions in the session. A session makes fetches cheap for the client, but the broker still visits every
- * partition for each fetch. Without this limit, sessions would lead to more fetches, and so to more work for the
- * broker.
+ * Limits how often a fetcher sends requests in a fetch session. The minimum interval between two fetches, in
+ * milliseconds, is the number of partitions in the session divided by this value.
+ *
+ * The limit protects the broker. A session makes fetches cheap for the client, so the client could send many more of
+ * them. But the broker still has to visit every partition of the session for each fetch.
  */
 const PARTITIONS_PER_MS = 100;
 /**
@@ -62,7 +65,7 @@ const PARTITIONS_PER_MS = 100;
 const BURST_FETCHES = 8;
 /**
  * A fetcher with many partitions pauses between fetches to spare the broker (see `PARTITIONS_PER_MS`). After an empty
- * response, it pauses three times as long. This constant limits the extra time.
+ * response, the pause is tripled, but it grows by at most this many milliseconds.
  */
 const MAX_IDLE_EXTRA_MS = 25;
 
@@ -142,9 +145,9 @@ export class FetchSizes {
   readonly #minBytes: number;
   readonly #maxBytes: number;
   /**
-   * The partitions whose fetch size may grow, because their streams had read everything when the response arrived. The
-   * list is empty if no size may grow, for example because the response was slow, or had too many partitions to give
-   * each of them more room.
+   * The partitions whose fetch size may grow. A partition qualifies if its stream had run out of data when the response
+   * arrived. The list is empty if the response rules out any growth. That happens, for example, if the response was
+   * slow, or if it had so many partitions that larger sizes would not fit.
    */
   readonly #waiting: readonly PartitionTopicInfo[];
 
@@ -185,14 +188,15 @@ export class FetchTiming {
   /** How many consecutive responses were empty and arrived immediately. */
   #instantRounds = 0;
   /**
-   * How many fetches have been empty since a stream last reported free space. Fetches that leave out the partitions of
-   * a full stream start with a short maximum wait time, which grows with this count.
+   * How many fetch responses in a row have been empty since a stream last reported free space. The count sets the
+   * maximum wait time of a fetch that leaves out the partitions of a full stream. That wait time starts short, and
+   * grows with each empty response.
    */
   #emptyRounds = 0;
   #savedMs = 0;
   /**
-   * True if the last fetch told the broker to wait only very briefly, because a partition that it left out urgently
-   * needs data. A quick, empty response is then expected, and is no sign of a busy loop.
+   * True if the last fetch had a very short maximum wait time, because it left out a partition that urgently needs
+   * data. A quick, empty response is then expected. The fetcher does not treat it as a sign of a busy loop.
    */
   #isHurried = false;
 
