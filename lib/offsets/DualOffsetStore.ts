@@ -13,8 +13,8 @@ import {
 } from './OffsetStore';
 
 /**
- * The store for offsets in ZooKeeper. ZooKeeper may still contain offsets of a topic that has been deleted and
- * recreated. `ignored` lists those that the store has recognized as stale, by partition key.
+ * The store for offsets in ZooKeeper. After a topic has been deleted and recreated, ZooKeeper may still contain the old
+ * topic's offsets. `ignored` has the stale offsets of this kind that the store has found, by partition key.
  */
 type ZookeeperSide = OffsetStore & { readonly ignored?: ReadonlyMap<string, number> };
 
@@ -39,8 +39,8 @@ export class DualOffsetStore implements OffsetStore {
   }
 
   /**
-   * Reads both stores, and returns the larger offset of each partition. The group therefore continues correctly
-   * whichever store its members last wrote to.
+   * Reads the offsets from both Kafka and ZooKeeper, and returns the larger one for each partition. So it does not
+   * matter which of the two stores received the group's last commit.
    */
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const [inKafka, inZookeeper] = await Promise.all([
@@ -80,8 +80,8 @@ export class DualOffsetStore implements OffsetStore {
   }
 
   /**
-   * Renews the offsets in Kafka, so that they do not expire. Skips offsets that belong to a deleted topic of the same
-   * name.
+   * Writes the offsets in Kafka again, so that they do not expire. If a topic has been deleted and recreated, offsets
+   * that are left over from the old topic are skipped.
    */
   async renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
     const current = partitions.map((at): Renewal => ({
@@ -108,8 +108,8 @@ export function largerOf<P extends StoredPosition | null | ConnectorError>(
   inZookeeper: P,
   ignored: number | undefined,
 ): P | null {
-  // If Kafka has the very offset that was found to be stale in ZooKeeper, it also belongs to the deleted topic. Brokers
-  // before 0.10.2 do not delete the offsets of a deleted topic.
+  // `ignored` is an offset in ZooKeeper that is left over from a deleted topic. If Kafka has the same offset, ignore it
+  // there as well. Kafka can have such leftovers because brokers before 0.10.2 keep the offsets of a deleted topic.
   if (isPosition(inKafka) && inKafka.nextOffset === ignored) return null;
   if (ConnectorError.is(inKafka)) return inKafka;
   if (!isPosition(inKafka) || !isPosition(inZookeeper)) return inZookeeper ?? inKafka;

@@ -41,16 +41,19 @@ export const OFFSETS_PER_COMMIT = 1_000;
  */
 export const COORDINATOR_MARK = 'migration:coordinator';
 /**
- * The metadata that is committed with each offset after a migration from ZooKeeper has finished. It is the only record
- * of the migration, so every member preserves it.
+ * The metadata string that is committed with each offset once the group has finished its migration from ZooKeeper.
+ * Nothing else shows that the migration has finished, so every member keeps this string in its own commits.
  */
 export const FINISHED_MARK = 'migration:finished';
 /**
- * If a broker's highest OffsetFetch version is in this list, it runs Kafka 0.11 to 2.4. Such a broker supports
- * transactions, but does not report that an open transaction has a pending offset.
+ * The highest OffsetFetch versions of Kafka 0.11 to 2.4. These brokers support transactions, but their responses do not
+ * reveal when an open transaction is about to replace a committed offset.
  */
 const HIDING_TRANSACTIONS: readonly unknown[] = [3, 4, 5, 6];
-/** The timeout for connecting in `prepare`. It is short, because other requests are queued behind that attempt. */
+/**
+ * The timeout for connecting to the coordinator ahead of time (see `prepare`). It is short, because requests to the
+ * coordinator must wait until that connection attempt has ended.
+ */
 const PREPARE_LIMIT_MS = 1_000;
 /**
  * During a rebalance, the coordinator may reject a commit because this member has not received the group's new
@@ -68,8 +71,8 @@ export interface CommittingMember {
   /** Returns true if this member has owned its partitions without interruption since the given generation. */
   hasOwnedSince(generation: GenerationIdentity): boolean;
   /**
-   * Returns true if a commit that failed with this error may be retried: the member was only moving to its next
-   * generation, and keeps its partitions.
+   * Returns true if a commit may be retried after this error. That is the case if the commit failed only because the
+   * group was changing to a new generation, and this member keeps its partitions.
    */
   mayRepeat(errorCode: number, generation: GenerationIdentity): boolean;
   commitRefused(errorCode: number, generation: GenerationIdentity): void;
@@ -131,8 +134,8 @@ export class KafkaOffsetStore implements OffsetStore {
   readonly #coordinator: GroupCoordinator;
   readonly #closing = new AbortController();
   /**
-   * The keys of the partitions that the coordinator reported as unknown even in the last attempt of the previous
-   * request. If a later request gets the same error for one of them, it is not retried.
+   * The keys of partitions for which retries have not helped: the coordinator still reported them as unknown when a
+   * request ran out of attempts. Later requests do not retry that error for these partitions.
    */
   readonly #unknown = new Set<string>();
   /**
@@ -165,9 +168,10 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 
   /**
-   * Commits offsets, and returns the errors by partition key. The coordinator rejects commits while a member is
-   * changing its generation or epoch. If a cooperative member keeps its partitions in that change, the commit is
-   * retried.
+   * Commits offsets, and returns the errors by partition key.
+   *
+   * During a rebalance, the coordinator may reject a commit because the member's generation or member epoch is
+   * changing. Such a commit is retried if the rebalance is cooperative and the member keeps its partitions.
    */
   async write(
     positions: readonly NewPosition[],
@@ -180,9 +184,9 @@ export class KafkaOffsetStore implements OffsetStore {
     const errors = new Map<string, ConnectorError>();
     let pending = positions;
     const attempt = async (): Promise<void> => {
-      // Queue each attempt separately, so that other requests to the coordinator can run in between. This commit may be
-      // waiting for a rebalance to end. If this member is the group leader, it may have to read offsets to complete
-      // that rebalance.
+      // Requests to the coordinator run one at a time. Queue each attempt of this commit separately, so that other
+      // requests can run between two attempts. Otherwise the commit could block the very rebalance that it is waiting
+      // for: the group leader may have to read offsets to complete a rebalance.
       const { results, generation } = await this.#coordinator.inTurn((turn) =>
         this.#commit(turn, pending, first, { maxTries, deadline: this.#deadline(this.#closing.signal) }),
       );
@@ -205,8 +209,8 @@ export class KafkaOffsetStore implements OffsetStore {
       });
       if (generation !== null) for (const code of refusals) member?.commitRefused(code, generation);
     };
-    // The deadline is checked inside `attempt`, not by `retry`. Only `attempt` records the errors of offsets that were
-    // not stored, so it must run once more after the deadline has passed.
+    // Give `retry` an infinite deadline, and let `attempt` check the real one. `attempt` must run once more after the
+    // real deadline has passed, because only `attempt` fills in `errors` for the offsets that were not stored.
     const pauseMs = (_: unknown, retries: number): number | null =>
       pending.length === 0 ? null : backoff(retries, JOIN_BACKOFF);
     await retry(new Deadline(Infinity), attempt, { pauseMs });
@@ -329,8 +333,8 @@ export class KafkaOffsetStore implements OffsetStore {
           if (first === null || !member.hasOwnedSince(first)) throw rebalanced();
           generation = member.generation;
         }
-        // Check each partition as well as the session. A single partition can be lost while the session is valid, if
-        // its owner znode or its topic is deleted.
+        // A valid session is not enough, so check that no partition has been lost. This member can lose a single
+        // partition if someone deletes that partition's owner znode or its topic.
         assertNoneLost(pending);
       },
       request: (pending) =>
@@ -366,7 +370,8 @@ export class KafkaOffsetStore implements OffsetStore {
     /** Makes one attempt. Returns the first partition that needs a retry, or undefined if none does. */
     const attempt = async (retries: number): Promise<P | undefined> => {
       if (retries > 0) {
-        // Check the topics again before a retry, because a topic that was unknown may have been recreated.
+        // Before a retry, check again whether the topics have been recreated. The last attempt may have failed because
+        // a topic was deleted, and a new topic of the same name may exist by now.
         await this.#options.cluster.confirmTopics(identitiesOf(pending));
         pending = pending.filter((at) => !isObsolete(at));
       }
@@ -394,14 +399,14 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 
   /**
-   * Returns the pending partitions that are worth a retry. These are all of them, except for some that the coordinator
-   * has reported as unknown:
+   * Returns the pending partitions that should be retried. Normally that is all of them. If the coordinator has
+   * reported a partition as unknown, the decision depends on the state of its topic:
    *
-   * - If the topic exists, the partition is retried, because a topic is briefly unknown when it is new or the
-   *   coordinator has just started. It is not retried if it already stayed unknown throughout the previous request.
-   * - If the topic is only marked for deletion, the partition keeps its error and is not retried. The deletion may
-   *   never happen (`delete.topic.enable`), so its offset does not count as deleted.
-   * - If the topic has been deleted, the partition is not retried, and gets its result from `deletedResult`.
+   * - The topic exists: the partition is retried. The error is usually brief, and means that the topic is new or the
+   *   coordinator has just started. But there is no retry if the previous request used up its attempts on this error.
+   * - The topic is only marked for deletion: the partition keeps its error and is not retried. Its offset does not
+   *   count as deleted, because the deletion may never happen (`delete.topic.enable`).
+   * - The topic has been deleted: the partition is not retried, and gets its result from `deletedResult`.
    *
    * @param deletedResult - returns the result for a partition whose topic has been deleted
    */
@@ -534,8 +539,8 @@ function isRetriable(result: unknown, request: GroupRequest): boolean {
     // member has received its new epoch.
     case 'stale epoch':
       return request !== 'OffsetCommit';
-    // Do not retry a read at once. The transaction can stay open for minutes, and waiting for it would delay the
-    // offsets of the other partitions in the request.
+    // An open transaction has a pending offset for the partition. Retry a commit, but not a read. The transaction can
+    // stay open for minutes, and retrying the read would delay the offsets of the request's other partitions.
     case 'open transaction':
       return request === 'OffsetCommit';
     case 'partition refused':

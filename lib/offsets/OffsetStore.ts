@@ -50,8 +50,9 @@ export interface WriteOptions {
    */
   readonly retryOnFailure: boolean;
   /**
-   * Checks again whether the topics of the offsets have been deleted or recreated. A store calls this before a write
-   * that may have been delayed. The check sends no request if the previous one is recent.
+   * Checks whether the topics being committed have been deleted or recreated. A store calls this before a write that
+   * may have been delayed, because the caller's own check may be outdated by then. No request is sent if the last check
+   * is recent.
    */
   readonly confirmTopics?: () => Promise<void>;
 }
@@ -90,7 +91,10 @@ export interface OffsetStore {
   close(): void;
 }
 
-/** The error that stands in for a committed offset that is not available yet, but will be in a later read. */
+/**
+ * An error that a read returns in place of a committed offset. It means that the offset is not available yet, and that
+ * a later read will return it.
+ */
 export class NotKnownYet extends ConnectorError {
   constructor(why: string) {
     super('BROKER_UNREACHABLE', why);

@@ -121,12 +121,12 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * Invalidates the offsets that are stored for a topic that has been deleted and recreated. This is needed for brokers
-   * in KRaft mode, which have no topic znodes that would show the recreation.
+   * Invalidates the stored offsets of a topic that has been deleted and recreated. This is needed in KRaft mode, where
+   * brokers create no topic znodes. Nothing in ZooKeeper would otherwise show that the topic is new.
    *
-   * It writes the new topic id to ZooKeeper, and offsets that are older than this write count as stale. Only the first
-   * member that notices the recreation writes the id. A second write would invalidate offsets that already belong to
-   * the new topic.
+   * This method writes the new topic id to ZooKeeper. All offsets that were written earlier then count as stale. Only
+   * the first member that notices the recreation writes the id. A second write would invalidate offsets that already
+   * belong to the new topic.
    */
   topicRecreated(topic: string, id: string): void {
     this.#unmarked.set(topic, id);
@@ -155,8 +155,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * Returns the offsets that belong to a deleted topic of the same name, as determined by `select`. Such offsets exist
-   * because brokers do not remove offsets from ZooKeeper when they delete a topic.
+   * Returns the stored offsets that are left over from a topic that has been deleted and recreated. `select` identifies
+   * them for each topic. Such leftovers exist because brokers do not remove a deleted topic's offsets from ZooKeeper.
    */
   async #ofEarlierTopics(
     stored: readonly OffsetNode[],
@@ -182,11 +182,15 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * Returns the offsets that belong to a deleted topic of the same name. Such offsets were last written before the
-   * current topic's znode was created.
+   * Returns the offsets that are left over from a deleted topic of the same name. An offset is such a leftover if all
+   * of these hold:
    *
-   * That order of writes can also result from copying znodes to a new ZooKeeper ensemble. So two more conditions must
-   * hold: some topic has been deleted in this ensemble, and `/brokers/topics` is older than the offset.
+   * - It was last written before the current topic's znode was created.
+   * - At least one topic has been deleted in this ZooKeeper ensemble.
+   * - It was last written after `/brokers/topics` was created.
+   *
+   * The first condition alone is not enough. Copying the znodes to a new ensemble can also make an offset older than
+   * its topic's znode.
    */
   async #olderThanNode(topic: string, offsets: readonly OffsetNode[]): Promise<OffsetNode[]> {
     const node = await this.#session.exists(topicPath(topic));
@@ -218,8 +222,9 @@ export class ZookeeperOffsetStore implements OffsetStore {
         throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
       }
       if (identity?.isContested === true) throw contested({ topic, partition });
-      // Also check that the partition has not been lost at any time since the commit was requested. `#assertOwned` is
-      // not enough for that: it misses a loss if this member has since forgotten the partition or acquired it again.
+      // Refuse the commit if this member has lost the partition at any time since the commit was requested. The check
+      // in `#assertOwned` does not cover every such case. It misses the loss if the member has since forgotten the
+      // partition or acquired it again.
       if (isNoLongerOwned?.() !== true) return;
       const text = `${topic}/${partition} was lost, so nothing is committed for it`;
       throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
@@ -232,8 +237,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
 }
 
 /**
- * Parses the data of an offset znode. Returns null for a negative number, which means that no offset is committed, as
- * it does for the Scala connector. Returns an error for invalid data.
+ * Parses the data of an offset znode. Returns an error for invalid data. Returns null for a negative number, which
+ * means that no offset is committed. Kafka's Scala consumer interprets negative numbers in the same way.
  */
 export function positionIn(data: Buffer, path: string): number | null | ConnectorError {
   try {
