@@ -9,8 +9,8 @@ const failures: string[] = [];
 export const libraryFailures: readonly string[] = failures;
 
 /**
- * Loads an optional package on first use. The package is faster than this library's own JavaScript, but may fail to
- * load because it needs a native module or a WebAssembly file.
+ * Loads an optional npm package on first use. Such a package does the same job as one of the connector's JavaScript
+ * implementations, but faster. Loading can fail, because the package needs a native module or a WebAssembly file.
  */
 export class Library<Api> {
   readonly #name: string;

@@ -13,12 +13,14 @@ export type CodecName = 'gzip' | 'snappy' | 'lz4' | 'zstd';
 
 /**
  * A function that decompresses message data. It must be synchronous and must not return a Promise. It must throw if the
- * data is corrupt or decompresses to more than `maxBytes`. Its result is delivered without being copied, so the
- * function must not modify the result afterwards.
+ * data is corrupt or decompresses to more than `maxBytes`. It must not modify its result after returning, because the
+ * connector delivers that result without copying it.
  *
- * The function must not modify `compressed` either. Its content depends on the codec. For `gzip` and `zstd`, it is all
- * compressed data of one batch. For `snappy`, it is one raw block without snappy-java's framing. For `lz4`, it is a
- * frame with a correct header checksum, even if an old producer wrote a wrong checksum.
+ * The function must not modify `compressed` either. What `compressed` contains depends on the codec:
+ *
+ * - `gzip` and `zstd`: all compressed data of one batch.
+ * - `snappy`: one raw block, without snappy-java's framing.
+ * - `lz4`: one frame. Its header checksum is correct, even if an old producer originally wrote a wrong checksum.
  */
 export type Decompressor = (compressed: Buffer, maxBytes: number) => Uint8Array;
 

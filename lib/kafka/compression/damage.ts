@@ -1,8 +1,8 @@
 import { errorCode } from '../../common/errorText';
 
 /**
- * The error code for decompressed output that exceeds the size limit. It is the code that node:zlib uses, so that one
- * check recognizes both zlib's errors and those of this package's own decoders.
+ * The error code for decompressed output that exceeds the size limit. node:zlib uses the same code. A single check
+ * therefore recognizes this error, whether it comes from zlib or from this package's own decoders.
  */
 const TOO_LARGE = 'ERR_BUFFER_TOO_LARGE';
 

@@ -5,8 +5,8 @@ import { type Allocate, resultOf } from './outputBuffer';
 
 const MIN_CHUNK_BYTES = 1024;
 /**
- * The maximum size of zlib's output chunks. Node retains the last chunk of each call for a while, so chunks as large as
- * a whole batch would make memory use exceed `queued.max.bytes`.
+ * The maximum size of one output buffer (chunk) of zlib. After each decompression, Node keeps the last chunk in memory
+ * for a while. If a chunk could be as large as a whole batch, memory use would exceed `queued.max.bytes`.
  */
 const MAX_CHUNK_BYTES = 1024 * 1024;
 /** The maximum compression ratio of deflate. */

@@ -3,8 +3,9 @@ import { constants, createGunzip, gzipSync, type Gunzip, type ZlibReset } from '
 import { Library } from './Library';
 
 /**
- * The maximum output size for the reusable gunzip stream, which keeps a buffer of this size. Larger data uses
- * `gunzipSync`, whose setup time is then only a small part of the total.
+ * The maximum output size for the gunzip stream that is reused between batches. That stream keeps a buffer of this
+ * size. Larger data is decompressed with `gunzipSync`. `gunzipSync` sets up a new stream for each call, but for large
+ * data that takes only a small part of the total time.
  */
 export const MAX_SMALL_BYTES = 32 * 1024;
 

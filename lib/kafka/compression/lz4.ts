@@ -12,8 +12,9 @@ const CHECKSUM_BYTES = 4;
 const MAX_BYTES_PER_BYTE = 255;
 
 /**
- * The bytes that reveal a possibly invalid lz4 match (back-reference). If a match has the forbidden distance 0, liblz4
- * reports no error, and writes at least four zero bytes to its output.
+ * Four zero bytes, which are searched for in the output of liblz4 to detect corrupt input. The lz4 format forbids a
+ * match (back-reference) with distance 0. liblz4 reports no error for such a match, and writes at least four zero bytes
+ * instead.
  */
 const ZEROS = Buffer.alloc(4);
 const SEARCH_FROM_BYTES = 1024;
@@ -53,8 +54,10 @@ export function lz4Frame(compressed: Buffer, maxBytes: number, allocate?: Alloca
 
 /**
  * Returns true if the frame has a match (back-reference) with distance 0. The lz4 format forbids such a match, but
- * liblz4 accepts it and outputs zeros for it. As a shortcut, a large frame is not parsed if `decoded`, the output of
- * liblz4, does not contain four zero bytes in a row.
+ * liblz4 accepts it and outputs at least four zero bytes for it.
+ *
+ * `decoded` is the output of liblz4 for this frame. If it does not contain four zero bytes in a row, the frame cannot
+ * have such a match. The function uses this shortcut to avoid parsing large frames.
  */
 function hasMatchWithoutSource(compressed: Buffer, header: Lz4Header, decoded: Buffer): boolean {
   if (compressed.length >= SEARCH_FROM_BYTES && !decoded.includes(ZEROS)) return false;
@@ -196,9 +199,11 @@ function readLz4Header(frame: Buffer): Lz4Header {
 }
 
 /**
- * Returns the lz4 frame with a correct header checksum, copying the frame if the checksum must be fixed. Kafka up to
- * 0.9 computed this checksum wrongly: it included the frame's magic number (KAFKA-3160). Newer brokers keep that bug
- * for message format 0, even when they down-convert. In other message formats, a wrong checksum is an error.
+ * Returns the lz4 frame with a correct header checksum. If the checksum must be fixed, the result is a copy.
+ *
+ * Kafka up to 0.9 computed this checksum wrongly, by including the frame's magic number (KAFKA-3160). Newer brokers
+ * keep that bug for message format 0, even when they down-convert. So this function fixes only that mistake, and only
+ * in format 0. It throws for any other wrong checksum.
  */
 export function withValidHeader(frame: Buffer, magic: number): Buffer {
   const checksumAt = checksumPosition(frame);

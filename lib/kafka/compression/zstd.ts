@@ -27,8 +27,9 @@ const LIBRARY_BELOW_BYTES = native === undefined ? Infinity : 32 * 1024;
 const withoutLibrary: typeof zstdInJs = native === undefined ? zstdInJs : zstdNative(native);
 
 /**
- * Decompresses all zstd frames in `compressed`. Below `LIBRARY_BELOW_BYTES`, the WebAssembly decoder is tried first. If
- * it is not used or fails, Node's zstd or the JavaScript decoder takes over. Both can report what is wrong with the
+ * Decompresses all zstd frames in `compressed`. If the input is smaller than `LIBRARY_BELOW_BYTES`, the WebAssembly
+ * decoder is tried first. If the input is larger or that decoder fails, the function uses Node's built-in zstd, or the
+ * JavaScript decoder if Node has none. Unlike the WebAssembly decoder, these two can report what is wrong with the
  * data.
  */
 export function zstd(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {

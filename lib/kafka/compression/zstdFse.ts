@@ -36,8 +36,8 @@ export function readFseTable(
   let bitAt = start * 8 + 4;
   const log = (byteAt(input, start, end) & 0x0f) + MIN_LOG;
   if (log > maxLog) throw new DamagedError('a zstd table is too large', start);
-  // This loop terminates even if the input ends too early. Bits after the end are read as 0, zero bits decode to a
-  // symbol count of -1, and that count reduces `remaining` by 1.
+  // This loop ends even if the input is too short, because `remaining` keeps decreasing. Bits beyond the end of the
+  // input are read as zeros. Zeros decode to a symbol count of -1, which reduces `remaining` by 1.
   let remaining = 1 << log;
   let symbol = 0;
   while (remaining > 0) {

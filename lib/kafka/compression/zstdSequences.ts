@@ -143,9 +143,10 @@ export class ZstdSequences {
         distance2 = distance1;
         distance1 = distance;
       } else {
-        // In zstd, the offset values 1 to 3 refer to the three most recent match distances. In a sequence without
-        // literals, they mean the second distance, the third distance, and the first distance minus 1. The first
-        // distance itself would be useless there, because it would only extend the previous match.
+        // In zstd, the offset values 1 to 3 mean "reuse a recent match distance". Normally, 1 is the most recent
+        // distance, 2 the second most recent, and 3 the third. In a sequence without literals, reusing the most recent
+        // distance would be pointless, because it would only extend the previous match. So in such a sequence, 1 is the
+        // second most recent distance, 2 is the third, and 3 is the most recent distance minus 1.
         const place = literalLength === 0 ? offset + 1 : offset;
         if (place === 1) {
           distance = distance1;

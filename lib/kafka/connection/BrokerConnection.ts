@@ -90,17 +90,18 @@ export class BrokerConnection {
 
   /**
    * Connects to one IP address and negotiates request versions. If the broker does not respond to ApiVersions, this
-   * method reconnects and assumes Kafka 0.8 or 0.9.
+   * method normally assumes Kafka 0.8 or 0.9, and reconnects.
    *
-   * If the broker's registration in ZooKeeper shows a newer release, the method throws instead. Old request versions
-   * would force such a broker to down-convert every message, and the messages would lose their timestamps.
+   * However, the method throws if the broker's registration in ZooKeeper shows Kafka 0.10 or later. Treating such a
+   * broker as old would be harmful: it would have to down-convert every message for the old request versions, and the
+   * messages would lose their timestamps.
    */
   static async #negotiate(broker: BrokerEndpoint, options: AttemptOptions): Promise<BrokerConnection> {
     const { memory, signal, timeoutMs, security = PLAINTEXT } = options;
     const isKerberos = security.sasl?.mechanism === 'GSSAPI';
-    // `strict` means that the broker is known to support ApiVersions, so a missing response is an error. That is known
-    // from its registration in ZooKeeper, or from a SASL mechanism other than Kerberos: brokers that are too old for
-    // ApiVersions support only Kerberos.
+    // `strict` is true if the broker is known to support ApiVersions. A missing response is then an error. There are
+    // two ways to know this: the broker's registration in ZooKeeper shows it, or a SASL mechanism other than Kerberos
+    // is configured. (Brokers that are too old for ApiVersions support only Kerberos.)
     const strict = supportsApiVersions(broker) || (security.sasl !== undefined && !isKerberos);
     if (strict || !memory?.lacksApiVersions(broker)) {
       if (broker.kafka09 !== undefined && security.sasl === undefined)
@@ -122,8 +123,9 @@ export class BrokerConnection {
         const isKerberosOf09 = isKerberos && !strict && requests.isHungUp;
         if (security.sasl && !isKerberosOf09)
           throw isLegacy(broker) ? saslUnsupported(requests.address, error) : error;
-        // If a broker closes a TLS connection, report the error instead of assuming an old broker. Without SASL, the
-        // only release that closes the connection on ApiVersions is Kafka 0.8, which does not support TLS.
+        // Report the error if the broker is known to support ApiVersions, or if it has closed a TLS connection. Without
+        // SASL, a connection that closes on ApiVersions normally indicates Kafka 0.8. That cannot be the explanation on
+        // a TLS connection, because 0.8 does not support TLS.
         if (strict || (security.protocol === 'SSL' && requests.isHungUp)) throw error;
       }
     }
@@ -147,9 +149,9 @@ export class BrokerConnection {
   }
 
   /**
-   * Connects to a broker that is known to run Kafka 0.9 or later. Kafka 0.9 ignores ApiVersions, so it is recognized by
-   * responding to a later request first. A timeout is not used for this, because a network problem could then make a
-   * newer broker look like 0.9.
+   * Connects to a broker that is known to run Kafka 0.9 or later. Kafka 0.9 ignores ApiVersions. To recognize that
+   * release, the client sends a second request: if the second request is answered first, the broker runs 0.9. Waiting
+   * for ApiVersions to time out would be unreliable, because a network problem could make a newer broker look like 0.9.
    */
   static async #connectSince09(broker: BrokerEndpoint, options: AttemptOptions): Promise<BrokerConnection> {
     let requests = await open(broker, options);
@@ -248,8 +250,9 @@ function saslUnsupported(broker: string, cause?: unknown): ConnectorError {
 }
 
 /**
- * The interval at which the probe request that detects Kafka 0.9 is repeated. A single probe could get lost: when Kafka
- * 0.9 reads an ApiVersions request from any client, it drops the other requests that it has read at the same time.
+ * To detect Kafka 0.9, which ignores ApiVersions, the client follows ApiVersions with a probe request. The probe is
+ * repeated at this interval, because a single probe could get lost. Whenever Kafka 0.9 receives ApiVersions from any
+ * client, it drops the other requests that it has read at the same time.
  */
 const PROBE_INTERVAL_MS = 1_000;
 const EARLY_PROBE_MS = 50;
@@ -261,11 +264,13 @@ const PROBE = heartbeatRequest({ group: '', generationId: -1, memberId: '', inst
 const PROBE_RESPONSE_BYTES = 2;
 
 /**
- * Sends ApiVersions to a broker that runs Kafka 0.9 or later. Returns null for 0.9, which ignores the request. A
- * timeout cannot prove that the request was ignored, because the network may be slow. So this function sends a probe
- * request afterwards: brokers respond in order, and if the probe's response arrives first, ApiVersions was ignored.
+ * Sends ApiVersions to a broker that runs Kafka 0.9 or later. Returns null for 0.9, which ignores the request.
  *
- * The connection is closed afterwards if a probe was sent or the request failed.
+ * A timeout cannot prove that the request was ignored, because the network may just be slow. So if the response does
+ * not arrive soon, this function sends a second request as a probe. Brokers respond in order, so if the probe is
+ * answered first, ApiVersions was ignored.
+ *
+ * The connection ends up closed if a probe was sent, or if the ApiVersions request failed.
  */
 async function versionsSince09(
   requests: BrokerRequests,

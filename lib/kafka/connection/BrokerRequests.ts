@@ -55,8 +55,8 @@ interface Pending extends ExpectedResponse {
 }
 
 /**
- * The maximum size of a response during version negotiation and authentication, which end with the call of `open`. The
- * limit is small because at that stage, the server may not be a Kafka broker at all.
+ * The maximum size of a response during version negotiation and authentication. The limit is small because at that
+ * stage, the server may not be a Kafka broker at all. `BrokerRequests.open` raises the limit afterwards.
  */
 const MAX_LOGIN_BYTES = 64 * 1024;
 const MAX_CORRELATION_ID = 0x7fff_ffff;
@@ -175,9 +175,9 @@ export class BrokerRequests implements LoginConnection {
   }
 
   /**
-   * Sends a fallback for the previous request, in case the broker ignores that request. The fallback uses the same
-   * correlation id, so the first response to either request resolves the previous request's promise. A second response
-   * is treated as an error.
+   * Sends `request` as a fallback, in case the broker ignores the request that was sent just before. Both requests have
+   * the same correlation id. Whichever response arrives first resolves the promise of the earlier request. If the
+   * broker responds to both, the second response is treated as an error.
    */
   sendAlternative(request: KafkaRequest<unknown>): void {
     if (this.#closedBy === null)

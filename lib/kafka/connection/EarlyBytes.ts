@@ -15,8 +15,10 @@ export interface BytesSink {
 const ROOM_BYTES = 1024;
 
 /**
- * Buffers the bytes that a socket receives before its receiver (the sink) is attached, and pauses the socket until
- * then. Such bytes are rare, because brokers never send first and a paused socket reads nothing. They can, however,
+ * Handles bytes that arrive on a socket before their receiver (the sink) is attached. It stores these bytes, and pauses
+ * the socket until the sink is attached.
+ *
+ * Such early bytes are rare, because brokers never send first and a paused socket reads nothing. They can, however,
  * arrive together with the end of a TLS handshake.
  */
 export class EarlyBytes {

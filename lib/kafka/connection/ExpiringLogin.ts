@@ -12,13 +12,13 @@ const RENEW_AT_FRACTION = 0.85;
 const MIN_INTERVAL_MS = 1000;
 
 /**
- * Sends requests on a connection whose SASL login expires (KIP-368). If the login is about to expire, it
- * re-authenticates before sending the next request. An idle connection needs no timer, because brokers accept
+ * Sends requests on a connection whose SASL login expires (KIP-368). If the login is about to expire, this class
+ * re-authenticates before it sends the next request. It needs no timer for idle connections, because brokers accept
  * re-authentication even after the login has expired.
  *
  * Requests are sent one at a time, for two reasons. First, no other request may be sent during re-authentication.
- * Second, the login could expire while a pipelined request waits at the broker, because the broker checks the expiry
- * only after it has responded to the previous request.
+ * Second, a pipelined request waits at the broker until the previous request has been answered. The broker checks the
+ * login only after that wait, and by then the login may have expired.
  */
 export class ExpiringLogin {
   readonly #requests: BrokerRequests;
@@ -55,8 +55,8 @@ export class ExpiringLogin {
 
   /**
    * Re-authenticates on the open connection. A failure is reported as the retriable BROKER_UNREACHABLE, because a login
-   * on a new connection may succeed. For example, renewing temporary AWS credentials changes the user, and brokers do
-   * not allow the user of an open connection to change.
+   * on a new connection may succeed. For example, renewed temporary AWS credentials have a different user name. Brokers
+   * refuse a change of user on an open connection, but accept the new user on a new connection.
    */
   async #renew(signal: AbortSignal | undefined): Promise<void> {
     try {

@@ -17,9 +17,8 @@ export interface ExpectedResponse {
   /** The longest frame accepted, not counting the length field. */
   readonly maxBytes: number;
   /**
-   * How many bytes to deliver from the start of a frame that exceeds `maxBytes`. The value is at most `maxBytes`. The
-   * connection fails after these bytes have been delivered, or, if the value is 0, as soon as the frame's length is
-   * read.
+   * How many bytes of an oversized frame (one that exceeds `maxBytes`) are delivered before the connection fails. The
+   * value is at most `maxBytes`. If it is 0, the connection fails as soon as the frame's length has been read.
    */
   readonly headBytes: number;
   /** Returns a buffer of exactly `sizeBytes` for the response body. By default, a new buffer is allocated. */
@@ -32,9 +31,11 @@ export class FrameError extends Error {
 }
 
 /**
- * Splits the bytes of a connection into responses. It checks the length and correlation id of a frame before allocating
- * a buffer for the body, so data of another protocol is detected in its first bytes and causes no allocation. If a
- * frame exceeds the size limit, its beginning can still be delivered, but no later frame is.
+ * Splits the bytes of a connection into response frames. The length and correlation id of each frame are checked before
+ * a buffer is allocated for its body. So if the server speaks another protocol, the first bytes reveal that, and no
+ * memory is allocated.
+ *
+ * If a frame exceeds the size limit, the reader delivers at most the beginning of that frame, and nothing afterwards.
  */
 export class FrameReader {
   /** The buffer that the socket reads into while no response body is in progress. */

@@ -77,8 +77,9 @@ const KEEP_ALIVE_MS = 60_000;
 const noop = (): void => undefined;
 
 /**
- * Loads kafka-node's client class. It is loaded on demand because loading is slow, and a program that never connects
- * should not pay for it. The first call blocks the event loop, so call this function before starting a timeout.
+ * Loads kafka-node's client class. Loading is slow, so it happens on demand, and a program that never connects does not
+ * pay for it. The first call blocks the event loop. Call this function before starting a connection timeout, so that
+ * the loading time does not count towards that timeout.
  *
  * The function uses `require`, because `import()` fails in jest. The module name is a literal, so that bundlers find
  * it.
@@ -198,9 +199,11 @@ function openSocket(
 }
 
 /**
- * Lets kafka-node create a plaintext or TLS socket, and then detaches kafka-node from the socket, so that kafka-node
- * does not write, read or reconnect. The rest of kafka-node is avoided because its parser does not limit the size of a
- * response and fails on malformed responses, and because its retries would continue in the background.
+ * Uses kafka-node to create a plaintext or TLS socket. It then detaches kafka-node from the socket, so that kafka-node
+ * does not write, read or reconnect.
+ *
+ * kafka-node is used for nothing else, for three reasons. Its parser does not limit the size of a response, the parser
+ * fails on malformed responses, and kafka-node's retries would continue in the background.
  */
 function createSocket(
   Source: SocketSourceClass,

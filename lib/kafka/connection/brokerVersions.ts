@@ -38,9 +38,9 @@ export function brokerAddress({ host, port }: BrokerEndpoint): string {
 }
 
 /**
- * Turns a broker address from a Kafka response into a `BrokerEndpoint`, by adding the details of the broker in `known`
- * that has the same id. If `known` has no such broker, the new broker is assumed to run the oldest Kafka release among
- * the known brokers.
+ * Turns a broker address from a Kafka response into a `BrokerEndpoint`. The function looks up the broker's id in
+ * `known`, and adds the details that it finds there. If the id is not in `known`, it assumes that the broker runs the
+ * same Kafka release as the oldest broker in `known`.
  */
 export function knownBroker(
   address: { readonly id: number; readonly host: string; readonly port: number },
@@ -67,9 +67,9 @@ export function isLegacy({ registrationVersion }: BrokerEndpoint): boolean {
 type Wanted = Pick<KafkaRequest<unknown>, 'api' | 'minVersion' | 'maxVersion'>;
 
 /**
- * The highest version of each request in Kafka 0.8 and 0.9, which cannot report their versions. Null means that the
- * release lacks the request. Higher versions must not be sent: for example, 0.8 responds to Fetch v1 in the format of
- * v0, and closes the connection on OffsetCommit v2.
+ * The highest version of each request that Kafka 0.8 and 0.9 support. These releases cannot report their versions
+ * themselves. Null means that the release lacks the request. Higher versions must not be sent. For example, 0.8
+ * responds to Fetch v1 in the format of v0, and closes the connection on OffsetCommit v2.
  */
 const LEGACY_VERSIONS: readonly (readonly [api: Api, in08: number | null, in09: number])[] = [
   [FETCH, 0, 1],

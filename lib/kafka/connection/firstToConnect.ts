@@ -55,8 +55,9 @@ export async function firstToConnect<A, T>(race: Race<A, T>): Promise<T> {
 }
 
 /**
- * Combines the connection errors from all addresses into one error. If the broker at any address has refused the
- * client, the code is BROKER_ERROR. A refusal takes precedence over an unreachable address because it is permanent.
+ * Combines the connection errors from all addresses into one error. The combined error has the code BROKER_ERROR if any
+ * of the errors has that code, which means that a broker has refused the client. BROKER_ERROR takes precedence over
+ * BROKER_UNREACHABLE, because a refusal is permanent.
  */
 function joined(errors: readonly unknown[]): unknown {
   const known = errors.filter((error) => ConnectorError.is(error));

@@ -62,8 +62,8 @@ export interface LoginPlan {
 
 export interface LoginValidity {
   /**
-   * The `performance.now()` time at which the last SASL token was sent. The login's lifetime is counted from this time,
-   * so the client's estimate of the expiry is never too late: the broker starts counting slightly later.
+   * The `performance.now()` time at which the last SASL token was sent. The client counts the login's lifetime from
+   * this time. The broker starts counting slightly later, so the login never expires earlier than the client expects.
    */
   readonly fromMs: number;
   /** How long the login is valid. Infinity if the broker sets no limit. */
@@ -207,8 +207,8 @@ class LoginAttempt {
 const MAX_SHOWN_CHARACTERS = 300;
 
 /**
- * Marks a login that was aborted while the SASL mechanism was producing a token, as opposed to while the client was
- * waiting for the broker. It is used as the `cause` of the login's error.
+ * The `cause` of the error for a login that was aborted while the SASL mechanism was producing a token. It shows that
+ * the client was waiting for the mechanism at that moment, and not for the broker.
  */
 export class MechanismInterrupted extends Error {
   override readonly name = 'MechanismInterrupted';

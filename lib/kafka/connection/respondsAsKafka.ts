@@ -11,9 +11,11 @@ import { throughAnyAddress, type AnyAddressOptions } from './throughAnyAddress';
 type Options = Server & AnyAddressOptions & { readonly signal: AbortSignal };
 
 /**
- * Resolves with true if a Kafka broker or controller listens at the address without TLS. It tries both ListOffsets v0
- * and ApiVersions, because Kafka 4 lacks the former, and Kafka 0.8 and 0.9 lack the latter. The check is harmless for a
- * ZooKeeper server, because both requests are too short to be mistaken for a request to open a session.
+ * Resolves with true if a Kafka broker or controller listens at the address without TLS. It tries two requests, because
+ * no single request works with every release: Kafka 4 lacks ListOffsets v0, and Kafka 0.8 and 0.9 lack ApiVersions.
+ *
+ * The check does no harm if the address belongs to a ZooKeeper server. Both requests are too short for ZooKeeper to
+ * mistake them for a request to open a session.
  */
 export async function respondsAsKafka(options: Options): Promise<boolean> {
   return (

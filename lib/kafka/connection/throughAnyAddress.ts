@@ -85,9 +85,9 @@ export async function throughAnyAddress<T extends { close(): void }>(
 }
 
 /**
- * Connects to whichever address responds first. If one address fails as unreachable while another has not responded
- * yet, the failed address is retried in the meantime. The broker there may just have been restarting, and the silent
- * address may take the whole timeout to fail.
+ * Connects to whichever IP address of a broker responds first. An address that fails as unreachable is retried for as
+ * long as the attempt at another address is still pending. The retry is worthwhile because the broker may only have
+ * been restarting, and the pending attempt may take the whole timeout to fail.
  */
 function raceAddresses<T extends { close(): void }>(
   servers: readonly Server[],
@@ -115,8 +115,8 @@ function raceAddresses<T extends { close(): void }>(
     untilAnyAborted([lost, allFailed.signal], async (ending) => {
       for (let retries = 0; ; retries += 1) {
         await delay(backoff(retries, RETRY_BACKOFF), ending);
-        // Stop retrying. `firstToConnect` leaves a plain Error out of its combined error, so the caller sees only why
-        // the initial attempt at each address failed.
+        // Stop retrying. The caller should see only why the initial attempt at each address failed. So throw a plain
+        // Error: `firstToConnect` includes only ConnectorErrors in the combined error that it reports.
         if (ending.aborted) throw new Error('the first attempts have ended');
         const connection = await tryAll([...unreachable], ending).catch(() => null);
         if (connection !== null) return connection;

@@ -80,9 +80,9 @@ export interface ConsumerGroupHeartbeatResult {
 }
 
 /**
- * Builds a heartbeat request. The request always includes all fields, even unchanged ones, which makes the broker
- * include the member's assignment in every response. So if a response is lost, the next response has the assignment
- * again.
+ * Builds a heartbeat request. The request always includes all fields, even unchanged ones. The broker answers such a
+ * full request with the member's assignment, even if the assignment has not changed. So a lost response does no harm,
+ * because the next response repeats the assignment.
  */
 export function consumerGroupHeartbeatRequest({
   group,

@@ -59,9 +59,11 @@ export function decodeSubscription(bytes: Buffer): MemberTopics & Claims {
 }
 
 /**
- * Encodes the user data of Java's StickyAssignor, which is the member's previous assignment. `report` is extra data
- * that only members running this package read. It cannot simply be appended, because the Go client Sarama rejects
- * trailing bytes. Instead, it is encoded as the names of dummy topics without partitions, which all assignors ignore.
+ * Encodes the user data of Java's StickyAssignor, which is the member's previous assignment.
+ *
+ * `report` is extra data for other members that use this package. It is encoded as the names of dummy topics that have
+ * no partitions, because all assignors ignore such topics. Simply appending the data would not work, because the Go
+ * client Sarama rejects trailing bytes.
  *
  * @param report - ASCII text
  */
@@ -77,10 +79,11 @@ export function encodeStickyData({ owned, generation }: Claims, report: Buffer):
 }
 
 /**
- * Decodes the user data of Java's StickyAssignor, which is a member's previous assignment. `report` in the result is
- * the extra data that members running this package embed there. Two older formats are accepted: Java's first version,
- * which has no generation, and that of earlier releases of this package, which appended the report at the end. For any
- * other format, the result has no owned partitions.
+ * Decodes the user data of Java's StickyAssignor, which is a member's previous assignment. Members that use this
+ * package embed extra data in it, which is returned as `report`.
+ *
+ * Two older formats are accepted too. Java's first version of the format has no generation. Earlier releases of this
+ * package appended the extra data at the end. If the format is unknown, the result has no owned partitions.
  */
 export function decodeStickyData(bytes: Buffer): Claims & { readonly report: Buffer } {
   const reader = new ByteReader(bytes);

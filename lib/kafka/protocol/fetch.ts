@@ -220,12 +220,12 @@ const LAST_BY_NAME = 12;
 const HEAD_BYTES = 4 * 1024 * 1024;
 
 /**
- * Builds a Fetch request. Since version 3, the first partition with data returns at least one whole message or batch
- * regardless of `maxBytes` (KIP-74), so a response can have any size.
+ * Builds a Fetch request. The response can have any size: since version 3, the first partition with data returns at
+ * least one whole message or batch, regardless of `maxBytes` (KIP-74).
  *
- * If the response exceeds the connection's size limit, a retry would not help, because it would get the same response.
- * So the beginning of the response is read, to find out which partition has the oversized batch and where that batch
- * ends.
+ * If the response exceeds the connection's size limit, the client reads only its beginning. That is enough to find out
+ * which partition has the oversized batch, and where that batch ends. Retrying the request would not help, because the
+ * broker would send the same response again.
  */
 export function fetchRequest(args: FetchArguments): KafkaRequest<FetchResponse> {
   const { session = NO_SESSION, topicNames, maxVersion = Infinity } = args;

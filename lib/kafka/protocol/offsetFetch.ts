@@ -65,12 +65,13 @@ const NOTHING_STORED = { offset: -1, leaderEpoch: NO_EPOCH };
 const FIRST_WITH_ALL_TOPICS = 2;
 
 /**
- * Reads the committed offsets of a group from its coordinator. An error that concerns the whole group is reported for
- * every requested partition, as OffsetFetch v1 does. Throws if `partitions` is empty, because Kafka 0.9 would take an
- * empty list to mean all partitions.
+ * Builds a request for the committed offsets of a group, to be sent to its coordinator. If an error concerns the whole
+ * group, the result repeats it for every requested partition, as in OffsetFetch v1. The function throws if `partitions`
+ * is empty, because Kafka 0.9 would take an empty list to mean all partitions.
  *
- * With `requireStable`, a partition whose offset was committed in a transaction that is still open gets the error
- * UNSTABLE_OFFSET_COMMIT (KIP-447). Versions before 7 return the offset from before the transaction instead.
+ * `requireStable` matters if an offset was committed in a transaction that is still open. With this option, the broker
+ * returns the error UNSTABLE_OFFSET_COMMIT for that partition (KIP-447). Versions before 7 lack the option, and return
+ * the offset from before the transaction.
  */
 export function offsetFetchRequest(
   group: string,

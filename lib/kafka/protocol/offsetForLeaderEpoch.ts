@@ -8,7 +8,8 @@ export const OFFSET_FOR_LEADER_EPOCH = {
   key: 23,
   name: 'OffsetForLeaderEpoch',
   flexibleSince: 4,
-  // Older versions are not used, because brokers without version 3 allow this request only to other brokers.
+  // Versions before 3 are not used. A broker that supports only those versions accepts this request only from other
+  // brokers, not from consumers.
   clientVersions: { min: 3, max: 4 },
   request: struct({
     replicaId: field(int32, { since: 3, fallback: -2 }),

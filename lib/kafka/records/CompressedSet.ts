@@ -89,17 +89,19 @@ class InnerSetError extends Error {
 }
 
 /**
- * Returns the number to add to the offsets inside a compressed message set to get offsets in the partition.
+ * Returns the number to add to the offsets inside a compressed message set to get offsets in the partition. The wrapper
+ * is the message that contains the set.
  *
- * In format 1, inner offsets are relative and start at 0, and the wrapper has the absolute offset of the last message,
- * even if compaction has left gaps. The result is the wrapper's offset minus the last inner offset. Messages of format
- * 0 have absolute offsets, even if an old log cleaner has left them inside a format 1 wrapper. In that case, the last
- * inner offset equals the wrapper's offset, so the result is 0. Some old producers set the wrapper's offset to 0, in
- * which case the inner offsets are absolute too.
+ * - In format 0, inner offsets are absolute, so the result is 0.
+ * - In format 1, inner offsets are relative and start at 0. The wrapper has the absolute offset of the last message,
+ *   even if compaction has left gaps. So the result is the wrapper's offset minus the last inner offset.
+ * - An old log cleaner may have left format 0 messages inside a format 1 wrapper. Their offsets are absolute, and the
+ *   last one equals the wrapper's offset. So the same subtraction correctly gives 0.
+ * - Some old producers set the wrapper's offset to 0. The inner offsets are then absolute, so the result is 0.
  *
- * The function scans the whole set before the first message is delivered, because it needs the last inner offset. It
- * throws if an inner message is incomplete or out of order. That can only be the producer's fault, because the
- * wrapper's checksum was correct.
+ * To find the last inner offset, the function scans the whole set before any message is delivered. It throws if an
+ * inner message is incomplete or out of order. That can only be the producer's fault, because the wrapper's checksum
+ * was correct.
  */
 function innerOffsetBase(view: DataView, wrapperMagic: number, wrapperOffset: number): number {
   const last = lastOffsetInside(view);

@@ -11,21 +11,24 @@ import { SetBytes } from './SetBytes';
  */
 const MAX_PARTS = 16;
 /**
- * When memory is short, the unread part of a decompressed message set may be copied so that the rest can be freed. This
- * is done only if the part is smaller than this fraction of the set, because otherwise it would save too little.
+ * When memory is short, the part of a decompressed message set that will be read next is copied, so that the full set
+ * can be freed. The copy is made only if the part is smaller than this fraction of the set. A larger copy would save
+ * too little memory.
  */
 const LARGEST_PART = 7 / 8;
 /**
- * The extra space to allocate in a decompression buffer that is likely to be reused, as a fraction of the required
- * size. The extra space lets a later, slightly larger message set fit. To limit waste, a buffer is reused for a set
- * only if the unused space would be at most twice this fraction.
+ * A decompression buffer that is likely to be reused is allocated this fraction larger than required, so that a
+ * slightly larger message set fits into it later. The fraction also limits wasted memory: a buffer is not reused for a
+ * set if the unused space would exceed twice this fraction of the set's size.
  */
 const SPARE_ROOM = 1 / 8;
 
 /**
  * Holds the decompressed bytes of a compressed message set or record batch. If memory is short, only the part that will
- * be read next is kept, and the data is decompressed again when the following part is needed. The alternative, waiting
- * until enough memory is free, would cost less CPU time, but one stream could then block another by holding the memory.
+ * be read next is kept. The data is then decompressed again when the following part is needed.
+ *
+ * Decompressing again costs CPU time, but avoids waiting for free memory. If streams had to wait for memory, one stream
+ * could block another by holding on to its data.
  */
 export class InflatedSet {
   /**
@@ -69,9 +72,9 @@ export class InflatedSet {
   }
 
   /**
-   * Makes this set read its compressed bytes from `entry`, so that the buffer of the fetch response can be released.
-   * `entry` must be a copy of the record batch or wrapper message that contains the set. In all message formats, the
-   * compressed bytes are at its end.
+   * Replaces this set's compressed bytes with a copy, so that the buffer of the fetch response can be released. `entry`
+   * must be a copy of the record batch or wrapper message that contains the set. The compressed bytes are taken from
+   * the end of `entry`, which is where all message formats store them.
    */
   moveTo(entry: Buffer): void {
     this.#compressed = entry.subarray(entry.length - this.#compressed.length);
@@ -104,9 +107,10 @@ export class InflatedSet {
     const setBytes = bytes.length;
     const partEnd = end + Math.ceil(Math.max(memory.allowedBytes(), setBytes / MAX_PARTS));
     if (partEnd - at < setBytes * LARGEST_PART) {
-      // With 'copies', the application gets copies of keys and values instead of views of this buffer. V8 may keep a
-      // message alive after the application's loop has moved on. A view in that message would then keep this whole
-      // buffer in memory, although the buffer no longer counts towards the memory limit.
+      // Use the mode 'copies', in which the application gets copies of keys and values instead of views of this buffer.
+      // A single view would keep the whole buffer in memory, even after the buffer has stopped counting towards the
+      // memory limit. This can happen even if the application keeps no message, because V8 may keep an already
+      // processed message alive.
       this.source = new SetBytes(Buffer.from(bytes.subarray(at, partEnd)), 'copies');
       this.#output = null;
       this.#start = at;

@@ -43,11 +43,13 @@ const DEFAULT_MAX_INFLATED_BYTES = 128 * 1024 * 1024;
  * so data that is dropped unread costs nothing. Compressed sets and record batches are unpacked when they are reached,
  * and transaction markers are skipped.
  *
- * The cursor verifies the checksum of every message that it delivers, and of every compressed set or batch before
- * opening it. Messages below `fromOffset` are skipped without verification, so that `seek` can skip a corrupt message.
- * A whole batch is skipped only if its checksum or the next batch confirms its last offset. Messages whose offset has
- * already been delivered are skipped, because since Kafka 2.0, brokers send the first messages twice when they
- * down-convert data that starts with a transaction marker (seen with 3.9.1).
+ * The cursor verifies the checksum of every message that it delivers. It also verifies the checksum of every compressed
+ * set or batch before opening it. Messages below `fromOffset` are skipped without verification, so that `seek` can skip
+ * a corrupt message. To skip a whole batch, the cursor must be sure of the batch's last offset. Either the batch's
+ * checksum or the first offset of the next batch must confirm it.
+ *
+ * The cursor never delivers an offset twice, even if the fetched data repeats it. Since Kafka 2.0, brokers send the
+ * first messages twice when they down-convert data that starts with a transaction marker (seen with 3.9.1).
  *
  * If a message cannot be read, `advance()` throws a ConnectorError with topic, partition, offset and nextOffset. Every
  * later call throws the same error, so that corruption is never mistaken for the end of the data.
@@ -233,9 +235,9 @@ export class MessageCursor extends CurrentMessage {
 
   /**
    * Converts a read error into the ConnectorError for the application, and stores it so that `advance` can throw it
-   * again. The error names the unreadable offsets, and the offset to seek to in order to skip them. These offsets are
-   * raised to at least the cursor's position, because seeking to a lower offset would lead to the same corrupt data
-   * again.
+   * again. The error names the range of unreadable offsets, and the offset to which the application can seek to skip
+   * that range. The range never starts below the cursor's position, even if the corrupt data claims lower offsets.
+   * Otherwise the suggested seek could lead to the same corrupt data again.
    */
   #fail(error: MessageReadError): ConnectorError {
     const topic = this.#topic;

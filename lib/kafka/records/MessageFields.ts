@@ -69,9 +69,9 @@ export class CurrentMessage implements MessageFields {
   }
 
   /**
-   * `keptKey` and `keptValue` return Buffers whose contents never change, so they can be decoded after the reader has
-   * moved on. The Buffers are not meant for the application to keep: pass them only to a decoder whose result holds no
-   * reference to its input.
+   * `keptKey` and `keptValue` return Buffers whose contents never change. They can therefore be decoded even after the
+   * reader has moved to the next message. These Buffers must not reach the application: pass them only to a decoder
+   * whose result holds no reference to its input.
    */
   get keptKey(): Buffer | null {
     return this.keyBytes === MISSING ? null : this.source.keep(this.keyAt, this.keyBytes);

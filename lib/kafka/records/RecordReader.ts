@@ -33,8 +33,8 @@ const LAST_BITS_32 = 0x0f;
 const LAST_POWER_64 = 63;
 const LAST_BITS_64 = 1;
 /**
- * The value that `shortVarint` returns for a varint of more than two bytes. Callers need no separate check for this
- * value: it is so far below zero that it fails their checks for negative sizes and decreasing offsets.
+ * The value that `shortVarint` returns if a varint has more than two bytes. Callers need not check for this value
+ * explicitly. They already reject negative sizes and decreasing offsets, and a large negative value fails those checks.
  */
 const LONG = -(2 ** 29);
 

@@ -6,10 +6,11 @@ import { bufferOver } from '../compression/bufferOver';
 /**
  * How keys, values and headers are handed to the application:
  *
- * - `views`: as views of the original bytes, which never change.
- * - `windows`: as views of copies that are made in blocks ("windows"), because the original buffer will be reused.
- * - `copies`: as one copy per field, because a view could keep the whole buffer alive after the buffer has stopped
- *   counting towards the memory limit.
+ * - `views`: as views of the original buffer. This mode is for buffers whose contents never change.
+ * - `windows`: the original buffer is copied in blocks, called windows, and the application gets views of those blocks.
+ *   This mode is for buffers that will be reused.
+ * - `copies`: each field is copied separately. This mode is for buffers that must be freed once they stop counting
+ *   towards the memory limit, because a single view would keep the whole buffer in memory.
  */
 export type Sharing = 'views' | 'windows' | 'copies';
 
@@ -20,9 +21,10 @@ export type Sharing = 'views' | 'windows' | 'copies';
  */
 const WINDOW_BYTES = 64 * 1024;
 /**
- * If the fetch buffer will be reused, keys and values are handed out as views of a larger copied block, called a
- * window. A key or value larger than this gets its own copy instead of starting a new window. The reason is that a
- * field that crosses the end of one window must be copied again into the next.
+ * The maximum size of a key or value for which a new window is created. A window is a copied block of a fetch buffer
+ * that will be reused, and keys and values are handed out as views of that block. If a field extends beyond the current
+ * window, the next window starts at that field, so a part of the field is copied twice. For a larger field that would
+ * waste too much, so the field gets its own copy instead.
  */
 const MAX_FIELD_IN_WINDOW = WINDOW_BYTES / 8;
 /** Fields up to this size are copied byte by byte, which is faster than creating the view that a native copy needs. */
@@ -90,8 +92,8 @@ export class SetBytes {
   }
 
   /**
-   * Returns a field as a Buffer whose contents never change, so that it can be decoded later. Unlike `share`, this
-   * method does not assume that the application will keep the Buffer.
+   * Returns a key or value as a Buffer whose contents never change, so that it can be decoded later. Use this method if
+   * the Buffer is only the input of a decoder. Use `share` for a value that the application receives as a Buffer.
    */
   keep(at: number, sizeBytes: number): Buffer {
     if ((at + sizeBytes > this.#sharedTo || at < this.#sharedFrom) && !this.#shareFrom(at, sizeBytes))

@@ -7,8 +7,9 @@ import { MessageReadError } from './MessageReadError';
 /** The memory accounting for the decompressed batch that a cursor is reading. */
 export interface SetMemory {
   /**
-   * Returns the maximum number of decompressed bytes that the cursor may keep. The bytes that the cursor holds now do
-   * not reduce this number, because the new bytes will replace them.
+   * Returns the maximum number of decompressed bytes that the cursor may keep of the batch that it has just
+   * decompressed. The cursor's previous decompressed bytes are not subtracted from this limit, because they are about
+   * to be released.
    */
   allowedBytes(): number;
   keep(bytes: number, setBytes: number): void;

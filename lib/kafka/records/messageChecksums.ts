@@ -75,15 +75,20 @@ function endOfRun(checksum: Checksum, { bytes, view }: SetBytes, from: number): 
 }
 
 /**
- * Returns true if all entries in `bytes[from..to)` have correct checksums. It computes a single CRC for all of them,
- * because for a small entry, the overhead of calling the CRC library exceeds the work itself.
+ * Returns true if all entries (messages or batches) in `bytes[from..to)` have correct checksums. It calls the CRC
+ * function only once for all of them, because for a small entry, the call takes longer than the computation.
  *
- * A CRC keeps a 32-bit state, XORs the next four input bytes into the state, and finally returns the inverted state.
- * After a valid entry, the state is therefore the inverse of the stored checksum. In a copy of the entries, this
- * function overwrites the next entry's header with that value, followed by zeros, which resets the state to zero. It
- * also inverts the next four bytes, which has the same effect as the initial state of all ones. So if all entries are
- * valid, the result equals the checksum of the last entry. After a corrupt entry the state is not reset, and the
- * difference carries through to the result.
+ * A CRC has a 32-bit state that starts as all ones. Each step XORs the next four input bytes into the state, and the
+ * result is the final state inverted. The function copies the entries, and edits the copy so that the CRC restarts at
+ * each entry:
+ *
+ * 1. After a valid entry, the state is the inverse of that entry's stored checksum.
+ * 2. The header of the next entry is overwritten with this expected state, followed by zeros. XORing the state with
+ *    itself resets it to zero.
+ * 3. The four bytes after that header are inverted, which has the same effect as starting with a state of all ones.
+ *
+ * So if all entries are valid, the result equals the checksum of the last entry. After a corrupt entry, step 2 does not
+ * reset the state, and the result differs.
  */
 function areAllValid({ crcAt, of }: Checksum, { bytes, view }: SetBytes, from: number, to: number): boolean {
   const sizeBytes = bytes.copy(scratch.bytes, 0, from, to);

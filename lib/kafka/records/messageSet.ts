@@ -108,10 +108,12 @@ export function scanMessageSet(records: Buffer, highWatermark = Infinity): Messa
 }
 
 /**
- * Returns the last offset of a record batch, or -1 if it cannot be determined. The value in the batch header is
- * accepted without verification if it is valid, below the high watermark, and below the next batch. Otherwise the
- * batch's checksum must confirm it. If the checksum is wrong, the batch is assumed to end just before the next batch,
- * because `MessageCursor` may skip the corrupt batch entirely.
+ * Returns the last offset of a record batch, or -1 if it cannot be determined.
+ *
+ * The value in the batch header is trusted if it is plausible: valid, below the high watermark, and below the first
+ * offset of the next batch. An implausible value is used only if the batch's checksum is correct. If the checksum is
+ * wrong, the batch is assumed to end just before the next batch. This assumption lets the scan continue, because
+ * `MessageCursor` may be able to skip the corrupt batch and read the later ones.
  */
 function lastOffsetOf(source: SetBytes, at: number, end: number, highWatermark: number): number {
   const last = lastOffsetOfBatch(source.view, at);

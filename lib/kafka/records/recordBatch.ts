@@ -54,9 +54,11 @@ export function nextEntryOffset({ bytes, view }: SetBytes, at: number): number {
 }
 
 /**
- * Verifies the checksum of the record batch at `source[at..end)`, and returns its last offset. For a corrupt batch, it
- * throws MessageReadError, unless the whole batch is below offset `from` and can be skipped, in which case it returns
- * null. That is judged by the offset of the following batch, because the corrupt batch's own header may be wrong.
+ * Verifies the checksum of the record batch at `source[at..end)`, and returns the batch's last offset.
+ *
+ * If the batch is corrupt, the function normally throws MessageReadError. It returns null instead if the following
+ * batch starts at or below offset `from`, because the corrupt batch then has no wanted messages and can be skipped. The
+ * corrupt batch's own offsets are not used for this decision, because they may be wrong.
  */
 export function checkedLastOffset(source: SetBytes, at: number, end: number, from: number): number | null {
   const { view } = source;
@@ -73,9 +75,11 @@ export function checkedLastOffset(source: SetBytes, at: number, end: number, fro
 }
 
 /**
- * Estimates the last offset of a corrupt batch. The value in the batch header may be too high, so it is capped twice:
- * below the start of the next batch, and at the last offset that the record count implies. The second cap is dropped if
- * the read position `from` is already beyond it, which shows that compaction has left gaps in the batch's offsets.
+ * Estimates the last offset of a corrupt batch. The value in the batch header may be too high, so two limits apply.
+ * First, the batch must end before the next batch starts. Second, it must not span more offsets than it has records.
+ *
+ * The second limit is ignored if the read position `from` is already beyond it. That shows that compaction has removed
+ * records from the batch, so the batch really spans more offsets than it has records.
  */
 function lastOffsetOfDamaged(source: SetBytes, at: number, end: number, from: number): number {
   const { view } = source;
