@@ -1,6 +1,7 @@
 /**
- * The maximum size of a response; no valid response is larger. The limit matters if the port belongs to an HTTP or TLS
- * server. Its first bytes would be read as a huge length, and the client would wait forever for the rest.
+ * The maximum size of a ZooKeeper response. No valid response is larger. The limit protects against connecting to an
+ * HTTP or TLS server by mistake. The client would read that server's first bytes as a huge length, and would wait
+ * forever for the rest of the response.
  */
 const MAX_FRAME_BYTES = 32 * 1024 * 1024;
 

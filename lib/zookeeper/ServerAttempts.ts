@@ -54,15 +54,15 @@ interface Route {
 }
 
 /**
- * Manages the attempts to connect to ZooKeeper: which server to try next, when, and for how long. It also records why
- * attempts failed. It replaces the logic in node-zookeeper-client, which cannot be cancelled, waits forever for a
- * server that accepts connections but never responds, and does not report failures.
+ * Manages the attempts to connect to ZooKeeper: which server to try next, when, and for how long. It also remembers why
+ * attempts failed. It replaces the connection logic of node-zookeeper-client. That logic cannot be cancelled, does not
+ * report failures, and waits forever if a server accepts the connection but never responds.
  *
  * Only one attempt runs at a time, because each parallel attempt would open another session. The attempt gets a
- * generous timeout, because a busy server may need seconds to open a session. However, a server that was down when the
- * attempt started may never respond to it, even after recovering. So while an attempt is pending, all addresses of all
- * servers are probed with a request that opens no session. As soon as a server responds to a probe, the pending attempt
- * is replaced with an attempt at that server.
+ * generous timeout, because a busy server may need seconds to open a session. However, if the server was down when the
+ * attempt started, it may never respond, even after recovering. So while an attempt is pending, this class probes all
+ * addresses of all servers with a request that opens no session. As soon as a server responds to a probe, the class
+ * cancels the pending attempt and connects to that server.
  */
 export class ServerAttempts {
   /** The start time of the most recent connection attempt, whether it is still pending or has succeeded. */
@@ -107,8 +107,8 @@ export class ServerAttempts {
   /** The SASL login of the current attempt, if one has started. */
   #login: ConnectionLogin | undefined;
   /**
-   * The last successful SASL login. It is kept until the next login succeeds, so that Kerberos keeps its tickets and
-   * can reconnect while the KDC is unavailable.
+   * The last successful SASL login. It is not ended until the next login succeeds, because ending a Kerberos login can
+   * discard its tickets. With those tickets, the client can reconnect even while the KDC is unavailable.
    */
   #lastLogin: ConnectionLogin | undefined;
   #loginsLeft = Infinity;
@@ -158,10 +158,14 @@ export class ServerAttempts {
   }
 
   /**
-   * Limits the number of further SASL logins. It is called when the client starts to close its session. Without a
-   * limit, a login that keeps failing would keep the session and its ephemeral znodes alive forever, because every
-   * connection attempt renews the session. Once the limit is reached, the client sends its close request without
-   * logging in. The server then either closes the session, or rejects the request and lets the session expire.
+   * Limits the number of further SASL logins. It is called when the client starts to close its session.
+   *
+   * Closing may require a new connection, and therefore a new login. Every connection attempt renews the session, even
+   * if its login fails. So without a limit, failing logins would keep the session and its ephemeral znodes alive
+   * forever.
+   *
+   * Once the limit is reached, the client sends its close request without logging in. The server then either closes the
+   * session, or rejects the request and lets the session expire.
    */
   limitLogins(): void {
     this.#loginsLeft = MAX_LOGINS_TO_CLOSE;
@@ -249,8 +253,9 @@ export class ServerAttempts {
       logger.warn(text, { ...this.server, attemptTimeoutMs });
       this.#giveUpAttempt();
     });
-    // Probe for an available server while this attempt is pending, unless its target is already known to be available.
-    // Such a server can only be slow, and replacing the attempt would not make it respond sooner.
+    // While this attempt is pending, probe all servers to find one that is available. Skip the probes if the target of
+    // this attempt is already known to be available. If that target does not respond, it is merely slow, and starting a
+    // new attempt would not help.
     if (!isKnownToServe) this.#probeTimer = this.#scheduleProbes();
     const { signal } = (this.#routing = new AbortController());
     const route = await this.#routeTo(server, signal).catch((error: unknown) => ({ why: errorText(error) }));

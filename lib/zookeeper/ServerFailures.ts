@@ -99,8 +99,9 @@ export class ServerFailures {
   }
 
   /**
-   * True if authentication has failed at every server. For a server with several IP addresses, this means that attempts
-   * at all its addresses have failed, and that at least one of them was an authentication failure.
+   * True if every server has refused authentication. A server with several IP addresses counts as having refused if two
+   * conditions hold: the attempts at all of its addresses have failed, and at least one failed because of
+   * authentication.
    */
   get isRefusedByAll(): boolean {
     return [...this.#places.values()].every((places) => {
@@ -135,8 +136,9 @@ export class ServerFailures {
   }
 
   /**
-   * Records "no response yet" as the failure of an address whose connection attempt was still pending when the caller
-   * gave up. If an earlier failure is recorded for the address, that failure is kept, because it is more informative.
+   * Called if the caller gives up while the connection attempt at `address` is still pending. It stores "no response
+   * yet" as the failure of that address. If the address already has an earlier failure, that failure is kept instead,
+   * because it is more informative.
    */
   addUnfinished(address: Server): void {
     if (!this.#last.has(placeOf(address))) this.add(address, { why: 'no response yet' });

@@ -309,10 +309,11 @@ export class ZookeeperClient {
   }
 
   /**
-   * Closes the session on the server, and then abandons the client. The promise never rejects, and resolves only when
-   * the session is closed or `giveUp` is called. The method waits for a connection before it sends the close request.
-   * Without a connection, the request could not reach the server, and node-zookeeper-client can crash if it is closed
-   * before it has ever connected.
+   * Closes the session on the server, and then shuts down this client. The promise resolves only when the session is
+   * closed or `giveUp` is called, and never rejects.
+   *
+   * If the client is disconnected, the method first waits for a connection, because the close request must reach a
+   * server. Besides, node-zookeeper-client can crash if it is closed before it has ever connected.
    */
   async closeSession(): Promise<void> {
     this.#attempts.limitLogins();
@@ -380,8 +381,8 @@ export class ZookeeperClient {
   }
 
   /**
-   * Records that the server has answered the close-session request, if it has. That request is always the last one, so
-   * it has been answered once no request is queued or in flight.
+   * Checks whether the server has answered the close-session request, and if so, sets `#hasCloseResponse`. The close
+   * request is always the last request, so it has been answered once no request is queued or in flight.
    */
   #noteCloseResponse(): void {
     const { packetQueue, pendingQueue } = this.#connections;
@@ -444,8 +445,8 @@ function statOf(stat: Stat): ZnodeStat {
     createdBy: stat.czxid.readBigInt64BE(),
     createdMs: Number(stat.ctime.readBigInt64BE()),
     updatedBy: stat.mzxid.readBigInt64BE(),
-    // `cversion` counts all creations and deletions of children, and `numChildren` is creations minus deletions. Both
-    // totals follow from these two numbers.
+    // Derive the numbers of created and deleted children from two fields of the stat: `cversion` is created plus
+    // deleted, and `numChildren` is created minus deleted.
     childrenEver: (stat.cversion + stat.numChildren) / 2,
     childrenDeleted: (stat.cversion - stat.numChildren) / 2,
     version: stat.version,

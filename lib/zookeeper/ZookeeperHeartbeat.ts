@@ -12,8 +12,9 @@ import type { ZookeeperClient } from './ZookeeperClient';
 const LEADER_RESPONSES: ReadonlySet<FailureCode | undefined> = new Set(['NO_NODE', 'NO_AUTH', 'BAD_VERSION']);
 
 /**
- * The path for heartbeats that are sent as write requests, which is the fallback for ZooKeeper before 3.4. The znode
- * never exists, so the write changes nothing, but its rejection proves that the ensemble's leader has seen it.
+ * The znode path to which heartbeats write on ZooKeeper before 3.4, where a heartbeat cannot be a transaction. The
+ * znode does not exist, so the write fails and changes nothing. This error comes from the ensemble's leader, so the
+ * response proves that the leader has seen the heartbeat.
  */
 const ABSENT_PATH = '/proof-of-life';
 
@@ -37,24 +38,27 @@ export interface HeartbeatOptions {
 }
 
 /**
- * Sends heartbeats that confirm with the ensemble's leader that the session is alive. If a heartbeat gets no response,
+ * Sends heartbeats to confirm with the ensemble's leader that the session is alive. If a heartbeat gets no response,
  * the connection is dropped, because a dead socket may look open forever.
  *
- * A response renews the lease (the period in which the session cannot expire). The new lease does not start at the
- * heartbeat that was just answered. It starts at an earlier heartbeat, which was sent at least a quarter of the session
- * timeout before. The reason is that a request through a follower does not itself restart the session timeout on the
- * leader. The follower reports session activity separately, twice per `tickTime`, and may lose its link to the leader
- * before it has reported the latest heartbeat. The earlier heartbeat, however, has certainly been reported. Servers
- * grant no timeout below two ticks, so at least half a tick lies between the two heartbeats, and the follower sends its
- * reports and requests in order.
+ * A response renews the lease, which is the period in which the session cannot expire. The new lease starts at the send
+ * time of an earlier heartbeat, not of the one that was just answered. The reason is as follows:
  *
- * A blocked event loop delays both timers and responses. So if a timer is likely to be late, the next heartbeat is sent
- * immediately. This lets each of the application's handlers block for a sixth of the timeout without losing the
- * session.
+ * 1. If the client is connected to a follower, its requests do not restart the session timeout on the leader. The
+ *    timeout restarts only when the follower reports the session as active, which it does twice per `tickTime`.
+ * 2. The follower may lose its link to the leader before it has reported the latest heartbeat.
+ * 3. So the lease starts at a heartbeat that is older than the latest by at least a quarter of the session timeout.
+ *    That is at least half a tick, because servers grant no timeout below two ticks.
+ * 4. The follower has therefore sent a report between the two heartbeats. It sends reports and requests in order, so
+ *    the leader received that report before it answered the latest heartbeat.
  *
- * A heartbeat is a transaction that only checks a znode. ZooKeeper before 3.4 ignores transactions, so the fallback is
- * a write that is designed to be rejected. The two kinds alternate until one of them gets a response. The transaction
- * is preferred because the leader logs every failed write.
+ * A blocked event loop delays both timers and responses. So if the timer for the next heartbeat is likely to be late,
+ * that heartbeat is sent immediately. As a result, the application can repeatedly block the event loop for up to a
+ * sixth of the session timeout without losing the session.
+ *
+ * A heartbeat is normally a transaction that only checks a znode. ZooKeeper before 3.4 ignores transactions, so the
+ * fallback is a write that is designed to be rejected. The client alternates between the two kinds until one of them
+ * gets a response. The transaction is preferred because the leader logs every failed write.
  */
 export class ZookeeperHeartbeat {
   /** The path of the znode that each heartbeat checks. The znode need not exist. */
@@ -96,8 +100,9 @@ export class ZookeeperHeartbeat {
     const { client, logger } = this.#options;
     const sent = thisMoment();
     const intervalMs = client.timeoutMs / BEATS_PER_TIMEOUT;
-    // If this heartbeat is sent ahead of schedule, keep the scheduled time for the next one. An early heartbeat may
-    // follow the previous one too closely to extend the time for which the session is known to be alive.
+    // If this heartbeat is sent ahead of schedule, send the next one at the originally scheduled time, not a full
+    // interval later. The early heartbeat cannot replace the scheduled one: it may follow the previous heartbeat too
+    // closely to extend the time for which the session is known to be alive.
     const nextMs = sent.ms < dueMs ? dueMs : sent.ms + intervalMs;
     void this.#send(new Deadline(intervalMs)).then((hasResponse) => {
       if (hasResponse) this.#isKindKnown = true;

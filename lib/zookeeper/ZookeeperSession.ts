@@ -27,8 +27,9 @@ import { ZookeeperHeartbeat } from './ZookeeperHeartbeat';
 export type { SessionOptions, WatchOption, Znode, ZnodeKind, ZnodeStat } from './sessionTypes';
 
 /**
- * The time for trying every server once is based on the requested session timeout. If that timeout is shorter than this
- * value, this value is used instead, because servers would grant a longer timeout anyway.
+ * The lower limit for the time in which the client tries every ZooKeeper server once. That time is normally derived
+ * from the requested session timeout. A shorter requested timeout is disregarded, because servers would grant a longer
+ * one anyway.
  */
 const MIN_ROUND_MS = 1_000;
 
@@ -45,21 +46,21 @@ const ABANDON_TIMEOUT_MS = 500;
  * One ZooKeeper session, from its opening to its end. A new session needs a new object.
  *
  * The session counts as alive only while its lease is valid. The lease is the period in which the session cannot have
- * expired: it lasts for the session timeout, counted from the last time at which the ensemble's leader is certain to
- * have heard from the client. Responses from the leader renew the lease. If the lease expires, this class treats the
+ * expired. It starts at the last moment at which the ensemble's leader is certain to have heard from the client, and it
+ * lasts for one session timeout. Responses from the leader renew the lease. If the lease expires, this class treats the
  * session as lost, even if a server later reports it as alive.
  *
- * A lost session may still be alive on the server, or be revived by a server restart, and its ephemeral znodes would
- * block the next session. So the client keeps trying to close it until a server has ended the session, `close` is
- * called, or the next session is opened.
+ * A lost session may still be alive on the server, or a server restart may revive it. Its ephemeral znodes would then
+ * prevent the next session from creating the same znodes. So the client keeps trying to close a lost session. It stops
+ * when a server has ended the session, when `close` is called, or when the next session is opened.
  */
 export class ZookeeperSession {
   /** The period in which the session cannot have expired. Check it before any action that requires a live session. */
   readonly lease = new SessionLease({
     over: () => this.#loseIfLeaseOver(),
-    // The wall clock has jumped, so the session may have expired. Reconnect to find out: if a server accepts the
-    // session on a new connection, the session is safe for a full timeout from that moment. A heartbeat would not do,
-    // because its response vouches only for the time of an earlier heartbeat.
+    // The wall clock has jumped, so the session may have expired. Reconnect to find out. If a server accepts the
+    // session on a new connection, the session cannot expire for a full timeout from that moment. Sending a heartbeat
+    // would not be enough: its response proves only that the session timeout was restarted at an earlier heartbeat.
     clockJumped: () => {
       this.#options.logger.info(
         'the clock has changed: asking ZooKeeper whether the session is still alive',
@@ -254,9 +255,10 @@ export class ZookeeperSession {
   }
 
   /**
-   * Writes a znode's data if the znode has the given version, and otherwise returns `changed`. If a response is lost,
-   * the write is retried. The result can then be `changed` because this call's own first attempt has changed the
-   * version.
+   * Writes a znode's data if the znode has the given version, and otherwise returns `changed`.
+   *
+   * `changed` does not prove that another client has written the znode. If a response is lost, the write is retried.
+   * The first attempt may already have increased the version, in which case the retry returns `changed`.
    */
   replace(path: string, data: Buffer, version: number): Promise<'written' | 'absent' | 'changed'> {
     return this.#requests.replace(path, data, version);
@@ -417,8 +419,9 @@ export class ZookeeperSession {
   }
 
   /**
-   * Checks whether the wall clock has jumped past the session's expiry time, in which case the connection is dropped.
-   * Then yields to the event loop, so that the disconnect can take effect.
+   * Drops the connection if the session may have expired by the wall clock but not by the monotonic clock.
+   * (`lease.check` does that through the `clockJumped` callback.) Then yields to the event loop, so that the disconnect
+   * can take effect.
    */
   async #untilDropped(): Promise<void> {
     this.lease.check();

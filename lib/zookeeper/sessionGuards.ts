@@ -104,11 +104,15 @@ export interface SocketDataGuard {
 
 /**
  * Intercepts the socket's data, and passes only complete, validated responses to node-zookeeper-client, one at a time.
- * Without this guard, the package carries a partial response over to the next connection, recurses for each response in
- * a chunk, trusts all length fields, and throws inside a socket handler, which crashes the process.
+ * This works around four bugs in that package:
  *
- * @returns a function that discards any partial response, and stops passing responses to the SASL login. Call it after
- * each disconnect.
+ * - It carries a partial response over to the next connection.
+ * - It recurses once for each response that arrives in the same socket read.
+ * - It trusts all length fields.
+ * - It throws inside a socket handler, which crashes the process.
+ *
+ * @returns a function to call after each disconnect. It discards any partial response, and stops passing responses to
+ * the SASL login.
  */
 export function guardSocketData(connections: ConnectionManager, guard: SocketDataGuard): () => void {
   const readFrame = connections.onSocketData.bind(connections);
@@ -200,8 +204,9 @@ export function clearUnsent(connections: ConnectionManager): void {
 }
 
 /**
- * Forgets the last transaction id (zxid) that the client has seen, and all watches. Without this reset, a server that
- * has lost its data would reject the client forever. Call it only while disconnected.
+ * Forgets all watches, and the last transaction id (zxid) that the client has seen. A server rejects any client whose
+ * zxid is ahead of its own. So without this reset, a server that has lost its data would reject the client forever.
+ * Call this function only while disconnected.
  */
 export function resetZxidAndWatches(connections: ConnectionManager): void {
   connections.zxid = Buffer.alloc(8);

@@ -53,9 +53,11 @@ interface Change<Result> {
 }
 
 /**
- * Sends the requests of a session, and converts failures to results or ConnectorErrors. If the connection is lost
- * before the response, a read is retried. A write may or may not have been applied, so it is retried only if that is
- * harmless, which may require reading the znode first. Every request ends within one session timeout.
+ * Sends the requests of a ZooKeeper session, and converts failures to results or ConnectorErrors. Every request ends
+ * within one session timeout.
+ *
+ * If the connection is lost before the response arrives, a read is simply retried. A write may already have been
+ * applied, so it is retried only if repeating it is harmless. To decide that, this class may first read the znode.
  */
 export class SessionRequests {
   readonly #gate: RequestGate;
