@@ -11,9 +11,10 @@ import { mayRejectKey } from './tlsAdvice';
 export type KeyContexts = readonly [SecureContext, ...SecureContext[]];
 
 /**
- * Chooses the TLS context, and with it the client key, for each new connection. A key store may contain several keys.
- * Java picks one of them during the handshake, based on the issuers that the server names, but Node needs the key
- * before the handshake. So this class tries one key after another, and keeps using the key that is accepted.
+ * Chooses the TLS context for each new connection, and thereby the client's private key. A key store may contain
+ * several keys. A Java client picks a key during the handshake, after the server has said which certificate issuers it
+ * accepts. Node cannot do that, because it needs the key before the handshake. So this class tries one key after
+ * another, and keeps using the key that the server accepts.
  */
 export class TlsContexts {
   readonly #renewed: () => KeyContexts | undefined;

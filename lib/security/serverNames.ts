@@ -4,9 +4,11 @@ import type { PeerCertificate } from 'node:tls';
 const LABEL = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i;
 
 /**
- * Returns the server name to send in the TLS handshake (SNI), or an empty string to send none. Only a legal host name
- * is sent, because Java servers abort the handshake if the name has, for example, an underscore or a trailing dot. A
- * name without any dot is sent, although the Java client omits it, because proxies may route by that name.
+ * Returns the server name to send in the TLS handshake (SNI), or an empty string to send none.
+ *
+ * A name that is not a legal host name, such as one with an underscore or a trailing dot, is not sent. Java servers
+ * would abort the handshake on it. A name without any dot is sent, because proxies may need it for routing. (The Java
+ * client omits such names.)
  */
 export function serverName(host: string): string {
   const name = host.replace(/\.$/, '');

@@ -17,9 +17,9 @@ const NOT_TLS = new Set([
 ]);
 
 /**
- * Matches the error codes that mean that the server has rejected the client's certificate or requires one.
- * UNEXPECTED_MESSAGE is included for Kafka 0.9 and 0.10. If the client has no certificate, they repeat their last
- * handshake message instead of sending an alert.
+ * Matches the TLS error codes with which a server rejects the client's certificate, or reports that a certificate is
+ * missing. UNEXPECTED_MESSAGE is included because of Kafka 0.9 and 0.10. If the client has no certificate, those
+ * brokers send no alert, and repeat their last handshake message instead.
  */
 const KEY_REJECTED = /ALERT_.*(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)|^ERR_SSL_UNEXPECTED_MESSAGE$/;
 

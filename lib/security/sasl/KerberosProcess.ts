@@ -10,9 +10,10 @@ interface Waiting {
 /**
  * Runs the npm package `kerberos` in a child process. The process ends when the last connection that used it closes.
  *
- * A child process is needed because the package takes its keytab and ticket cache only from environment variables, and
- * its calls cannot be cancelled. If the package ran in the application's process, all clients would share one keytab,
- * worker threads could not set a keytab, and an unresponsive KDC would block the thread pool and delay the exit.
+ * A child process is needed for two reasons. First, the package takes its keytab and ticket cache only from environment
+ * variables. In the application's process, all clients would have to share one keytab, and worker threads could not set
+ * a keytab. Second, the package's calls cannot be cancelled. An unresponsive KDC would block the application's thread
+ * pool, and delay its exit.
  */
 export class KerberosProcess {
   readonly #child: ChildProcess;

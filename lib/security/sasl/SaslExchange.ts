@@ -45,8 +45,9 @@ export class SaslError extends Error {
   readonly [BRAND] = true;
 
   /**
-   * Returns true if the value is a SaslError. `instanceof` is not enough, because the login may come from the
-   * `oauthBearer` of another copy or entry point of this package.
+   * Returns true if the value is a SaslError. `instanceof` is not enough, because the class can exist more than once in
+   * a process. The application may have imported `oauthBearer` from another copy or entry point of this package, and
+   * that login then throws its own SaslError.
    */
   static is(error: unknown): error is SaslError {
     return typeof error === 'object' && error !== null && BRAND in error;

@@ -87,10 +87,11 @@ class BearerTokens {
   }
 
   /**
-   * Returns the cached token, or gets a new token if renewal is due.
+   * Returns the cached token. If the token is due for renewal, it calls the application's token function first.
+   * Concurrent logins share one call of that function.
    *
-   * @param signal - aborted if the login is abandoned. Later logins then call the token function again instead of
-   * sharing the pending call, which may be hanging.
+   * @param signal - aborted if the login is abandoned. The pending call of the token function may be hanging in that
+   * case, so later logins do not wait for it, and call the function again.
    */
   async get(signal: AbortSignal): Promise<OAuthToken> {
     if (this.#cached !== null && Date.now() < this.#cached.renewAt) return this.#cached.token;

@@ -11,8 +11,8 @@ import type { OAuthToken } from './OAuthToken';
 import type { SaslLogin } from './SaslExchange';
 
 /**
- * The timeout for getting a token from the OAuth server, including retries. The SASL login has its own, longer timeout.
- * This one expires first, so that the user sees why the token request failed instead of a general login timeout.
+ * The timeout for getting a token from the OAuth server, including retries. It is shorter than the timeout of the whole
+ * SASL login. The user therefore sees why the token request failed, and not just that the login has timed out.
  */
 const TIMEOUT_MS = 9000;
 /**

@@ -104,8 +104,9 @@ function storedKey(
       const plain =
         kind === KEY_BAG ? value : protection.decrypt(value.item(0), value.item(1).octets(), password);
       const key = readPrivateKey(plain.encoded);
-      // When building the key's certificate chain, prefer the certificates that are not marked as trusted. Those were
-      // stored together with the key, whereas a trusted certificate may be an older one of the same issuer.
+      // The file may contain several certificates of the same issuer. When building the key's certificate chain, prefer
+      // those that are not marked as trusted, because they were stored together with the key. A certificate that is
+      // marked as trusted was added separately, and may be older.
       const all = bags
         .toSorted((a, b) => Number(a.isTrusted) - Number(b.isTrusted))
         .map((bag) => bag.certificate);

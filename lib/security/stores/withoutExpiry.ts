@@ -6,10 +6,12 @@ import { Asn1 } from './Asn1';
 const LATEST_TIMES = ['491231235959Z', '99991231235959Z'];
 
 /**
- * Returns a copy of a trusted CA certificate with its expiry date moved to the far future. Java ignores the dates of a
- * trusted certificate, and uses only its name and key (RFC 5280, section 6.1.1). OpenSSL does check the dates, and Node
- * cannot disable that check for trusted certificates alone. The change invalidates the copy's signature, which does not
- * matter because the signature of a trusted certificate is never verified.
+ * Returns a copy of a trusted CA certificate with its expiry date moved to the far future. This makes Node accept an
+ * expired CA certificate, as Java does.
+ *
+ * Java uses only the name and key of a trusted certificate, and ignores its dates (RFC 5280, section 6.1.1). OpenSSL
+ * checks the dates, and Node cannot disable that check for trusted certificates alone. Changing the date invalidates
+ * the copy's signature. That does no harm, because the signature of a trusted certificate is never verified.
  */
 export function withoutExpiry(issuer: X509Certificate): X509Certificate {
   const der = Buffer.from(issuer.raw);
