@@ -55,9 +55,9 @@ export function filterText(raw: string): string {
       .replaceAll(',', '|')
       .replaceAll(' ', '')
       .replace(/^["']+/, '')
-      // Remove trailing quotes. The JVM client does this with Java's `$`, which also matches before a final U+0085,
-      // U+2028 or U+2029, so the look-ahead allows those characters. The look-behind avoids quadratic time on a long
-      // run of quotes.
+      // Remove trailing quotes, exactly as the JVM client does. Its regex uses Java's `$`, which also matches before a
+      // final U+0085, U+2028 or U+2029. The look-ahead here imitates that. The look-behind prevents quadratic running
+      // time on a long sequence of quotes.
       .replace(/(?<!["'])["']+(?=[\u0085\u2028\u2029]?$)/, '')
   );
 }

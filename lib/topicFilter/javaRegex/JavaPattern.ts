@@ -71,8 +71,9 @@ export class JavaPattern {
       const isDone = finishesWithin(LIMIT_MS - this.#takenMs, match);
       this.#takenMs += Math.max(0, cpuTimeSince(before) - TIMER_OVERHEAD_MS);
       if (isDone) return isMatch;
-      // The match has timed out, but the timeout measures elapsed time, whereas the regex's limit is CPU time. If other
-      // processes were using the processor, the regex has CPU time left, so try again.
+      // The match has timed out. However, the timeout counts elapsed time, whereas the limit for a regex is meant as
+      // CPU time. If other processes kept the processor busy, the regex has not used up its limit. In that case, run
+      // the match again.
     } while (this.#takenMs < 0.9 * LIMIT_MS);
     throw new UnsupportedRegex(
       `it takes longer than ${LIMIT_MS} ms to match, at the topic ${excerpt(topic)}`,

@@ -192,9 +192,11 @@ class RegexParser {
 }
 
 /**
- * Replaces each `\Q...\E` section with the same text escaped by backslashes. Java also does this before parsing, so a
- * quantifier after `\E` repeats only the last character, and a section may be inside a character class. If `\E` is
- * missing, the section extends to the end of the regex.
+ * Replaces each quoted section (`\Q...\E`) with the same text, escaped by backslashes. If `\E` is missing, the section
+ * extends to the end of the regex.
+ *
+ * Java makes the same replacement before it parses a regex. As a result, a quantifier after `\E` repeats only the last
+ * quoted character, and a quoted section may appear inside a character class.
  */
 export function withoutQuotes(regex: string): string {
   return regex.replace(/\\Q(.*?)(?:\\E|$)|\\./gsu, (part: string, quoted: string | undefined) =>

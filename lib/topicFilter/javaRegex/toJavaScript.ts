@@ -82,9 +82,9 @@ class JavaScriptWriter {
 }
 
 /**
- * Throws if a repeated group that can match an empty string might behave differently in Java and JavaScript. In Java,
- * an empty repetition ends the loop, regardless of the required count. In JavaScript, empty repetitions count towards
- * the required number, and are not allowed beyond it.
+ * Throws if Java and JavaScript might evaluate a repeated group differently. That can happen if the group can match an
+ * empty string. Java ends the loop at the first empty repetition, even if the minimum count has not been reached.
+ * JavaScript counts empty repetitions towards the minimum, and rejects them once the minimum has been reached.
  */
 function checkEmptyRepetitions(node: RepeatNode, onlyFirst: boolean): void {
   if (isOptional(node) || !mayBeEmpty(node.body)) return;
