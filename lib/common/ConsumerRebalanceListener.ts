@@ -26,12 +26,11 @@ export interface ConsumerRebalanceListener {
    * have been committed. No other member owns the partitions yet, so `commitOffsets` can still commit offsets.
    *
    * The callback runs in every rebalance that changes something. In a ZooKeeper group, a change to a topic that this
-   * member does not consume counts only if it moves partitions of this member. `owned` is empty in the first rebalance
-   * and after a lost session. The callback is not called by `shutdown()`, or by a rebalance that `shutdown()`
-   * interrupts.
+   * member does not consume can cause a rebalance. The callback then runs only if this member's partitions change. The
+   * callback is not called by `shutdown()`, or by a rebalance that `shutdown()` interrupts.
    *
-   * @param owned - the member's partitions, by topic. For a connector without a group, the map has only the partitions
-   * that are being released.
+   * @param owned - the member's partitions, by topic. The map is empty in the first rebalance and after a lost session.
+   * For a connector without a group, the map has only the partitions that are being released.
    */
   beforeReleasingPartitions?(owned: ReadonlyMap<string, ReadonlySet<number>>): void | Promise<void>;
   /**

@@ -3,11 +3,12 @@ import { ResponseTimer } from './ResponseTimer';
 import { untilAborted } from './signals';
 
 /**
- * A time limit that starts when the object is created, with an optional signal that cancels the work earlier. The
- * signal's abort reason must be an Error.
+ * A time limit that starts when the object is created. An optional signal can cancel the work earlier. The signal's
+ * abort reason must be an Error.
  *
- * While `run`, `during`, `watch` or `retry` is in progress, the time is measured by a `ResponseTimer`, so most of the
- * time in which the event loop is blocked does not count. Outside these calls, all elapsed time counts.
+ * Time in which the event loop is blocked mostly does not count towards the limit, provided that a call of `run`,
+ * `during`, `watch` or `retry` is in progress. These calls measure the time with a `ResponseTimer`. Outside these
+ * calls, all elapsed time counts.
  */
 export class Deadline {
   readonly limitMs: number;
@@ -83,7 +84,8 @@ export class Deadline {
 
   /**
    * Runs `work` and returns its result. If the deadline expires first, this method aborts the signal that it passed to
-   * `work` and rejects immediately with the error that the `late` callback returns, even if `work` ignores the signal.
+   * `work`. It then rejects immediately, even if `work` ignores the signal. The `late` callback creates the error for
+   * that rejection.
    */
   async run<T>(
     work: (signal: AbortSignal) => Promise<T>,

@@ -10,9 +10,9 @@ import { untilAborted } from './signals';
 /** How long to wait for a DNS lookup before falling back to the cached addresses of the host. */
 const BRIEF_WAIT_MS = 200;
 /**
- * How long a host's cached IP addresses stay usable while its DNS lookups fail or hang. The time counts from the first
- * unsuccessful lookup. Counting from the last successful lookup would expire the cache too soon, because a client with
- * stable connections may make no lookup for days.
+ * How long a host's cached IP addresses stay usable while its DNS lookups fail or hang. The period starts at the first
+ * unsuccessful lookup, not at the last successful one. A client with stable connections may make no lookup for days, so
+ * the last successful lookup may be very old.
  */
 const EXPIRY_MS = 10 * 60_000;
 

@@ -2,9 +2,11 @@ import { ConnectorError } from './errors';
 import type { Logger } from './logger';
 
 /**
- * Keeps an operation that runs again and again from logging the same warning or error every time. Each run, from
- * `beginRound` to `endRound`, is called a round. A problem is logged only the first time it occurs. The problem counts
- * as resolved once a round succeeds without it, and is logged again if it recurs after that.
+ * Prevents a repeated operation from logging the same warning or error on every run. The caller marks the start of each
+ * run with `beginRound`, and its successful end with `endRound`.
+ *
+ * A problem is logged only the first time it occurs. Once a run succeeds without that problem, the problem counts as
+ * resolved. If it occurs again after that, it is logged again.
  */
 export class LogDeduplicator {
   /** The problems that have been logged and are not resolved yet. */

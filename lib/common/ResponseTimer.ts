@@ -1,18 +1,19 @@
 import { MAX_INT, type MonotonicMs } from './delay';
 
 /**
- * A `ResponseTimer` divides its timeout into this many steps, and runs one timer per step. However long the event loop
- * is blocked, a single stall uses up at most one step. With more steps, a request could survive more consecutive
- * stalls, but a dead connection would take longer to detect.
+ * A `ResponseTimer` divides its timeout into this many steps, and runs one timer per step. If the event loop is
+ * blocked, that uses up at most one step, however long it lasts. With more steps, a request would survive more such
+ * stalls in a row, but a dead connection would take longer to detect.
  */
 const STEPS = 8;
 
 /**
- * A timer for timeouts on a server's response. It mostly ignores time in which the event loop was blocked or the
- * process was suspended, because the response could not have been read during that time.
+ * A timer that limits the wait for a server's response. It mostly ignores time in which the event loop was blocked or
+ * the process was suspended, because the response could not have been read during that time.
  *
- * The timeout is divided into steps, and a step whose timer fires late counts only with its planned length. So one
- * stall uses up at most one step, and the timeout still expires if the event loop is blocked again and again.
+ * To do so, it divides the timeout into steps, and runs one Node timer per step. If a Node timer fires late, the extra
+ * time is not counted. So a single stall uses up at most one step. The timeout still expires if the event loop is
+ * blocked again and again.
  */
 export class ResponseTimer {
   readonly #stepMs: number;

@@ -2,9 +2,9 @@ import type { MonotonicMs } from './delay';
 import type { Lease, Moment } from './lease';
 
 /**
- * The minimum disagreement between the two clocks that counts as a jump of the wall clock. A jump is reported if the
- * session may have expired according to the wall clock, while the monotonic clock still leaves at least this much time.
- * Smaller differences between the clocks are normal.
+ * The threshold for reporting that the wall clock has jumped. A jump is reported if the session may have expired
+ * according to the wall clock, but has at least this much time left according to the monotonic clock. Smaller
+ * differences between the two clocks are normal.
  */
 const MIN_JUMP_MS = 50;
 
@@ -76,9 +76,12 @@ export class SessionLease implements Lease {
   }
 
   /**
-   * Waits until it is clear whether the session is lost. After the event loop was blocked, the lease may have expired
-   * while the response that renews it is waiting unread in the socket. In that case, this method waits until the lease
-   * is renewed or ended, which takes at most one iteration of the event loop. Otherwise it resolves immediately.
+   * Waits until it is clear whether the session is lost. Normally that is already clear, and the promise resolves
+   * immediately.
+   *
+   * It is unclear just after the event loop was blocked. The lease (the period in which the session cannot expire) may
+   * have run out, although the response that renews it is waiting unread in the socket. The promise then resolves when
+   * the lease is renewed or ended, which takes at most one iteration of the event loop.
    */
   async untilDecided(): Promise<void> {
     if (this.#isUndecided) await new Promise<void>((resolve) => this.#undecided.push(resolve));
@@ -146,8 +149,9 @@ export class SessionLease implements Lease {
 }
 
 /**
- * Measures how long the event loop was blocked, as opposed to just busy. `note` must be called from a periodic timer. A
- * busy event loop runs that timer on time, so a long period between two calls means that the loop was blocked.
+ * Measures how long the event loop was blocked by synchronous code. The owner must call `note` from a periodic timer.
+ * An event loop that is merely busy with many short tasks runs that timer on time. So a long gap between two calls of
+ * `note` means that the event loop was blocked.
  */
 class EventLoopBlocks {
   /** For each period between two calls of `note`, how long the event loop was active. */

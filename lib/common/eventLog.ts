@@ -4,8 +4,8 @@ import type { Events } from './events';
 import type { Logger } from './logger';
 
 /**
- * The minimum interval between two log entries about failed fetches from the same broker. Lasting problems are not
- * hidden by this limit, because `StalledPartitions` logs a separate warning about partitions that cannot be read.
+ * The minimum interval between two log entries about failed fetches from the same broker. This limit does not hide a
+ * lasting problem: if a partition stays unreadable, `StalledPartitions` logs a separate warning.
  */
 const FETCH_FAILURE_LOG_MS = 10_000;
 
@@ -32,8 +32,8 @@ export function logEvents(events: Events, logger: Logger, membership: () => keyo
     const level = changed || fields.trigger !== 'interval' ? 'info' : 'debug';
     logger[level](message, { ...fields, added: added.length, removed: removed.length, kept: kept.length });
   });
-  // Log a lost connection as `info`, not as a warning. Messages continue to be delivered until the session may have
-  // expired, and that is often long enough for a server to restart.
+  // Log a lost connection as `info`, not as a warning, because it is often harmless. The connector keeps delivering
+  // messages until the session may have expired, and a restarting server is often back before then.
   events.on('session:suspended', (fields) => logger.info(`no connection to ${server()}`, fields));
   events.on('session:lost', ({ error }) => {
     logger.warn(AFTER_LOSS[membership()], { error });

@@ -136,9 +136,9 @@ export interface ConnectorEvents {
     readonly why: 'none' | 'out-of-range';
   };
   /**
-   * The partition's log was truncated, for example by an unclean leader election. Messages that this group has already
-   * read, from offset `to` up to offset `from`, no longer exist. Reading continues at `to`, where the old and the new
-   * log diverge.
+   * The partition's log was truncated, for example by an unclean leader election. The messages from offset `to` up to
+   * offset `from` no longer exist, although this group has already read them. Reading continues at `to`, where the old
+   * and the new log diverge.
    */
   'partition:truncated': TopicPartition & {
     /** The position before the truncation was detected. */

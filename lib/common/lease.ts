@@ -5,9 +5,9 @@ export interface Lease {
   /** The `Date.now()` time at which the lease expires. No message may be delivered after this time. */
   readonly endsAtMs: number;
   /**
-   * True if the lease has not expired by the wall clock or by the monotonic clock. Callers that compare `Date.now()`
-   * with `endsAtMs` must also check this property once per iteration of the event loop, because the wall clock may be
-   * set back.
+   * True if the lease is still running according to both the wall clock and the monotonic clock. Comparing `Date.now()`
+   * with `endsAtMs` is not enough, because the wall clock may be set back. Code that relies on that comparison must
+   * also check this property once per iteration of the event loop.
    */
   readonly isValid: boolean;
   /** Calls `callback` when the lease is next renewed, which may never happen. */

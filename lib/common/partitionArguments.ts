@@ -108,8 +108,8 @@ function problemOf(entry: unknown, wanted: string): string[] {
 
 /**
  * Validates one entry passed to `pause` or `resume`, and returns its problems. An entry stands for a whole topic only
- * if `topic` is its only field. With other fields but no valid `partition`, it is rejected, because the caller may have
- * meant to select only some partitions.
+ * if `topic` is its only field. An entry that has further fields must have a valid `partition`. Otherwise it is
+ * rejected, because the caller may have meant to select only some partitions.
  */
 function pauseProblemOf(entry: unknown, wanted: string): string[] {
   const problems = problemOf(entry, wanted);

@@ -26,8 +26,10 @@ export interface Network {
 
 /**
  * Calls the application's socket factory, and resolves with the socket once it is connected. If the signal is aborted,
- * the socket is destroyed, even if the factory returns it only later. Errors are wrapped without their `code`, so that
- * a proxy's failure is not mistaken for a TLS problem of the server.
+ * the socket is destroyed, even if the factory returns the socket after the abort.
+ *
+ * Any error is wrapped in a new Error that has no `code`. Otherwise the caller could mistake a TLS error from a proxy
+ * for a TLS problem of the server itself.
  */
 export async function socketFrom(
   factory: SocketFactory,
@@ -35,8 +37,9 @@ export async function socketFrom(
   signal: AbortSignal,
 ): Promise<Socket> {
   try {
-    // Call the factory in a microtask. A socket may emit an error as early as in `process.nextTick`, and this ensures
-    // that the 'error' listener below is added before that.
+    // Call the factory from a microtask, so that the 'error' listener below is added in time. A new socket may emit an
+    // error from a `process.nextTick` callback. If a microtask schedules such a callback, Node first runs all remaining
+    // microtasks, including the one that adds the listener.
     const socket = await Promise.resolve({ host, port, signal }).then(factory);
     if (!(socket instanceof Socket)) throw new TypeError('it must return a net.Socket, or a promise of one');
     socket.on('error', () => undefined);

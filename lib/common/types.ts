@@ -114,13 +114,13 @@ export interface LoopOptions {
   /** Aborting this signal ends the loop without an error. Calls that are already running are allowed to finish. */
   signal?: AbortSignal;
   /**
-   * With `'end'`, the loop ends when every partition of the stream has been read up to its end offset. The end offset
-   * is determined when the loop starts, or, for a partition that is assigned later, at that time. With
-   * `read_committed`, the end offset is the last stable offset.
+   * With `'end'`, the loop ends when every partition of the stream has been read up to its end offset. The end offsets
+   * are looked up when the loop starts. If a partition is assigned later, its end offset is looked up when it is
+   * assigned. With `read_committed`, the end offset is the last stable offset.
    *
-   * With a list of offsets, such as the result of `GroupAdmin.listOffsets`, each listed partition is read up to, but
-   * not including, its given offset, or up to its end offset if that is lower. Other partitions are read as with
-   * `'end'`.
+   * You can also pass a list of offsets, such as the result of `GroupAdmin.listOffsets`. Each listed partition is then
+   * read up to, but not including, the given offset. If the partition's end offset is lower, reading stops there.
+   * Partitions that are not listed are read as with `'end'`.
    */
   until?: 'end' | readonly NextOffset[];
 }
@@ -175,16 +175,19 @@ export type Work<Item, Context = WorkContext> = (item: Item, context: Context) =
  */
 export interface BatchContext extends WorkContext {
   /**
-   * Aborted to ask the handler to finish soon, because a rebalance or a shutdown is waiting for it, or because the
-   * loop's `signal` was aborted. The handler can then record its progress with `markProcessed`, and return without
-   * finishing a long batch.
+   * A signal that asks the handler to finish soon. It is aborted when a rebalance or a shutdown is waiting for the
+   * handler, or when the `signal` option of `forEachBatch` is aborted. The handler can then report its progress with
+   * `markProcessed`, and return without finishing a long batch.
    */
   readonly draining: AbortSignal;
   /**
-   * Immediately counts this message and all earlier messages of its batch as processed. If the handler calls this
-   * function at all, it must mark everything that it has processed: the messages after the last one passed to this
-   * function are delivered again. The function has no effect after a seek, after the partition was lost, or after the
-   * handler has finished.
+   * Immediately counts this message and all earlier messages of its batch as processed.
+   *
+   * Once the handler has called this function, returning no longer counts the rest of the batch as processed. The
+   * handler must then also call it for the last message that it processes, because all later messages are delivered
+   * again.
+   *
+   * The function has no effect after a seek, after the partition was lost, or after the handler has finished.
    *
    * @throws ConnectorError CONFIG_INVALID if the message does not belong to this batch
    */
@@ -216,10 +219,10 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    */
   order?: 'partition' | 'key' | 'none';
   /**
-   * Limits how far processing can run ahead of a slow message. The limit counts the messages of a partition that come
-   * after its oldest unfinished message, and that are either finished or waiting for an earlier message with the same
-   * key. At the limit, the partition pauses. Default: 1,000. `forEachBatch` counts batches instead of messages, with a
-   * default of 100.
+   * Limits how far processing can run ahead of a slow message. The count starts after the oldest unfinished message of
+   * a partition. A later message counts if it is finished, or if it is waiting for an earlier message with the same
+   * key. When the count reaches this limit, the partition pauses. Default: 1,000. `forEachBatch` counts batches instead
+   * of messages, with a default of 100.
    */
   maxAhead?: number;
   /**
