@@ -60,7 +60,7 @@ export function seekTargetGiven(at: SeekTarget | NextOffsetLike): number | { rea
   if (to === 'largest' || to === 'latest') return { place: 'largest' };
   if (types.isDate(to) && !Number.isNaN(to.getTime())) return { place: to.getTime() };
   const wanted = `${OFFSET_RANGE}, a Date, "smallest" ("earliest") or "largest" ("latest")`;
-  throw invalidOffset('seek', at, `${wanted}, not ${types.isDate(to) ? 'an invalid Date' : shownValue(to)}`);
+  throw invalidOffset('seek', at, `${wanted}, not ${shownValue(to)}`);
 }
 
 /**

@@ -1,3 +1,5 @@
+import { types } from 'node:util';
+
 import { excerpt } from './excerpt';
 
 /**
@@ -38,6 +40,8 @@ export function wholeText(value: unknown): string {
 }
 
 function shownObject(value: object): string {
+  // JSON would show it as null.
+  if (types.isDate(value) && Number.isNaN(value.getTime())) return 'an invalid Date';
   const json = jsonOf(value);
   if (json === undefined) return 'an object';
   const shown = json.length > 80 ? `${json.slice(0, 80)}...` : json;

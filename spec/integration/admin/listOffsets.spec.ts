@@ -38,7 +38,7 @@ describe('listOffsets', () => {
     ['oders', 'latest', 'topic "oders" does not exist'],
     [['orders'], 'latest', 'expected the name of a topic'],
     ['orders', Date.now(), "expected 'earliest', 'latest' or a Date"],
-    ['orders', new Date('soon'), "expected 'earliest', 'latest' or a Date"],
+    ['orders', new Date('soon'), "got an invalid Date; expected 'earliest', 'latest' or a Date"],
   ])('refuses wrong arguments (%#)', async (topic, at, text) => {
     await expect(admin.listOffsets(topic as string, at as Date)).rejects.toThrow(text);
   });
