@@ -4,8 +4,8 @@ import { keyOf } from '../../common/partitionNames';
 import type { TaskPlace } from './SlowTasks';
 
 /**
- * Each kind of warning is logged at most once in this interval, because an outage can make thousands of calls fail per
- * second.
+ * Each kind of warning is logged at most once per topic in this interval, because an outage can make thousands of calls
+ * fail per second. The limit is per topic so that the failures of one topic do not hide those of another.
  */
 const WARN_EVERY_MS = 10_000;
 
@@ -18,8 +18,8 @@ type Consequence = 'is retried' | 'goes to onFailure';
 export class WorkFailures {
   readonly #totals = { failedCalls: 0, retries: 0, failedMessages: 0 };
   readonly #logger: Logger;
-  /** For each kind of warning, when it was last logged and how often it has been suppressed since. */
-  readonly #warnings = new Map<Consequence, { readonly atMs: MonotonicMs; omitted: number }>();
+  /** For each kind of warning and topic, when it was last logged and how often it has been suppressed since. */
+  readonly #warnings = new Map<string, { readonly atMs: MonotonicMs; omitted: number }>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -47,12 +47,13 @@ export class WorkFailures {
 
   #warn(consequence: Consequence, at: TaskPlace, error: unknown): void {
     const atMs = performance.now();
-    const last = this.#warnings.get(consequence);
+    const key = `${consequence}: ${at.topic}`;
+    const last = this.#warnings.get(key);
     if (last !== undefined && atMs - last.atMs < WARN_EVERY_MS) {
       last.omitted += 1;
       return;
     }
-    this.#warnings.set(consequence, { atMs, omitted: 0 });
+    this.#warnings.set(key, { atMs, omitted: 0 });
     const omitted =
       last !== undefined && last.omitted > 0 ? ` (and ${last.omitted} more since the last such warning)` : '';
     this.#logger.warn(

@@ -36,6 +36,17 @@ it('counts failed calls, retries and messages for onFailure, and warns of each k
   );
 });
 
+it('does not let the failures of one topic hide those of another', () => {
+  const warn = jest.fn<undefined, [string, object?]>();
+  const failures = new WorkFailures({ ...silentLogger, warn });
+  for (const topic of ['orders', 'orders', 'orders.retry'])
+    failures.givingUp({ topic, partition: 0, offset: 0 }, error, 1);
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    'the message at offset 0 of orders/0 has failed, and goes to onFailure',
+    'the message at offset 0 of orders.retry/0 has failed, and goes to onFailure',
+  ]);
+});
+
 it('counts each message of a batch for onFailure, and a message that cannot be decoded as no call', async () => {
   const { stream, a, totals } = failingParts({
     valueDecoder: (bytes, { offset }) => (offset === 5 ? (JSON.parse('{') as Buffer) : bytes),
