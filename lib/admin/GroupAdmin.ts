@@ -46,8 +46,8 @@ import { verifyGroup } from './verify';
 const DEFAULT_INTERVAL_MS = 2_000;
 
 /**
- * Inspects and repairs consumer groups, in ZooKeeper and at the brokers' coordinators. Each call opens and closes its own
- * connections, so there is nothing to shut down.
+ * Inspects and repairs consumer groups, whether ZooKeeper or a broker (the coordinator) manages them. Each call opens
+ * and closes its own connections, so there is nothing to shut down.
  *
  * ```ts
  * const admin = new GroupAdmin({ 'zookeeper.connect': 'localhost:2181' });
@@ -99,8 +99,10 @@ export class GroupAdmin {
 
   /**
    * Calls `describeGroup` repeatedly and yields each result, with the same pauses and error handling as `watchGroups`.
-   * A partition gets the flag `standing-still` in its `marks` if unread messages have waited without a commit for two
-   * commit intervals, and for at least 30 seconds.
+   *
+   * It also detects stalled partitions, and adds the flag `standing-still` to their `marks`. A partition is stalled if
+   * it has unread messages and its committed offset has stopped moving. This must have lasted for two commit intervals,
+   * and for at least 30 seconds.
    */
   async *watchGroup(
     group: string,

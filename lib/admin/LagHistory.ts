@@ -10,8 +10,9 @@ import type { GroupDescription, PartitionDescription } from './types';
  */
 const WINDOW_MS = 120_000;
 /**
- * How long to keep the lag history of a group that is no longer listed, if an outage may be the reason. Without an
- * outage, the history is dropped at once.
+ * How long to keep the lag history of a group that has disappeared from the list of groups. This applies only while the
+ * list is incomplete because of an outage. If the list is complete, the group is really gone, and its history is
+ * dropped at once.
  */
 const OUTAGE_MS = 3_600_000;
 
@@ -64,9 +65,9 @@ export class LagHistory {
     const past = this.#groups.get(group);
     const hasMembers = members > 0;
     const unsubscribed = reading.unsubscribed ?? (state === 'Empty' ? [] : (past?.unsubscribed ?? []));
-    // For each partition, find the row whose offset the members update when they commit. If ZooKeeper and Kafka hold
-    // different offsets, the partition has two rows, and the members use the first. They never update an offset that is
-    // flagged `stale-offset`.
+    // Find the committed offset that the members actually use in each partition. A partition is listed twice if
+    // ZooKeeper and Kafka hold different offsets, and the members use the first of the two. Skip offsets with the flag
+    // `stale-offset`, because the members never update those.
     const inUse = groupBy(
       description.partitions.filter(({ marks }) => !marks.includes('stale-offset')),
       keyOf,
@@ -96,8 +97,9 @@ export class LagHistory {
         marks: track?.verdict === 'stalled' ? [...row.marks, 'standing-still'] : row.marks,
       };
     });
-    // The total lag covers only the partitions whose lag is known. It jumps when their number changes, so the trend
-    // starts again from a new series of samples.
+    // Keep a separate series of samples for each value of `countedPartitions`, the number of partitions whose lag is
+    // known. The total lag includes only those partitions. When their number changes, the total changes abruptly, which
+    // would distort the trend.
     const trend = trendAt(`total of ${countedPartitions}`, lag);
     this.#groups.set(group, { atMs, judgement: judgement ?? past?.judgement, unsubscribed, series });
     const verdict = judgement?.verdict ?? 'unknown';

@@ -7,11 +7,11 @@ import { setUpAdmin } from './setUpAdmin';
 import type { AdminSettings } from './types';
 
 /**
- * Rejects if the brokers report that a topic does not exist, that the client may not access it, or that it lacks one of
- * the given partitions. The check joins no group and creates no topic.
+ * Checks that the topics and the given partitions exist, and that the client may access them. It rejects if the brokers
+ * report otherwise. The check joins no group and creates no topic.
  *
- * Two problems are left to the consumer that will read the topics. It gives a better error for an illegal topic name,
- * and it waits for unreachable servers to come back.
+ * An illegal topic name or an unreachable server does not make this check fail. The consumer that is started afterwards
+ * handles both cases better: it explains what is wrong with the name, and it waits for the server to come back.
  */
 export async function assertTopicsExist(
   settings: AdminSettings,

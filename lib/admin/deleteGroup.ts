@@ -12,8 +12,9 @@ import { removeGroupNodes, removeTracesOfOffsets } from './groups/removeGroupNod
 import type { DeletedGroup } from './types';
 
 /**
- * Deletes a stopped group from Kafka and then from ZooKeeper. In this order, nothing has been deleted if the
- * coordinator refuses. If `offsets.storage` is set, only the data in that store is deleted.
+ * Deletes a stopped group from Kafka and then from ZooKeeper. Kafka comes first because the coordinator may refuse the
+ * deletion, and the group should then remain intact. If `offsets.storage` is set, only the data in that store is
+ * deleted.
  */
 export async function deleteGroup(access: ClusterAccess, group: string): Promise<DeletedGroup> {
   const record = await readStoppedGroup(access, group);

@@ -140,11 +140,12 @@ function offsetsOf(record: GroupRecord): DeletedOffset[] {
 }
 
 /**
- * Deletes the offsets in `plan`, first from Kafka and then from ZooKeeper. In this order, ZooKeeper is unchanged if the
- * coordinator refuses. It also stops a running migration from copying Kafka's offsets back into ZooKeeper.
+ * Deletes the offsets in `plan`, first from Kafka and then from ZooKeeper. There are two reasons for this order. If the
+ * coordinator refuses the deletion, ZooKeeper is still unchanged. And a running migration cannot copy an offset from
+ * Kafka to ZooKeeper after it was deleted from ZooKeeper.
  *
- * A member in ZooKeeper can subscribe to one of the topics during the deletion, so the subscriptions are checked again
- * afterwards.
+ * Afterwards, it checks again that no member subscribes to the topics, because ZooKeeper does not stop a member from
+ * subscribing during the deletion.
  */
 async function carryOut(
   access: ClusterAccess,

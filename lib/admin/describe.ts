@@ -165,8 +165,9 @@ export async function describeAll(
   return {
     records: [...shown.keys()],
     describe: (record) => readingOf(record, shown.get(record) ?? [], logs),
-    // A group that could not be read may seem not to match the topic filter, although it does. So if a filtered-out
-    // group could not be read from ZooKeeper or Kafka, report that store's list of groups as incomplete.
+    // Report a store (ZooKeeper or Kafka) as incompletely listed if it failed to return the data of a group that was
+    // filtered out. Without that data, some of the group's topics are unknown, so the topic filter may have excluded
+    // the group wrongly.
     unlisted: [...new Set([...unlisted, ...records.flatMap((one) => (shown.has(one) ? [] : one.unread))])],
     errors: messagesOf([...errors, ...records.flatMap((one) => errorsOf(one, shown.get(one) ?? [], logs))]),
   };
@@ -202,8 +203,9 @@ function entriesOf({ metadata, storage }: ClusterAccess, record: GroupRecord): E
   const positions = positionsOf(record, storage);
   const readsOnlyKafka =
     storeOf(record, storage) === null && kindOf(record) === 'coordinator' && (kafka?.members.length ?? 0) > 0;
-  // Owner znodes normally show which partitions the group reads. A migration reuses them as locks that keep ZooKeeper
-  // members out, and locks even partitions that do not exist yet. Ignore them during that time.
+  // Owner znodes normally show which partitions the group reads. Ignore them while a migration keeps the group from
+  // consuming through ZooKeeper. The migration creates owner znodes as locks, to stop ZooKeeper members from consuming.
+  // It creates them even for partitions that do not exist yet.
   const owned = readsThrough(phaseOf(record) ?? 'zookeeper') === 'zookeeper' ? zookeeper?.owned : [];
   const mentioned = [...Array.from(positions.values(), ([at]) => at), ...(owned ?? [])];
   const topics = new Set([...mentioned.map(({ topic }) => topic), ...subscribedTopics(record)]);
@@ -219,9 +221,9 @@ function entriesOf({ metadata, storage }: ClusterAccess, record: GroupRecord): E
 }
 
 /**
- * Looks up the start and end offsets of the partitions, and the timestamps of their first unread messages. Read the
- * committed offsets before calling it. Otherwise, an active group could commit an offset beyond the end offset that was
- * read here.
+ * Looks up the start and end offsets of the partitions, and the timestamps of their first unread messages. The caller
+ * must read the committed offsets first. If they were read afterwards, a running group could have moved on, and its
+ * committed offset would seem to lie beyond the end of the log.
  */
 async function readLogs(access: ClusterAccess, entries: readonly Entry[]): Promise<Logs> {
   progressOf(access, 'reading the ends of the logs', 0);
@@ -345,8 +347,9 @@ function stateOf(record: GroupRecord, entries: readonly Entry[]): GroupSummary['
 
 function rowsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): PartitionDescription[] {
   const { group, zookeeper } = record;
-  // Ignore the coordinator's assignment while the group consumes through ZooKeeper. During a migration, members join at
-  // the coordinator and are assigned partitions there before they stop using their ZooKeeper assignment.
+  // Ignore the coordinator's assignment while the group consumes through ZooKeeper. During a migration, a member joins
+  // the coordinator group early and gets an assignment there. Until the switch, it keeps reading the partitions that it
+  // owns in ZooKeeper.
   const kafka = kindOf(record) === 'zookeeper' ? null : record.kafka;
   const nodes = new Map(zookeeper?.owners.map((node) => [keyOf(node), node]));
   const members = new Map(

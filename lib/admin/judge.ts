@@ -12,8 +12,8 @@ export const VERDICTS: readonly Verdict[] = [
 ];
 
 /**
- * The verdicts that report a problem. When its last member leaves, a group keeps such a verdict instead of becoming
- * `stopped`, so that a crash does not hide the problem.
+ * The verdicts that report a problem. A group without members normally gets the verdict `stopped`, but `stopped` never
+ * replaces one of these. Otherwise, a crash of the last member would hide the problem.
  */
 const PROBLEMS: readonly (Verdict | null)[] = ['stalled', 'falling-behind', 'behind'];
 
@@ -31,13 +31,15 @@ const MIN_GRACE_MS = 30_000;
 /** A consumer still counts as keeping up if its commit reaches the end offset that the log had this long ago. */
 const SLACK_MS = 10_000;
 /**
- * A commit that is observed within this time after the last member has left is attributed to that member. Members and
- * offsets are not read at the same instant, so a final commit can show up in a later poll than the departure.
+ * A grace period after the last member has left the group. A commit that is noticed within it counts as the final
+ * commit of that member. The member list and the offsets are read at different moments, so the commit may be noticed
+ * only after the member is gone.
  */
 const FINAL_COMMIT_MS = 10_000;
 /**
- * Factors that limit how far one commit can shrink or grow the estimated commit interval. A single commit may be an
- * outlier, such as an extra commit at a rebalance, or the first commit after a long hang.
+ * The factors by which the estimate of a group's commit interval can shrink or grow at most after one commit. The
+ * limits exist because a single commit may be an outlier. Examples are an extra commit at a rebalance, and the first
+ * commit after a consumer has hung for a long time.
  */
 const SHRINK = 0.8;
 const GROW = 5;
@@ -66,8 +68,9 @@ interface Position {
 }
 
 /**
- * A commit, detected as a change of the committed offset between two readings. Its exact time is unknown, so the lag
- * right after it is only known to lie between `minLag` and `maxLag`.
+ * A commit in one partition. It is detected when the committed offset differs from the previous time it was read. The
+ * exact time of the commit is therefore unknown, and so is the lag right after it. That lag lies between `minLag` and
+ * `maxLag`.
  */
 interface Commit {
   readonly atMs: number;
@@ -115,9 +118,9 @@ interface Round {
 }
 
 /**
- * Judges whether a group keeps up, from how its committed offsets and the end offsets have moved. The lag grows between
- * commits no matter how fast the consumer is. So only two things count: the lag right after each commit, and how long
- * unread messages have waited for the next commit.
+ * Judges whether a group keeps up with its topics. The current lag is a poor measure of that, because it grows between
+ * two commits however fast the consumer is. The verdict is based on two other measures: the lag right after each
+ * commit, and how long unread messages have been waiting for the next commit.
  */
 export function judge(before: Judgement | undefined, round: Round): Judgement {
   const tracks = new Map<string, Track>();
@@ -145,8 +148,8 @@ export function judge(before: Judgement | undefined, round: Round): Judgement {
   const { atMs, hasMembers } = round;
   const worst = VERDICTS.find((one) => found.has(one)) ?? (hasMembers ? 'unknown' : 'stopped');
   const leftAtMs = hasMembers ? null : before?.hasMembers === true ? atMs : (before?.leftAtMs ?? null);
-  // The group counts as stopped if its members have left and nothing has been committed since. A later commit comes
-  // from a job that commits without joining the group, which means that the group is still consuming.
+  // The group counts as stopped if its members have left and nothing has been committed since. If offsets are still
+  // being committed, the group is still in use, by a consumer that commits without joining the group.
   const isStopped = leftAtMs !== null && lastCommitMs <= leftAtMs + FINAL_COMMIT_MS;
   return {
     verdict: isStopped && !PROBLEMS.includes(worst) ? 'stopped' : worst,
@@ -163,8 +166,9 @@ function advance(
   round: Round,
 ): Track {
   const { atMs, givenIntervalMs } = round;
-  // Reset the partition's history when it first gets a subscriber, so that a group that has just started has time for
-  // its first commit. Later restarts do not reset it, or a group in a crash loop would never be reported as stalled.
+  // Reset the partition's history when a member first subscribes to its topic. This gives a newly started group time
+  // for its first commit. The history is not reset when members restart later, because a group in a crash loop would
+  // then never be reported as stalled.
   const isStarted = isSubscribed && earlier?.wasSubscribed === false;
   const before = (isStarted ? undefined : earlier) ?? {
     wasSubscribed: isSubscribed,
@@ -181,14 +185,14 @@ function advance(
     offset,
     ends: since(atMs - SLACK_MS, [...before.ends, { atMs, end }]),
   };
-  // The group keeps up if it has read everything, or if the log is empty. An empty log does not count if unread
-  // messages were seen in it before they were deleted, because a hanging consumer has not recovered just by losing its
-  // backlog.
+  // The group keeps up in this partition if it has read everything, or if the log is empty. But an empty log is not
+  // enough if unread messages were waiting earlier. Those messages were deleted rather than consumed, so the consumer
+  // may still be hanging.
   if (isDone || (isEmpty && track.waitingSinceMs === null))
     return { ...track, verdict: 'keeping-up', waitingSinceMs: null, commits: [] };
   const hasArrivals = before.waitingSinceMs !== null || end > (before.ends.at(-1)?.end ?? end);
-  // Give no verdict on a partition that has neither a committed offset nor a subscriber. The group may be a job that
-  // commits without joining, and such a job may read only some partitions of a topic.
+  // Give no verdict on a partition that has neither a committed offset nor a subscriber. The group may not be meant to
+  // read it: a consumer can commit offsets without joining the group, and may read only some partitions of a topic.
   if (offset === null && !before.wasSubscribed) return { ...track, verdict: null, waitingSinceMs: null };
   // Nothing has been committed, and no new messages have arrived. The consumer may have started at the end of the log
   // and be idle, or it may hang on its first message. There is no way to tell which.
@@ -227,8 +231,8 @@ function laggingVerdict(commits: readonly Commit[], before: Verdict | null, isBr
   if (isBrief && before === 'keeping-up') return before;
   if (commits.length < 2) return 'unknown';
   if (before === 'behind' || before === 'falling-behind') return directionOf(commits, before);
-  // The offsets may have been read too rarely to prove that the lag is shrinking. If it only appears to shrink, report
-  // `catching-up` anyway, because a late warning is better than a false one.
+  // Give the consumer the benefit of the doubt: report `catching-up` if the lag seems to be shrinking, even if the
+  // offsets were read too rarely to prove it. A late warning is better than a false one.
   if (!isBrief) return directionOf(commits, 'catching-up');
   return directionOf(commits, before) === 'catching-up' ? 'catching-up' : 'unknown';
 }
@@ -249,9 +253,9 @@ function intervalOf(
 }
 
 /**
- * Decides whether the lag is growing, shrinking or steady. It splits the commits into an earlier and a later half, and
- * compares the lowest lag of each half. Unlike an average, the lowest lag is not raised by a single burst of messages.
- * There must be at least two commits.
+ * Decides whether the lag is growing, shrinking or steady. `commits` must have at least two entries, and is split into
+ * an earlier and a later half. The lowest lag of the earlier half is then compared with the lowest lag of the later
+ * half. Averages are not used, because a single burst of messages would distort them.
  */
 function directionOf(commits: readonly Commit[], before: Verdict | null): Verdict {
   const lowestOf = (some: readonly Commit[]): Commit => some.reduce((a, b) => (b.maxLag < a.maxLag ? b : a));
@@ -260,9 +264,9 @@ function directionOf(commits: readonly Commit[], before: Verdict | null): Verdic
   const noise = NOISE * (late.offset - early.offset);
   if (late.minLag > early.maxLag + noise) return 'falling-behind';
   if (late.maxLag < early.minLag - noise) return 'catching-up';
-  // The earlier and the later lag are each known only as a range, and the ranges are too close to prove a change. Keep
-  // the previous verdict if their upper bounds have moved in the direction that it says. Otherwise, report a steady lag
-  // (`behind`).
+  // It is not certain that the lag has changed, because the ranges (`minLag` to `maxLag`) of `early` and `late` are too
+  // close. Keep the previous verdict if `maxLag` supports it: `falling-behind` if `maxLag` has risen, or `catching-up`
+  // if it has fallen. Otherwise return `behind`, which means a steady lag.
   const leaning = late.maxLag > early.maxLag ? 'falling-behind' : 'catching-up';
   return leaning === before && Math.abs(late.maxLag - early.maxLag) > noise ? before : 'behind';
 }

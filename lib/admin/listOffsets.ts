@@ -3,9 +3,9 @@ import type { ClusterAccess } from './cluster/ClusterAccess';
 import { logRanges, offsetsAt, partitionsOfTopic, type LogPlace } from './resetTargets';
 
 /**
- * Returns an offset for every partition of the topic. If one offset is unknown, it rejects instead of omitting that
- * partition. The result may be passed to a stream as `until`, and the stream would read an omitted partition to its
- * end.
+ * Returns an offset for every partition of the topic, and rejects if any of them is unknown. A partial result would be
+ * unsafe, because the caller may pass it to a stream as the `until` option. The stream would then read each omitted
+ * partition to its end.
  */
 export async function listOffsets(access: ClusterAccess, topic: string, at: LogPlace): Promise<NextOffset[]> {
   const logs = await logRanges(access, partitionsOfTopic(access, topic));

@@ -75,8 +75,9 @@ function assignedMembers(record: GroupRecord): AssignedMember[] {
   // Group the owner znodes by consumer id. A znode normally holds a thread id, which is the consumer id plus a thread
   // number. The kafka-node client writes only the consumer id.
   const owned = groupBy(nodes, ({ threadId }) => (ids.has(threadId) ? threadId : consumerOfThread(threadId)));
-  // Ignore the coordinator's assignment while the group consumes through ZooKeeper. During a migration, members join at
-  // the coordinator and are assigned partitions there before they stop using their ZooKeeper assignment.
+  // Ignore the coordinator's assignment while the group consumes through ZooKeeper. During a migration, a member joins
+  // the coordinator group early and gets an assignment there. Until the switch, it keeps reading the partitions that it
+  // owns in ZooKeeper.
   const coordinated = kindOf(record) === 'zookeeper' ? [] : record.kafka?.members;
   const assigned = new Map(
     coordinated?.map(({ memberId, consumerId, partitions }) => [

@@ -59,9 +59,9 @@ export function columnsOf(titles: readonly string[], where: string): Columns | n
 }
 
 /**
- * True if the titles look like the header of a table that holds something other than committed offsets. Such a header
- * has a topic column but no offset column, and its last title is known to mean something else, such as the lag or the
- * end offset.
+ * True if the titles look like the header of a table of some other figure than committed offsets, such as lags or end
+ * offsets. That is the case if there is a topic column, no offset column, and a last column with a known title such as
+ * "lag".
  */
 export function namesOtherFigure(titles: readonly string[]): boolean {
   const meanings = titles.map(meaningOf);

@@ -196,10 +196,10 @@ function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Lin
 }
 
 /**
- * True if a row of `kafka-consumer-groups.sh` output can be used although it has more or fewer cells than the header.
- * The last columns of that output may contain spaces or run together, which does not affect the offset. A row with too
- * few cells might lack a number, though. It is accepted only if its numbers satisfy `end - offset = lag`, or if it says
- * that there is no committed offset.
+ * Decides whether to accept a row of `kafka-consumer-groups.sh` output that has more or fewer cells than the header.
+ * Such rows are common, because the last columns may contain spaces or run together, and that does not affect the
+ * offset. But if a row has too few cells, one of its numbers may be missing. That row is accepted only if `end - offset
+ * = lag` holds, or if it shows that there is no committed offset.
  */
 function isRowOfTool(titles: readonly string[], cells: readonly string[]): boolean {
   const [offset, end, lag] = ['CURRENT-OFFSET', 'LOG-END-OFFSET', 'LAG'].map(

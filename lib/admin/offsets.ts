@@ -73,11 +73,12 @@ export async function importOffsets(
 }
 
 /**
- * Returns a copy of the record that omits the migration phase stored in Kafka's offset metadata. This lets an import
- * move a group back to ZooKeeper after `migrate finish`.
+ * Returns a copy of the record without the migration phase that was found in Kafka's offset metadata. The group then no
+ * longer counts as migrated, so an import can move it back to ZooKeeper even after `migrate finish`.
  *
- * It throws if the chroot in `zookeeper.connect` looks wrong. The import would then erase the phase in Kafka and write
- * the offsets where the members do not look, so the members would find neither.
+ * It throws if the chroot in `zookeeper.connect` looks wrong. With a wrong chroot, the import would write the offsets
+ * to a path that the members do not read. It would also erase the phase in Kafka, so the members would find neither the
+ * offsets nor the phase.
  */
 async function withoutMarks(access: ClusterAccess, record: GroupRecord): Promise<GroupRecord> {
   const { group, kafka } = record;
@@ -141,8 +142,8 @@ async function change(
 }
 
 /**
- * Warns if Kafka will expire the offsets that are about to be written. Kafka counts their retention period from when
- * the group's last member left, not from the latest commit. A group that stopped days ago may therefore lose its new
+ * Warns if Kafka will expire the offsets that are about to be written. Their retention period starts when the group's
+ * last member leaves, and a later commit does not restart it. A group that stopped days ago may therefore lose its new
  * offsets within minutes.
  */
 function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord): void {

@@ -19,8 +19,8 @@ export interface GroupReport extends Reading {
   /** The topics that the group has offsets or partitions in, or subscribes to, sorted. */
   readonly topics: readonly string[];
   /**
-   * `sources` lists the sources that returned data about the group. `silent` lists those that returned none and may
-   * have failed, so it is unknown whether they have any.
+   * Where the data about the group came from. `sources` lists the servers that returned data: ZooKeeper, the
+   * coordinator or the partition leaders. `silent` lists those that returned no data and may have failed.
    */
   readonly sources: readonly Source[];
   readonly silent: readonly Source[];
@@ -77,8 +77,8 @@ async function reportOf(
   if (record.zookeeper !== null) sources.push('zookeeper');
   if (record.kafka !== null) sources.push('kafka');
   if (partitions.some(({ logEndOffset }) => logEndOffset !== null)) sources.push('logs');
-  // Missing end offsets suggest that the partition leaders failed to answer, but only if some of the group's partitions
-  // still exist.
+  // Check whether any of the group's partitions still exists. If one does and no end offset was returned, the partition
+  // leaders have probably failed to answer.
   const hasLogs = partitions.some((at) => orNull(access.metadata)?.has(at) !== false);
   const verification = await orError(verificationOf(access, record));
   const topics = [...new Set([...partitions.map(({ topic }) => topic), ...subscribedTopics(record)])].sort();

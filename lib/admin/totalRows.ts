@@ -23,7 +23,7 @@ export function looksLikeTotal(cells: readonly string[], fields: readonly string
 
 /**
  * Detects rows of totals in an offsets file, by comparing each row's number with the sum of the offsets above it. This
- * catches rows that `looksLikeTotal` misses, because it looks at only one row.
+ * finds totals that `looksLikeTotal` misses, since that function sees only one row at a time.
  */
 export class RunningTotals {
   #total = 0;
@@ -54,8 +54,9 @@ export class RunningTotals {
   }
 
   /**
-   * True if the topic cell may hold a label such as "Total" rather than a topic name. Labels in other languages are not
-   * known, so they are guessed: either the partition cell is empty, or the text is not a legal topic name.
+   * True if the topic cell may hold a label such as "Total" rather than a topic name. Only English labels are
+   * recognized by their text. Any other text may be a label if the partition cell is empty, or if the text is not a
+   * legal topic name.
    */
   #mayBeLabel(topic: string, partition: string): boolean {
     if (isTotalLabel(topic)) return !this.#realTopics.has(topic);

@@ -50,8 +50,8 @@ export interface GroupSummary {
   /** The name of the group. */
   readonly group: string;
   /**
-   * Where the group's membership is managed. `both` means that some members are in ZooKeeper and others are at the
-   * coordinator. The two sets do not know of each other, so messages are consumed twice.
+   * Where the group's membership is managed. `both` means that some members are in a ZooKeeper group and others are in
+   * a coordinator group of the same name. The two sets do not know of each other, so messages are consumed twice.
    */
   readonly kind: 'zookeeper' | 'coordinator' | 'both';
   /**
@@ -338,18 +338,18 @@ export interface WaitOptions {
 }
 
 /**
- * A member of a group that is migrating between ZooKeeper and the coordinator. While the group is rebalancing at the
- * coordinator, only the members that are registered in ZooKeeper can be listed.
+ * A member of a group that is migrating between ZooKeeper and the coordinator. While the coordinator group is
+ * rebalancing, only the members that are registered in ZooKeeper can be listed.
  */
 export interface MigrationMember {
   /**
-   * The member's ZooKeeper consumer id. A member that joined directly at the coordinator, without
-   * `group.membership=migrating`, has no such id, so this is its member id instead.
+   * The member's ZooKeeper consumer id. A member that joined the coordinator group without `group.membership=migrating`
+   * has no such id, so this is its member id instead.
    */
   readonly consumerId: string;
   /** True if the member is registered in ZooKeeper. */
   readonly isInZookeeper: boolean;
-  /** True if the member has joined the group at the coordinator. */
+  /** True if the member has joined the coordinator group. */
   readonly isAtCoordinator: boolean;
   /**
    * True if the member has `group.membership=migrating`. Once a member with `group.protocol=consumer` (KIP-848) has
@@ -382,7 +382,7 @@ export interface MigrationStatus {
   readonly ok: boolean;
   /** The current phase of the migration. */
   readonly phase: MigrationPhase;
-  /** Where the group is meant to be: in ZooKeeper or at the coordinator. */
+  /** The kind of group that the members are meant to end up in: a ZooKeeper group or a coordinator group. */
   readonly goal: 'zookeeper' | 'coordinator';
   /**
    * The store that holds the authoritative offsets. With `both`, the larger of a partition's two offsets applies. Null
@@ -396,11 +396,11 @@ export interface MigrationStatus {
   readonly calledOff: string | null;
   /** What the next step of the migration is waiting for, or null if it is not waiting. */
   readonly waitingFor: string | null;
-  /** The members in ZooKeeper and at the coordinator. */
+  /** The members of the ZooKeeper group and of the coordinator group. */
   readonly members: readonly MigrationMember[];
   /**
-   * The reasons why the group cannot switch at the moment. While the group is in ZooKeeper, they apply to
-   * `switchToCoordinator`. Once it is at the coordinator, they apply to `switchToZookeeper`.
+   * The reasons why the group cannot switch at the moment. For a ZooKeeper group, they are what blocks
+   * `switchToCoordinator`. Once it has become a coordinator group, they are what blocks `switchToZookeeper`.
    */
   readonly obstacles: readonly string[];
   /** The committed offsets of each partition in both stores. */

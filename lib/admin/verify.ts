@@ -61,9 +61,9 @@ function absentTopics(record: GroupRecord, metadata: MetadataCache | null): Find
 }
 
 /**
- * Checks a group that has switched from ZooKeeper to the coordinator. The migration locks each partition's owner znode,
- * because nothing else stops a member in ZooKeeper from consuming that partition a second time. This reports partitions
- * without a lock, and members that were left behind in ZooKeeper.
+ * Checks a group that has switched from ZooKeeper to the coordinator. It reports members that were left behind in
+ * ZooKeeper, and partitions that are not locked there. The migration locks a partition by creating its owner znode.
+ * Without that lock, a member in ZooKeeper could consume the partition a second time.
  */
 function gapsAfterSwitch(record: GroupRecord, metadata: MetadataCache | null): Finding[] {
   const { zookeeper, kafka } = record;
@@ -117,8 +117,9 @@ async function checkOwners(record: GroupRecord, metadata: MetadataCache | null):
 }
 
 /**
- * Checks that each partition of a coordinator group is assigned to exactly one member. The coordinator stores what the
- * assignor produced, but that can miss partitions that were added since, or the assignor can be faulty.
+ * Checks that each partition of a coordinator group is assigned to exactly one member. The coordinator does not
+ * guarantee that, because it just stores the assignor's result. Partitions may have been added since the last
+ * rebalance, or the assignor may be faulty.
  */
 function checkAssignments(group: GroupInKafka, metadata: MetadataCache): Owners {
   const { state, assignor, members, isConverted = false } = group;
@@ -212,8 +213,8 @@ function staleNodes({ registrations, owners }: ZookeeperGroup, connect: string):
 }
 
 /**
- * Quotes text for a shell. Anyone with write access to ZooKeeper can choose znode names, and the operator will paste
- * the command into a shell.
+ * Quotes text for a shell, to prevent command injection. The text ends up in a command that the operator will paste
+ * into a shell. It may contain znode names, which anyone with write access to ZooKeeper can choose.
  */
 function shellWord(text: string): string {
   return /^[\w.,:/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;

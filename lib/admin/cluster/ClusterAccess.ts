@@ -98,8 +98,8 @@ async function openZookeeper({ openSession, logger, signal }: AdminSetup): Promi
   const ignore = (): void => undefined;
   const session = await orError(openSession({ logger, signal, onWatch: ignore, onState: ignore }, null));
   if (!ConnectorError.is(session)) return new ZookeeperReader(session, signal);
-  // The error may advise on `zookeeper.connection.timeout.ms`, but admin calls compute that setting from `timeoutMs`.
-  // Name `timeoutMs` instead, because that is what the user can change.
+  // The error message may advise the user to change `zookeeper.connection.timeout.ms`. That would not help, because
+  // `GroupAdmin` computes this setting from its `timeoutMs` option. Name that option in the message instead.
   const text = session.message.replace('zookeeper.connection.timeout.ms', 'timeoutMs (--timeout)');
   throw new ConnectorError(session.code, text, { ...session.context, cause: session.cause });
 }

@@ -62,8 +62,9 @@ async function searchAt(
     codecs,
     fetch: (args: FetchArguments) => orError(pool.request(broker, fetchRequest(args))),
   };
-  // Search with read_committed first, to skip aborted messages. That search stops at an open transaction, but the
-  // messages of such a transaction count as unread. Where it stops, a second search continues with read_uncommitted.
+  // Search for each message with read_committed first, to skip aborted messages. Such a search cannot get past an open
+  // transaction, but the messages in that transaction count as unread. So if the search stops at an open transaction,
+  // continue from there with read_uncommitted.
   const open: MessageQuestion[] = [];
   const committed = questions.map((question): MessageQuestion => ({
     ...question,

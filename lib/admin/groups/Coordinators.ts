@@ -55,9 +55,9 @@ export class Coordinators {
   /**
    * Returns the coordinator of a group, or null if the brokers do not know the group.
    *
-   * FindCoordinator makes the brokers create `__consumer_offsets` if it is missing, and a read-only call must not
-   * change the cluster. So unless the metadata shows that topic, the group is looked up with ListGroups instead. The
-   * group may exist even then, because ACLs can hide the topic.
+   * If the metadata does not list `__consumer_offsets`, this method uses ListGroups instead of FindCoordinator.
+   * FindCoordinator would make the brokers create that topic, and a read-only call must not change the cluster. The
+   * lookup cannot simply be skipped, because the topic may exist and only be hidden by ACLs.
    */
   async of(group: string): Promise<BrokerEndpoint | null> {
     if (this.#hasOffsetsTopic && this.#listing === undefined) return this.find(group);
@@ -69,9 +69,11 @@ export class Coordinators {
   }
 
   /**
-   * Returns an authorization error if the client may not describe the group, and otherwise null. This tells a forbidden
-   * group from a missing one, since ListGroups omits both. The DescribeGroups request can go to any broker, because a
-   * broker checks the permission before it checks whether it is the group's coordinator.
+   * Returns an authorization error if the client may not describe the group, and otherwise null. Use it to find out why
+   * ListGroups omitted a group: the group may not exist, or the client may lack permission.
+   *
+   * It sends DescribeGroups to an arbitrary broker. That works because a broker checks the permission first, even if it
+   * is not the group's coordinator.
    */
   async refusalOf(group: string): Promise<ConnectorError | null> {
     if (this.#hasOffsetsTopic || !this.#canList) return null;
@@ -143,8 +145,9 @@ export function groupError(
   if (brokerCode === GROUP_AUTHORIZATION_FAILED) {
     text += `: the client needs ${PERMISSIONS[request] ?? 'Describe'} permission for the group`;
   }
-  // Brokers reveal a group's assignments and offsets only to a client with Describe permission for the topics, so add
-  // that advice. OffsetDelete needs Read permission instead, and the code that sends it adds its own advice.
+  // Tell the user which topic permission is missing. Reading a group's assignments and offsets requires Describe
+  // permission for its topics. OffsetDelete is excluded, because it requires Read permission. Its caller adds the right
+  // advice.
   if (brokerCode === TOPIC_AUTHORIZATION_FAILED && request !== 'OffsetDelete')
     text += ': the client needs Describe permission for every topic that the group reads';
   return new ConnectorError('BROKER_ERROR', text, { broker, brokerCode });

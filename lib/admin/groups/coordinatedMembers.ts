@@ -29,7 +29,9 @@ const OTHER_TOOLS = new Map([
 export type CoordinatedMembers = Pick<DescribedConsumerGroup, 'state' | 'assignor'> & {
   readonly members: readonly (Omit<DescribedConsumerGroup['members'][number], 'target'> &
     CoordinatedMember)[];
-  /** True if members have ever joined the group at the coordinator. False if the group only stores offsets there. */
+  /**
+   * True if the coordinator group has ever had members. False if the group uses the coordinator only to store offsets.
+   */
   readonly isManaged: boolean;
   /** True if the group uses the consumer protocol of KIP-848. */
   readonly isConverted?: true;
@@ -79,7 +81,8 @@ export async function coordinatedMembers(
         : groupError(errorCode, 'ConsumerGroupDescribe', broker, group),
     );
   }
-  // Neither describe request finds share groups or streams groups, even active ones. ListGroups reveals their type.
+  // The remaining groups may be share groups or streams groups. DescribeGroups and ConsumerGroupDescribe do not find
+  // such groups, even active ones. Send ListGroups, which reports the type of each group.
   const unknown = new Set(dead.filter((group) => !results.has(group)));
   if (unknown.size === 0) return results;
   const listed = await pool.request(broker, listGroupsRequest());

@@ -121,9 +121,9 @@ async function readAt(
 }
 
 /**
- * Chooses the topics to name in OffsetFetch. Brokers before 0.10.2 return only the offsets that a request names. For a
- * single group, every topic in the cluster is named. That would be too expensive when listing all groups, so only the
- * topics that the group is `known` to use are named then.
+ * Chooses the topics to name in an OffsetFetch request. Brokers before 0.10.2 return offsets only for the named topics.
+ * When a single group is read, the result is `'all'`, meaning every topic in the cluster. That would be too expensive
+ * when all groups are listed. The result is then `known`, the topics that the group is known to use.
  */
 function likelyTopics({ isOverview, topic }: Scope, known: readonly string[]): readonly string[] | 'all' {
   if (topic !== undefined) return [topic];

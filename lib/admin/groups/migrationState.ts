@@ -12,8 +12,9 @@ import type { GroupRecord } from './readGroups';
  */
 export function phaseOf({ zookeeper, kafka, hasNodes }: GroupRecord): MigrationPhase | null {
   if (zookeeper?.migration != null) return zookeeper.migration.state.phase;
-  // The group has no migration znode. If it has other znodes, members have gone back to ZooKeeper since the migration
-  // finished, and the phase recorded in Kafka's offset metadata is outdated.
+  // The group has no migration znode, so use the phase from Kafka's offset metadata. Ignore that phase if the group has
+  // other znodes. Finishing a migration deletes them all, so members must have returned to ZooKeeper since then, and
+  // the phase is outdated.
   return hasNodes === true ? null : (kafka?.mark ?? null);
 }
 
@@ -31,17 +32,17 @@ export function validStoreOf(record: GroupRecord): Store | null {
   if (migration == null) return phaseOf(record) === null ? null : 'kafka';
   const { phase, store, nodeVersion } = migration.state;
   if (phase !== 'zookeeper') return store;
-  // Prefer the offset store that the live members are configured with, if they all agree. Their settings may have
-  // changed since the store was recorded in the migration znode. Fall back on the znode only if it has been updated
-  // since its creation, because at first it just holds the setting of the member that created it.
+  // If all live members are configured with the same offset store, return that store. The migration znode also names a
+  // store, but the members' settings may have changed since it was written. Use the znode as a fallback only if it has
+  // been updated at least once. A new znode reflects only the setting of the one member that created it.
   const [declared, other] = new Set(migration.members.flatMap(({ readiness }) => readiness?.store ?? []));
   if (declared !== undefined && other === undefined) return declared;
   return nodeVersion > 0 ? store : null;
 }
 
 /**
- * True if the group is partway through a switch from ZooKeeper to the coordinator, or back. Running members move the
- * group on from these phases by themselves.
+ * True if the group is partway through a switch from ZooKeeper to the coordinator, or back. These phases are temporary:
+ * as long as members are running, they advance to the next phase without a further command.
  */
 export function isUnderWay(phase: MigrationPhase | null): boolean {
   return phase !== null && phase !== 'zookeeper' && phase !== 'coordinator' && phase !== 'finished';
@@ -57,13 +58,13 @@ export function notMigrating({ zookeeper }: GroupRecord): string[] {
   return live.filter((id) => members?.some((one) => one.consumerId === id && one.readiness === null) ?? true);
 }
 
-/** Returns the coordinator's members, except for migrating members that are also registered in ZooKeeper. */
+/** Returns the members of the coordinator group, except for migrating members that are also registered in ZooKeeper. */
 export function onlyAtCoordinator(record: GroupRecord): GroupInKafka['members'] {
   const members = record.kafka?.members ?? [];
   const migrating = record.zookeeper?.migration?.members.filter(({ readiness }) => readiness !== null) ?? [];
-  // Migrating members are recognized by their subscription data, which the coordinator does not report during a
-  // rebalance. If the group is in the middle of a switch to or from the coordinator, assume that all of the
-  // coordinator's members are migrating.
+  // During a rebalance, it is unknown which members of the coordinator group have `group.membership=migrating`. Only
+  // their subscription data shows that, and the coordinator does not report it then. Assume that all of them have the
+  // setting if a switch between ZooKeeper and the coordinator is in progress.
   if (coordinatedGroupOf(record).members === null)
     return migrating.length > 0 && isUnderWay(phaseOf(record)) ? [] : members;
   return members.filter((one) => !migrating.some(({ consumerId }) => consumerId === one.consumerId));

@@ -20,9 +20,10 @@ export interface Position extends StoredOffset {
 export type Positions = readonly [Position, ...Position[]];
 
 /**
- * Returns the store that holds the group's authoritative offsets, or null if neither `offsets.storage` nor a migration
- * determines it. While the migration is in its initial phase, `zookeeper`, the setting takes precedence. In every other
- * phase, the migration's store does. The group's members follow the same rule.
+ * Returns the store that holds the group's authoritative offsets, or null if that is unknown. Both the
+ * `offsets.storage` setting and the state of a migration can name a store. The setting takes precedence while the
+ * migration is in its initial phase, `zookeeper`. In every other phase, the migration state takes precedence. The
+ * group's members follow the same rule.
  */
 export function storeOf(record: GroupRecord, storage: OffsetsStorage | null): Store | null {
   const valid = validStoreOf(record);
@@ -93,8 +94,8 @@ export function assertStoresAgree(positions: readonly Positions[]): void {
 }
 
 /**
- * Determines whether the group's membership is managed in ZooKeeper, by the coordinator, or both. If the group is empty
- * and has ever had members at the coordinator, it is assumed to have moved there.
+ * Determines whether the group's membership is managed in ZooKeeper, by the coordinator, or both. A group without
+ * members counts as a coordinator group if the coordinator has ever managed members for it.
  */
 export function kindOf(record: GroupRecord): 'zookeeper' | 'coordinator' | 'both' {
   const { zookeeper, kafka, hasNodes } = record;

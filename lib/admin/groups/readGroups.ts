@@ -152,7 +152,10 @@ export function warnOfUnseenMembers(
   }
 }
 
-/** Returns the live members in ZooKeeper and at the coordinator. A migrating member that is in both is listed once. */
+/**
+ * Returns the live members of the ZooKeeper group and of the coordinator group. A migrating member can be in both, and
+ * is listed only once.
+ */
 export function membersOf(record: GroupRecord): MemberDescription[] {
   const registered = record.zookeeper?.registrations.filter(({ isLive }) => isLive) ?? [];
   return [

@@ -50,9 +50,9 @@ export async function removeOffsetNodes(
  * Deletes the group's `owners/TOPIC` and `offsets/TOPIC` znodes if they are empty. Call it after deleting a topic's
  * last offsets from Kafka.
  *
- * Members take the creation time of `owners/TOPIC` as the time when the group first committed in that topic. If the
- * znode remained, members with `auto.offset.reset=largest` would replay all messages since that time instead of
- * starting at the end.
+ * A leftover `owners/TOPIC` znode would make members with `auto.offset.reset=largest` start at old messages instead of
+ * at the end of the log. They assume that the group has been reading the topic since the znode was created, so they
+ * would replay all messages since then.
  */
 export async function removeTracesOfOffsets(
   { zookeeper, logger }: ClusterAccess,

@@ -19,9 +19,11 @@ import { membersOf, readGroup, type GroupRecord } from './readGroups';
 const BACKOFF_MS = 200;
 
 /**
- * Writes the offsets of a stopped group, and reads them back to check them. A member may join at any moment. Kafka is
- * written first, because the coordinator then refuses the commit before anything has changed. ZooKeeper accepts the
- * write regardless, so the group is checked for members again afterwards.
+ * Writes the offsets of a stopped group, and reads them back to check them.
+ *
+ * The write is unsafe if a member joins in the meantime. The coordinator detects that and refuses the commit, so Kafka
+ * is written first, while nothing has changed yet. ZooKeeper has no such check, so this function checks again after the
+ * write that the group has no members.
  */
 export async function writeOffsets(
   access: ClusterAccess,
@@ -86,8 +88,8 @@ function kafkaStore(
   record: GroupRecord,
 ): OffsetStore {
   const phase = phaseOf(record);
-  // Keep the migration phase in the offsets' metadata. Migrating members need it to start while ZooKeeper is
-  // unreachable.
+  // Write the migration phase into the metadata of the committed offsets. If ZooKeeper is unreachable, a member with
+  // `group.membership=migrating` can start only if it finds the phase there.
   const mark = phase === 'coordinator' || phase === 'finished' ? MARKS[phase] : '';
   // Retry for most of the call's timeout, because the first commit in a cluster waits for the offsets topic to be
   // created. The rest of the timeout is reserved for reporting a failure.

@@ -50,9 +50,9 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   const { zookeeper, kafka } = record;
   const isEmpty = (kafka?.members.length ?? 0) === 0;
   if (zookeeper?.migration == null) {
-    // The group has no migration znode. If it has other znodes, there are two possible reasons. An earlier call was
-    // interrupted just after deleting the migration znode, or a member that is still configured for ZooKeeper has
-    // recreated them after the migration finished.
+    // The group has no migration znode, so the migration is already finished. Other znodes may remain, for two reasons.
+    // An earlier call may have been interrupted just after it deleted the migration znode. Or a member that is still
+    // configured for ZooKeeper may have created them again.
     if (zookeeper === null) return null;
     const ahead = await withKafkaGroup(access, group, async (one) =>
       aheadInZookeeper(nodes, await one.offsets()),
@@ -69,9 +69,9 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   if (state.phase !== 'finished') {
     if (isEmpty) {
       if (!(await holdState(nodes, state))) return 'the last member to leave ZooKeeper';
-      // Commit the offsets to Kafka before setting the phase to `finished`. If the commit fails, the group can then
-      // still switch back to ZooKeeper. The offset metadata records the phase `coordinator` rather than `finished`,
-      // because a concurrent `migrate back` may yet prevent the migration from finishing.
+      // Commit the offsets to Kafka before the migration znode is set to `finished`. That way, the group can still
+      // switch back to ZooKeeper if the commit fails. Write the phase `coordinator` into the offset metadata, not yet
+      // `finished`, because a concurrent `migrate back` command could still prevent the migration from finishing.
       await markOffsets(access, nodes, record, MARKS.coordinator);
     }
     if (!(await nodes.update(state, { phase: 'finished', calledOff: null }))) return 'another command';
@@ -82,9 +82,9 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
     return 'the members to leave ZooKeeper';
   if (isEmpty) await markOffsets(access, nodes, record, MARKS.finished);
   else if (kafka?.mark !== 'finished') {
-    // Once the znodes are deleted, the only record that the migration is finished is the metadata of the offsets in
-    // Kafka. Wait for members with `group.membership=migrating` to commit that metadata. If there are none, only warn:
-    // other members never write it, and their commits erase what was there.
+    // The phase `finished` must be stored in the metadata of the offsets in Kafka, because the znodes that hold it are
+    // about to be deleted. Wait until members with `group.membership=migrating` have committed that metadata. If the
+    // group has no such member, just log a warning. Other members never write the phase, and their commits erase it.
     if (!marking.isOver && snapshot.status.members.some(({ isMigrating }) => isMigrating))
       return 'the members to mark their offsets';
     access.logger.warn(

@@ -12,9 +12,11 @@ export function nodesOf({ zookeeper }: ClusterAccess, group: string): MigrationN
 }
 
 /**
- * Keeps the group from switching back to ZooKeeper while the caller writes offset metadata. To do so, it takes the
- * steward role (the exclusive right to advance the migration), which lasts until the ZooKeeper session ends. Returns
- * false if another process has the role, or if the migration state has changed since the caller read it.
+ * Prevents the group from switching back to ZooKeeper, so that the caller can safely write offset metadata. It does so
+ * by taking the steward role, which is the exclusive right to advance the migration. The caller keeps the role until
+ * its ZooKeeper session ends.
+ *
+ * Returns false if another process has the role, or if the migration state has changed since the caller read it.
  */
 export async function holdState(nodes: MigrationNodes, { nodeVersion }: RecordedState): Promise<boolean> {
   return (await nodes.claimSteward()) && (await nodes.read())?.nodeVersion === nodeVersion;

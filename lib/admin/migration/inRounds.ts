@@ -34,8 +34,8 @@ export async function inRounds<T extends object>(
       if (typeof result !== 'string') return result;
       repeated.endRound();
       showWaiting(setup, result);
-      // Mute the progress of later attempts, which would overwrite the message that says what the command is waiting
-      // for.
+      // Report progress only for the first attempt. From now on, the user sees what the command is waiting for, and
+      // further progress reports would overwrite that message.
       onProgress = (): void => undefined;
     } catch (error) {
       if (setup.signal.aborted || !ConnectorError.is(error) || !isTransient(error) || isOver()) throw error;

@@ -52,9 +52,8 @@ export function migrationStatus(setup: AdminSetup, group: string, waitMs = 0): P
 }
 
 /**
- * Returns the status from the snapshot, and may log a warning first. The warning is for a group that has switched back
- * to ZooKeeper but stores offsets in Kafka. Kafka will eventually expire those offsets, because the group has no
- * members at the coordinator.
+ * Returns the status from the snapshot. It first logs a warning if the group has switched back to ZooKeeper but keeps
+ * its offsets in Kafka. To the coordinator, such a group looks empty, so Kafka will eventually delete its offsets.
  */
 export function reported(
   { logger, metadata }: ClusterAccess,
@@ -178,8 +177,8 @@ function obstaclesOf({ metadata }: ClusterAccess, record: GroupRecord, phase: Mi
   if (versions != null && !canMigrate(versions)) return [lasting('the brokers are older than Kafka 0.10.2')];
 
   const members = registeredIn(record);
-  // If a switch has been requested before, ZooKeeper may be without members only for a moment. The members may be on
-  // their way back from the coordinator, and about to register again.
+  // Having no members in ZooKeeper may be temporary if the group has been told to switch before. Its members may be
+  // moving back from the coordinator group, and be about to register in ZooKeeper again.
   const mayRegister = (record.zookeeper?.migration?.state.nodeVersion ?? 0) > 0;
   const none = { text: 'the group has no members in ZooKeeper', isTransient: mayRegister };
   return [
