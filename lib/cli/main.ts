@@ -8,8 +8,8 @@ import { runCommandLine } from './runCommandLine';
 setFlagsFromString('--heap-growing-percent=30');
 
 const stopping = new AbortController();
-// The first SIGINT or SIGTERM stops the command gracefully. `once` then removes the listener, so sending the same
-// signal again kills the process.
+// The first SIGINT or SIGTERM stops the command gracefully. The listener runs only once, so sending the same signal
+// again kills the process.
 for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => stopping.abort());
 
 void runCommandLine(process.argv.slice(2), process, stopping.signal).then(

@@ -11,9 +11,9 @@ const ADDRESSES = [
 export const OPTION_SETTINGS = [...ADDRESSES, ['offsets-storage', 'offsets.storage']] as const;
 
 /**
- * Patterns that find `zookeeper.connect` or `bootstrap.servers` in an error message, each with a replacement that adds
- * the command-line option. The setting must be a separate word, not part of a quoted name or a path. If the message
- * already has the option after the setting, the pattern includes it in the match, so that it is not added twice.
+ * Patterns and replacements that turn `zookeeper.connect` in an error message into `zookeeper.connect (--zookeeper)`,
+ * and do the same for `bootstrap.servers`. A pattern matches the setting only as a separate word, not inside a quoted
+ * name or a path. It also matches an option that already follows the setting, so that the option is not added twice.
  */
 const MENTIONS = ADDRESSES.map(([option, setting]) => ({
   pattern: new RegExp(`(?<!\\S)${setting.replace('.', '\\.')}(?=[:;,.]?(?:\\s|$))(?: \\(--${option}\\))?`),
@@ -22,8 +22,8 @@ const MENTIONS = ADDRESSES.map(([option, setting]) => ({
 
 /**
  * Adds the command-line option after a setting's name in an error message, as in `zookeeper.connect (--zookeeper)`.
- * This is needed for errors from code that `GroupAdmin` shares with the connector, which knows nothing of the command
- * line. The setting's name stays in the message, because the user may have set it in the `--command-config` file.
+ * Some errors name only the setting, because they come from library code that knows nothing of the command line. The
+ * setting's name is kept, because the user may have set it in the `--command-config` file.
  */
 export function withOptionNames(error: string): string {
   return MENTIONS.reduce((text, { pattern, replacement }) => text.replace(pattern, replacement), error);

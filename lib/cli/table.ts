@@ -7,14 +7,17 @@ export interface Column<Row> {
   /** A shorter title, which is used if the table is too wide for the terminal. */
   readonly shortTitle?: string;
   /**
-   * What to do with a cell's text if the table is too wide for the terminal and the text does not fit. `above` prints
-   * it on its own line above the row, which suits names. `shortened` cuts out its middle, which suits ids. `below`
-   * prints it below the row, which suits remarks in the last column. If this is omitted, the column is never narrowed.
+   * What to do with text that does not fit into this column when the table is too wide for the terminal:
+   * - `above` prints the text on its own line above the row. Use it for names.
+   * - `shortened` cuts out the middle of the text. Use it for ids.
+   * - `below` prints the text below the row. Use it for remarks in the last column.
+   *
+   * If this is omitted, the column is never narrowed.
    */
   readonly overflow?: 'above' | 'shortened' | 'below';
   /**
-   * Allows dropping the column if the table is too wide for the terminal. With `first`, it is dropped before anything
-   * else is tried, but only if all its values are the same. With `last`, it is dropped as a last resort.
+   * Allows omitting the column if the table is too wide for the terminal. `first` omits it before the table is narrowed
+   * in any other way, but only if the column has the same value in every row. `last` omits it as a last resort.
    */
   readonly dropped?: 'first' | 'last';
   readonly isNumber?: true;
@@ -101,9 +104,9 @@ function widthsWithin(width: number, columns: readonly Filled[]): number[] {
   for (const kind of ['above', 'below', 'shortened']) {
     for (const column of columns.filter(({ overflow }) => overflow === kind)) {
       const room = minWidth(column) + Math.max(0, width - totalOf([...widths.values()]));
-      // Widen the column only to the longest of its texts that fits into `room`. Longer texts go on a separate line
-      // anyway, so any further space is better left to the next column. A `shortened` column keeps its texts in the
-      // row, so it takes as much of `room` as it can use.
+      // Make the column just wide enough for its longest text that fits into `room`. Texts that do not fit are printed
+      // on a separate line, so more width would be wasted, and the next column can use it. A `shortened` column is
+      // different: it cuts long texts to fit, so all of its texts count, up to the limit of `room`.
       const fitting = column.texts.map(textWidth).filter((one) => kind === 'shortened' || one <= room);
       const wanted = fitting.reduce((max, one) => Math.max(max, one), minWidth(column));
       widths.set(column, width === Infinity ? fullWidth(column) : Math.min(wanted, room));

@@ -55,8 +55,8 @@ export const migrateStatus: Command = {
       ...(members.length === 0 ? [] : ['', ...tableLines(MEMBERS, members, terminal.width)]),
       ...(offsets.length === 0 ? [] : ['', ...tableLines(OFFSETS, offsets, terminal.width)]),
     ];
-    // List the reasons that would block the next switch between ZooKeeper and the coordinator only if no switch is
-    // running. During one, members join and leave as a matter of course, which would show up as such reasons.
+    // Print the reasons that would block the next switch between ZooKeeper and the coordinator. Omit them while a
+    // switch is in progress. It is normal for members to join and leave then, but that would be listed as an obstacle.
     const refusal = status.phase === status.goal ? refusalLines(status) : [];
     await print(status, invocation, [...tables, ...fitted(refusal, terminal.width)]);
     if (status.ok) return EXIT.ok;

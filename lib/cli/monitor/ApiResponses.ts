@@ -18,8 +18,8 @@ export function plainReply(status: number, text: string, headers: Reply['headers
 }
 
 /**
- * The responses of the JSON API and of `/metrics`, built from one reading of the cluster. If that reading failed, they
- * report the failure. Only the monitor's web page falls back on older data.
+ * The responses of the JSON API and of `/metrics`, built from one attempt to read the groups from the cluster. If that
+ * attempt failed, the responses report the failure. Unlike the monitor's web page, they never fall back on older data.
  */
 export class ApiResponses {
   readonly #result: Survey | ConnectorError;

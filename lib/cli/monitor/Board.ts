@@ -15,8 +15,8 @@ export class Board {
   readonly #setup: Pick<Status, 'cluster' | 'intervalMs'>;
   readonly #groups = new Map<string, TrackedGroup>();
   /**
-   * When the cluster was first read successfully. The points of the lag charts are placed relative to this time. It
-   * uses the monotonic clock, so that a change of the system time cannot put them out of order.
+   * When the cluster was first read successfully. The points of the lag charts are placed relative to this time. The
+   * value comes from the monotonic clock, so that a change of the system time cannot reorder the points.
    */
   #firstRoundMs: MonotonicMs | undefined;
   /** The result of the last successful reading of the cluster, or null before the first one. */

@@ -24,8 +24,8 @@ interface Stream {
 
 /**
  * Sends the monitor's data to browsers as server-sent events. Each update is encoded once, and shared by all browsers
- * that show the same page. Updates are not queued for a slow browser. When it has finished reading one, it gets the
- * latest, and skips any in between.
+ * that show the same page. Updates are not queued for a slow browser. When such a browser is ready for more, it gets
+ * only the latest update.
  */
 export class EventStreams {
   readonly #board: Board;

@@ -155,8 +155,9 @@ export function shownErrors(errors: readonly string[]): string[] {
 }
 
 /**
- * True if `one` has data from ZooKeeper or the coordinator, and `other` failed to get data from that same source. The
- * member lists of two such reports must not be compared, because the outage would look like members leaving or joining.
+ * True if the report `one` has data from ZooKeeper or the coordinator that the report `other` lacks because of an
+ * outage. The member lists of two such reports must not be compared, because the outage would look like members leaving
+ * or joining.
  */
 function seesMore(one: GroupReport, other: GroupReport): boolean {
   return one.sources.some((source) => source !== 'logs' && other.silent.includes(source));
@@ -170,8 +171,8 @@ function catchUpSeconds({ lag, trend, verdict }: GroupSummary): number | null {
 }
 
 function urgencyOf({ marks }: PartitionDescription): number {
-  // The more problem flags a partition has, the more urgent it is. A yes-or-no test would not rank the partitions of a
-  // group without members, because all of them are flagged `unowned`.
+  // The urgency is the number of problem flags that the partition has. Just checking for any flag would not be enough.
+  // In a group without members, every partition has the flag `unowned`, so all would be equally urgent.
   return marks.filter((mark) => mark !== 'stale-offset' && mark !== 'stores-differ').length;
 }
 

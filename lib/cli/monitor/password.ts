@@ -55,8 +55,8 @@ export async function loadPassword(file: string | undefined, signal: AbortSignal
 }
 
 /**
- * Decodes the password file, which PowerShell and Notepad may write as UTF-16 with a byte order mark. The mark is left
- * in the result, and is removed later by `trim`.
+ * Decodes the password file. PowerShell and Notepad may write it as UTF-16 with a byte order mark (BOM). The result
+ * still contains the BOM, which a later call of `trim` removes.
  */
 function textOfFile(bytes: Buffer): string {
   const mark = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : '';

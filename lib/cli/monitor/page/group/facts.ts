@@ -67,8 +67,8 @@ export function setup({ summary, store, assignor, findings, errors }: GroupView)
       assignor === null ? null : fact('Assignor', assignor),
       fact('Topics', ...(topics.length === 0 ? [UNKNOWN] : someOf(topics, TOPICS_SHOWN))),
       phase === null ? null : fact('Migration', phase, h('div.detail', {}, PHASES[phase])),
-      // "Findings" are problems with the group's members and partition owners. A stalled group may have none, but
-      // "Findings: none" would suggest that all is well. So show that line only for a healthy group.
+      // Show "Findings: none" only for a healthy group. Findings cover only problems with members and partition owners,
+      // so even a stalled group may have none. For such a group, the line would wrongly suggest that all is well.
       isVerified && !needsHelp(summary) ? fact('Findings', 'none') : null,
     ),
   );

@@ -21,8 +21,8 @@ export class Figures {
   groups: Events['groups'] | null = null;
   group: Events['group'] | null = null;
   /**
-   * The summary of the selected group, taken from the cached list of groups. It is a last resort: it is set only if the
-   * server cannot provide the group's details and they are not cached either.
+   * The summary of the selected group, taken from the cached list of groups. The page shows it as a last resort. It is
+   * null unless the group's details are available neither from the server nor from the cache.
    */
   outline: GroupRow | null = null;
   /** The name of the group being shown, or null for the list of groups. */

@@ -47,8 +47,8 @@ export function warnings({ status, condition, ageMs, group }: Figures): Child[] 
       : h(
           'div.notice',
           { 'data-tone': condition === 'late' ? 'warning' : 'bad' },
-          // Mark only the warning itself as an alert. The text after it contains the age of the data, so screen readers
-          // would announce it again every second.
+          // Give the role `alert` only to the warning, not to the text after it. That text contains the age of the
+          // data, which changes every second, and screen readers announce an alert again whenever it changes.
           h('strong', { role: 'alert' }, warning),
           `${age} ${condition === 'refused' ? 'Reload the page to enter it.' : 'The page recovers by itself.'}`,
           condition === 'unreachable' ? h('p.detail', {}, status?.failure ?? '') : null,

@@ -47,8 +47,9 @@ export function outlook({ verdict, isKeepingUp, lag, isLagComplete, catchUpSecon
 }
 
 /**
- * Formats the rate at which the group's lag changes. That rate fluctuates with each commit, so it can contradict the
- * group's `verdict`, such as `catching-up`. Returns an empty string unless both point in the same direction.
+ * Formats the rate at which the group's lag changes. Returns an empty string unless the rate agrees with the group's
+ * `verdict`. The rate fluctuates with each commit, so the page could otherwise show a growing lag next to the verdict
+ * `catching-up`.
  */
 export function trendText({ trend, verdict, isKeepingUp }: GroupRow): string {
   if (trend === null || isKeepingUp || verdict === 'behind') return '';
