@@ -3,8 +3,8 @@ import type { Logger } from '../common/logger';
 import type { ResolvedConfig } from './configTable';
 
 /**
- * The objects that all components of a connector share. A component that can shut down before the connector does gives
- * its subcomponents a copy of the context, with its own abort signal in `signal`.
+ * The objects that all components of a connector share. Some components can shut down before the connector does. Such a
+ * component copies the context, puts its own abort signal into `signal`, and passes the copy to its subcomponents.
  */
 export interface Context {
   readonly config: ResolvedConfig;

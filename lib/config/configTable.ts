@@ -80,8 +80,8 @@ export function appliesTo(kind: MemberKind | undefined, { kinds }: Setting): boo
 export function settingsFor(kind: MemberKind | undefined, hasGroupId = true): SettingsByName {
   return new Map(
     Object.entries<Setting>(CONFIG_TABLE).map(([name, general]) => {
-      // With `group.membership=migrating`, the rules for a ZooKeeper group apply. Only `bootstrap.servers` follows the
-      // rule for a coordinator group, where it is required.
+      // With `group.membership=migrating`, settings are validated as for a ZooKeeper group. The only difference is that
+      // `bootstrap.servers` is required, as it is for a coordinator group.
       const isLikeJava = hasJavaRules(kind) || (kind === 'migrating' && name === 'bootstrap.servers');
       const setting = { ...general, ...(isLikeJava && general.inCoordinatorGroups) };
       const withoutId = hasNoGroup(kind) && !hasGroupId ? DEFAULTS_WITHOUT_ID.get(name) : undefined;
@@ -107,7 +107,8 @@ export function usesZookeeper(config: ResolvedConfig): boolean {
 export function isCooperative(config: ResolvedConfig): boolean {
   if (['zookeeper', 'migrating'].includes(config['group.membership']))
     return config['rebalance.protocol'] === 'cooperative';
-  // A member must decide whether to give up its partitions before it joins, but learns only afterwards which assignment
-  // strategy the group has chosen. It can therefore be cooperative only if it offers no eager strategy.
+  // A member can rebalance cooperatively only if all of its assignment strategies are cooperative. The group might
+  // choose any of them, and an eager strategy requires the member to give up its partitions before it joins. The member
+  // learns the group's choice only after joining.
   return config['partition.assignment.strategy'].every((name) => name === 'cooperative-sticky');
 }

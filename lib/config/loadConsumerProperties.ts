@@ -65,8 +65,8 @@ function withoutSecrets(settings: object, strays: ReadonlySet<string>): object {
 
 /**
  * Attaches a note, such as a warning about the properties file, to a settings object. The connector's constructor reads
- * the note later. The text is stored in the description of a symbol key, which cannot collide with a setting and is
- * preserved by a `{ ...settings }` copy.
+ * the note later. The note is stored as a property whose key is a symbol, with the text as the symbol's description.
+ * Such a key cannot collide with a setting, and it survives a `{ ...settings }` copy.
  */
 function addNote(settings: object, prefix: string, text: string): void {
   Object.assign(settings, { [Symbol(prefix + text)]: undefined });

@@ -17,9 +17,9 @@ export const IN_ZOOKEEPER_GROUP: readonly MemberKind[] = ['zookeeper', 'migratin
 export const IN_COORDINATOR_GROUP: readonly MemberKind[] = ['migrating', 'coordinator'];
 export const IN_ANY_GROUP: readonly MemberKind[] = ['zookeeper', 'migrating', 'coordinator'];
 /**
- * The `kinds` value of settings that apply with `group.membership=coordinator`, but not with `migrating`. These are the
- * settings for KIP-848 and for static membership. A migration works only with the classic protocol. A static member
- * would stay in the coordinator's group after the group has moved back to ZooKeeper.
+ * Marks settings that apply with `group.membership=coordinator`, but not with `migrating`. The KIP-848 settings are
+ * among them, because a migration works only with the classic protocol. So is static membership, because a static
+ * member would remain in the coordinator group after a migration back to ZooKeeper.
  */
 export const ONLY_COORDINATOR: readonly MemberKind[] = ['coordinator'];
 

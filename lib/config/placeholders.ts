@@ -34,9 +34,9 @@ export interface ReplacedProperties {
 }
 
 /**
- * Replaces `${provider:key}` and `${provider:path:key}` in the values of settings. If a provider cannot resolve a
- * placeholder, that is an error, whereas Java leaves the placeholder in the value. With Java's behavior, unrelated
- * applications that have the same placeholder in `group.id` would end up in the same group.
+ * Replaces `${provider:key}` and `${provider:path:key}` in the values of settings. It is an error if a provider cannot
+ * resolve a placeholder. The Java clients leave such a placeholder in the value instead, which is dangerous. If it is
+ * in `group.id`, for example, unrelated applications can end up in the same group.
  */
 export function replacePlaceholders(given: ReadonlyMap<string, unknown>): ReplacedProperties {
   const providers = configProviders(given);

@@ -55,8 +55,8 @@ export function parsePropertiesText(text: string): PropertiesText {
   const misread = new Map<string, string>();
   let expectsSecret = false;
   for (const { key, value, rawLines, startingLineNumber } of parseOrThrow(text)) {
-    // Reject a line that consists only of a continuation backslash, because our parser could read the next line
-    // differently from Java. If that line starts with "#", Java treats it as a comment.
+    // Reject a line that consists only of a continuation backslash. After such a line, our parser and Java's can
+    // disagree. For example, Java treats the following line as a comment if it starts with "#".
     if (/^[ \t\f]*\\$/.test(rawLines[0] ?? '')) {
       throw new PropertiesSyntaxError(startingLineNumber, 'there is nothing before the "\\" at its end');
     }
@@ -82,9 +82,9 @@ export function parsePropertiesText(text: string): PropertiesText {
 }
 
 /**
- * True if the raw text has a backslash that the parser takes for an escape, although the user probably meant it
- * literally. That is assumed if the backslash precedes an ordinary letter. In a file path, it is also assumed for `\t`,
- * `\n`, `\r` and `\f`.
+ * True if the raw text has a backslash that the user probably meant literally, but that the parser treats as an escape.
+ * A backslash counts as literal if the letter after it forms no valid escape. In a file path, the backslashes in `\t`,
+ * `\n`, `\r` and `\f` count as literal too.
  */
 function losesBackslash(name: string, rawText: string): boolean {
   const single = rawText.replaceAll('\\\\', '/');

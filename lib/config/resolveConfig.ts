@@ -100,17 +100,17 @@ export function resolveConfig(
 }
 
 /**
- * Derives the settings with which a connector with `group.membership=migrating` joins the group at the coordinator.
- * Settings that the user did not give get the defaults of a coordinator group.
+ * Derives the settings that a connector with `group.membership=migrating` uses in the coordinator group. Settings that
+ * the user did not give get the defaults of a coordinator group.
  */
 export function configAtCoordinator(config: ResolvedConfig): ResolvedConfig {
   const settings = settingsFor('coordinator');
   const kept = [...config.given].filter((name) => appliesTo('coordinator', CONFIG_TABLE[name]));
   const values: Values = new Map(kept.map((name) => [name, config[name]]));
   fillDefaults(settings, new Map(values), values);
-  // A ZooKeeper group can mix eager and cooperative members, but the members of a coordinator group need an assignment
-  // strategy in common. Every migrating member therefore offers cooperative-sticky. An eager member lists its own
-  // strategy first.
+  // Every migrating member offers cooperative-sticky, so that the members of the coordinator group have an assignment
+  // strategy in common. They might otherwise have none, because a ZooKeeper group can mix eager and cooperative
+  // members. A member that is configured with an eager strategy lists that strategy first.
   const eager = isCooperative(config) ? [] : config['partition.assignment.strategy'];
   return Object.freeze({
     ...config,
@@ -196,9 +196,9 @@ function withCurrentPasswords(values: Values, original: ReadonlyMap<string, unkn
 }
 
 /**
- * Appends advice to the problem of each setting that was probably misread from a properties file, because of its
- * encoding or its backslashes. The advice is normally logged as a warning, but no warnings are logged if the settings
- * are invalid.
+ * Adds advice to the error message of each setting whose value was probably misread from a properties file. The usual
+ * causes are the file's encoding and unescaped backslashes. The advice is normally logged as a warning, but the user
+ * would miss it here, because no warnings are logged if the settings are invalid.
  */
 function withFileAdvice(problems: readonly string[], misread: ReadonlyMap<string, string>): string[] {
   return problems.map((problem) => {

@@ -27,8 +27,8 @@ interface SettingBase {
    */
   readonly kinds?: readonly MemberKind[];
   /**
-   * The name of a boolean setting that must be true for this setting to have an effect. Otherwise this setting is
-   * ignored and not validated. A setting that has a `needs` field also treats the value null as not set.
+   * The name of a boolean setting that turns this setting on. Unless that boolean is true, this setting is ignored and
+   * not validated. If `needs` is present, a null value of this setting also counts as not set.
    */
   readonly needs?: string;
   /** If true, a blank string or null counts as not set. */

@@ -93,8 +93,9 @@ function checkList(setting: ListSetting, given: unknown): Checked {
   if (first === -1 || (setting.isSingle && words.length > 1)) {
     return { why: unsupported.map((word) => hintAbout(setting, word)).find((hint) => hint !== undefined) };
   }
-  // Collect the unsupported items to warn about: those that are listed before the first supported item, and those that
-  // are not recognized at all. A recognized item further down the list is only a fallback, so it is dropped silently.
+  // Choose which unsupported items to warn about. An item gets a warning if its name is unknown, or if the user prefers
+  // it to all supported items by listing it before them. A known item after a supported one is only a fallback, so it
+  // is dropped silently.
   const preferred = new Set(words.slice(0, first));
   const dropped = unsupported.filter((word) => preferred.has(word) || hintAbout(setting, word) === undefined);
   const value = [...new Set(choices)].filter((choice) => choice !== undefined);
@@ -137,9 +138,9 @@ function checkString(setting: StringSetting, given: unknown): Checked {
 }
 
 function problemText(setting: Setting, raw: unknown, why: string | undefined, mayBeSecret: boolean): string {
-  // If the value may be a misplaced secret, leave `why` out of the message in case it quotes the value. Only string
-  // settings can produce such a `why`. Settings that are declared as secret never quote their value, so their `why` is
-  // safe to show.
+  // `why` explains what is wrong with the value, and for a string setting it may quote the value. Omit such an
+  // explanation if the value may be a misplaced secret. If the setting is declared as secret, `why` is safe to show,
+  // because the validators of those settings never quote the value.
   const revealsValue =
     mayBeSecret && setting.type === 'string' && !isSecret(setting, raw) && why?.includes('"');
   const reason = why === undefined || revealsValue ? '' : `: ${why}`;

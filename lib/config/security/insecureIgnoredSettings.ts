@@ -7,8 +7,8 @@ import type { SecurityInput } from './securityInput';
 import type { ZookeeperSecurity } from './zookeeperSecurity';
 
 /**
- * The ways in which a connection can be configured, each with the harm that results if a security property is ignored
- * in that configuration. The texts are used in error messages.
+ * Texts for the error about a security property that this client cannot apply. Each key describes how a connection is
+ * configured. Its value says what harm it would do to ignore the property in that configuration.
  */
 const CONSEQUENCES = {
   'brokers without TLS': 'connections to brokers would not be encrypted',

@@ -49,9 +49,9 @@ export function brokerEntry(input: SecurityInput, mechanism: keyof typeof MODULE
 }
 
 /**
- * For a JAAS entry whose login module does not match the SASL mechanism, suggests the `sasl.mechanism` that would
- * match. There is a suggestion only if the user has not set `sasl.mechanism`, because the default mechanism is then the
- * likely mistake.
+ * Suggests a value of `sasl.mechanism` that fits the login module of the JAAS entry. It is called when the module and
+ * the mechanism do not match. Returns undefined if the user has set `sasl.mechanism` explicitly, because the mechanism
+ * is the likely mistake only if it was left at its default.
  */
 function expectedInstead(input: SecurityInput, entry: JaasEntry | undefined): string | undefined {
   const fitting = Object.entries(MODULES).filter(([, module]) => module === entry?.module);

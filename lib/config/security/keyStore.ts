@@ -114,8 +114,9 @@ function openKey(
   const name = 'ssl.key.password';
   const keyPassword = input.valueOf(name);
   const own = passwordVariants(keyPassword);
-  // If the key's own password is missing, try the store's password. For PKCS12, do so in any case: keytool ignores its
-  // -keypass option for that format, so the key is often not encrypted with `ssl.key.password`.
+  // Also try the store's password for the key if `ssl.key.password` is not set, or if the store is a PKCS12 file. In a
+  // PKCS12 file, the key is often encrypted with the store's password, because keytool ignores its -keypass option for
+  // that format.
   const mayShare = keyPassword === undefined || file.kind === 'PKCS12';
   const shared = mayShare ? passwordVariants(input.valueOf('ssl.keystore.password') ?? '') : [];
   const opened = tryPasswords(input, file, new Set([...own, ...shared]), (password) => ({

@@ -3,7 +3,7 @@ import type { MemberKind } from '../memberKinds';
 import { noEffectText } from '../settingText';
 
 /**
- * What the functions that validate TLS and SASL settings work with. It gives access to the settings, each of which has
+ * The input of the functions that validate TLS and SASL settings. It gives access to the settings, each of which has
  * already been validated on its own. It also holds the lists to which the functions add problems and warnings.
  */
 export interface SecurityInput {

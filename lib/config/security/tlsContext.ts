@@ -100,8 +100,8 @@ function secureContext(
 
 /**
  * Returns Node's options for the TLS versions and cipher suites. As in Java, a TLS version is disabled if
- * `ssl.cipher.suites` lists no suite for it. If TLS 1.3 stayed enabled in that case, Node would use its default TLS 1.3
- * suites.
+ * `ssl.cipher.suites` lists no suite for it. This matters for TLS 1.3, where Node would otherwise use its default
+ * suites although the user has not listed them.
  */
 function versionsAndCiphers(input: SecurityInput): SecureContextOptions | undefined {
   const versionsText = input.valueOf('ssl.enabled.protocols');

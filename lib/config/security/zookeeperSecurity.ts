@@ -101,8 +101,8 @@ function loginOf(input: SecurityInput, entries: readonly JaasEntry[]): SaslLogin
 }
 
 /**
- * Checks that `zookeeper.set.acl` can work for a client that has no SASL login. The ACLs grant write access to the
- * client's identity, so the client must have one, from either `zookeeper.auth` or a client certificate.
+ * Checks that `zookeeper.set.acl` can work for a client that has no SASL login. That setting restricts write access to
+ * the client's own identity. Without SASL, the identity must come from `zookeeper.auth` or from a client certificate.
  */
 function checkOtherIdentity(input: SecurityInput): void {
   if (!input.valueOf('zookeeper.set.acl') || isRefused(input, 'zookeeper.ssl.client.enable')) return;
