@@ -108,10 +108,9 @@ export class StreamFactory {
 }
 
 /**
- * Returns how long the application may block the event loop before the member's group session counts as being at risk.
- * No heartbeats are sent while the loop is blocked. The result is well below the time after which the session is
- * actually lost (see "Lost session" in docs/reference/delivery.md), to leave a margin in case the application blocks
- * for longer next time.
+ * Returns how long the application can safely block the event loop. The member sends no heartbeats during that time, so
+ * it loses its group session if the event loop is blocked for too long (see "Lost session" in
+ * docs/reference/delivery.md). The result is well below that limit, to leave a safety margin.
  */
 function dangerousBlockMs({ config }: Context): number {
   const inZookeeper = config['zookeeper.session.timeout.ms'] / 8;

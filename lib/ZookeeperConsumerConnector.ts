@@ -68,8 +68,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   /** The name of this member in its group. It never changes during the life of the connector. */
   readonly consumerId: string;
   /**
-   * Resolves when the connector has shut down. That happens after `shutdown()`, or when another process takes over its
-   * `group.instance.id`. After any other failure, the connector retries instead of shutting down.
+   * Resolves when the connector has shut down. That happens after `shutdown()`, or when another process takes over the
+   * connector's `group.instance.id`. After any other failure, the connector retries instead of shutting down.
    */
   readonly closed: Promise<void>;
 
@@ -90,8 +90,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   /** The topics or topic filter that this member subscribes to. Null until streams are created. */
   #subscription: OwnSubscription | null = null;
   /**
-   * Resolves when all calls that create, add or remove streams have finished. Each call that adds or removes streams
-   * waits for this promise, so that the calls run one at a time. It never rejects.
+   * Serializes the calls that change the set of streams. It resolves when all earlier calls that create, add or remove
+   * streams have finished, and the next call waits for it. It never rejects.
    */
   #lastChange: Promise<unknown> = Promise.resolve();
   /**
@@ -247,9 +247,9 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
   }
 
   /**
-   * Removes topics from a running member. This starts a rebalance, which waits until the messages of these topics that
-   * are being processed have finished. It then commits the offsets and releases the partitions. Finally, the topics'
-   * streams end normally, and this call resolves.
+   * Removes topics from a running member. This starts a rebalance. The rebalance first waits for the application to
+   * finish processing its current messages from these topics. It then commits the offsets and releases the partitions.
+   * Finally, the topics' streams end normally, and this call resolves.
    *
    * If the rebalance fails `rebalance.max.retries` times, the streams end without a commit, and a warning is logged. Do
    * not await this call while you process a message, or in the rebalance listener, because the rebalance may be waiting

@@ -25,9 +25,9 @@ const HELP = { ...METRICS, 'health-problems': 'The number of problems that healt
 const readings = new Map<Source, Figures>();
 
 /**
- * The property key that identifies this package's metrics. A registry can outlive a hot reload, or be shared by two
- * copies of the package, so `instanceof` would not recognize them. Other copies add to `sources` directly, so change the
- * key if the shape of `sources` ever changes.
+ * The property key that identifies this package's metrics in a registry. `instanceof` would not recognize metrics that
+ * another copy of the package has created, for example before a hot reload. Each copy adds its connectors directly to
+ * the `sources` field of such a metric, so change this key if the shape of `sources` ever changes.
  */
 const BRAND = Symbol.for('zookeeper-consumer-connector.ConnectorMetric');
 

@@ -177,9 +177,9 @@ export class HealthCheck {
         };
         return;
       case 'suspended': {
-        // If all streams have exceeded max.poll.interval.ms, the member has left the group on purpose, and so has no
-        // session. Report that as a problem only once the application asks a stream for a message again, which makes
-        // the member try to rejoin.
+        // The member leaves the group on purpose when all of its streams have exceeded max.poll.interval.ms. Do not
+        // report the missing session in that case. Report it only once the application asks a stream for a message
+        // again, because the member then tries to rejoin.
         const hasLeft = consumption.streams.areAllLeftOut;
         if (hasLeft && ![...consumption.streams].some(({ isWaiting }) => isWaiting)) break;
         const server =
@@ -241,9 +241,9 @@ function* absenceSymptoms(membership: ReturnType<Monitored['membership']>): Gene
 }
 
 /**
- * Yields the symptoms for a `zookeeper.connect` path that no broker has ever used. Each missing topic is reported with
- * the advice to check the chroot. If no missing topic can be named, as with a topic filter, a single symptom says that
- * there are no topics.
+ * Yields the symptoms to report if no broker has ever used the ZooKeeper path in `zookeeper.connect`. Each missing
+ * topic is reported, with the advice to check the chroot. If the member has no list of missing topics, for example
+ * because it uses a topic filter, a single symptom says that there are no topics.
  */
 function* chrootSymptoms(membership: ReturnType<Monitored['membership']>): Generator<Symptom> {
   const why = `no broker has ever used the ZooKeeper path of zookeeper.connect, which has no ${BROKER_TOPICS_PATH}`;

@@ -10,9 +10,9 @@ const SAMPLE_MS = 1_000;
 const REFRESH_MS = 5_000;
 
 /**
- * Runs the periodic tasks that keep a connector's metrics and health up to date. Two tasks send requests to servers,
- * and so run only if their results are wanted. End offsets are looked up once the application has called `metrics()`,
- * and partition owners once it has called `health()`.
+ * Runs the periodic tasks that keep a connector's metrics and health up to date. To avoid needless requests, two
+ * lookups start only on demand. The lookup of end offsets starts after the application first calls `metrics()`. The
+ * lookup of partition owners starts after it first calls `health()`.
  */
 export class Monitor {
   readonly #context: Context;

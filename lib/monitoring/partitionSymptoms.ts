@@ -67,10 +67,11 @@ export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generato
 }
 
 /**
- * Detects stuck streams. It yields a symptom for every stream that has messages to process and is not paused.
+ * Detects stuck streams. It yields a symptom for every stream that has messages to process and is not paused, even if
+ * the stream is working normally.
  *
- * A symptom becomes a health problem only if it lasts for some time with the same `subject`. The subject used here
- * changes whenever the application makes progress, so only a stuck stream is reported as a problem.
+ * The health check reports a symptom only if it lasts for some time with the same `subject`. Here, the `subject`
+ * changes whenever the application makes progress, so only a stuck stream is reported.
  */
 export function* streamSymptoms(
   streams: Iterable<ConnectorStream>,
