@@ -53,8 +53,8 @@ With Kafka 0.9.0.1, avoid starting many members at the same time. A starting mem
 out the broker's version. A 0.9.0.1 broker does not know this request. It logs an error, and drops the requests of other
 clients that arrive at the same moment.
 
-A 0.9.0.1 broker may drop a member's request to join the group. The member then sends the request again after 35 s. If
-\`session.timeout.ms\` is longer than 30 s, the member waits for that timeout plus 5 s instead.
+If a 0.9.0.1 broker drops a member's request to join the group, joining is delayed. The member sends the request again
+after 35 s, or after \`session.timeout.ms\` plus 5 s if that is longer.
 `;
 
 const GROUPS = `## Coordinator groups
@@ -63,8 +63,9 @@ Coordinator groups are tested with each release in the table below, on two real 
 continuously while members join, leave and are killed. ✅ means that every message arrived, and that the only repeated
 messages were those that a killed member had not committed.
 
-With Kafka 4, the same test also runs with a ZooKeeper group, as the table's last column shows. Kafka 4 brokers do not use ZooKeeper, so
-that group gets a ZooKeeper server of its own. For ZooKeeper groups on earlier releases, see [the first table](#zookeeper-groups).
+The table's last column shows whether a ZooKeeper group passes the same test on Kafka 4. Because Kafka 4 has no ZooKeeper,
+the test starts a separate ZooKeeper server for the group. For ZooKeeper groups on earlier releases, see
+[the first table](#zookeeper-groups).
 `;
 
 const KIPS = `## Supported KIPs
@@ -86,8 +87,8 @@ with which the package can use it. With older brokers, the package works without
 - **2.0:** waiting before the next request when a broker throttles the client (KIP-219)
 - **2.1:** zstd compression (KIP-110)
 - **2.2:** SASL re-authentication on an open connection (KIP-368)
-- **2.3:** [static members](groups.md#static-members) (KIP-345). With Kafka 3.2 or later, a static member that restarts
-  also learns from the broker that it is still the group leader (KIP-814).
+- **2.3:** [static members](groups.md#static-members) (KIP-345). With Kafka 3.2 or later, a static member that was the
+  group leader resumes that role after a restart (KIP-814).
 - **2.4:** [detecting log truncation](delivery.md#truncated-log) with leader epochs (KIP-320), fetching from a nearby replica
   with \`client.rack\` (KIP-392), and the flexible encoding of requests (KIP-482)
 - **2.5:** waiting for transactional offset commits (KIP-447). If a producer has committed offsets for the group in a
