@@ -55,9 +55,9 @@ export interface ConnectorConfig {
   /**
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
    * least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30
-   * s. With `group.protocol=consumer`, the brokers set the session timeout. This setting then has only one
-   * effect: if it is lower than the brokers' timeout, the member stops delivering messages sooner when its
-   * heartbeats fail.
+   * s. With `group.protocol=consumer`, the brokers set the session timeout. A member whose heartbeats fail
+   * then stops delivering messages after the brokers' timeout, or after the time in this setting if that is
+   * shorter.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -339,9 +339,9 @@ export interface ConnectorConfig {
   readonly 'max.partition.fetch.bytes'?: number | string;
 
   /**
-   * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. Only a
-   * coordinator group allows a value below `fetch.message.max.bytes`, and then uses the lower value for both
-   * settings. The old Scala consumer ignores this setting.
+   * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a
+   * ZooKeeper group, a value below `fetch.message.max.bytes` is an error. In a coordinator group, such a
+   * value also lowers `fetch.message.max.bytes`. The old Scala consumer ignores this setting.
    * - Allowed: a whole number from 1 to 2147483647 (bytes), at least the value of `fetch.message.max.bytes`
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (bytes)
    * - Default: the value of `fetch.message.max.bytes`, but at least 52428800
@@ -379,9 +379,9 @@ export interface ConnectorConfig {
 
   /**
    * With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up
-   * to the first open transaction. If a transaction is open, `auto.offset.reset=largest` starts at the
-   * beginning of that transaction instead of at the end of the log, so that its messages are not missed when
-   * it commits.
+   * to the first open transaction. This also affects `auto.offset.reset=largest`: if a transaction is open,
+   * reading starts at its first message rather than at the end of the log. You therefore get all of its
+   * messages when it commits.
    * - Allowed: "read_uncommitted" or "read_committed"
    * - Default: read_uncommitted
    */
@@ -461,9 +461,9 @@ export interface ConnectorConfig {
 
   /**
    * The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash.
-   * The interval also matters with manual commits: the connector commits your last offsets to Kafka again at
-   * this interval (at most once a second), so that they do not expire. Keep the interval well below the
-   * brokers' `offsets.retention.minutes`. Coordinator groups also accept 0, which counts as 1.
+   * Even if you commit manually, the connector repeats your last commit to Kafka at this interval (at most
+   * once a second), so that the offsets do not expire. Keep the interval well below the brokers'
+   * `offsets.retention.minutes`. Coordinator groups also accept 0, which counts as 1.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms)
    * - Default: 60000
@@ -473,8 +473,8 @@ export interface ConnectorConfig {
 
   /**
    * Where to start reading a partition whose committed offset is missing or out of range. With `none`, the
-   * partition stops with an error until you call `seek`. The other values do not apply to a partition that is
-   * added while the group is reading the topic. Such a partition always starts at its first message: see
+   * partition stops with an error until you call `seek`. With any other value, there is one exception: a
+   * partition that is added while the group is reading the topic always starts at its first message. See
    * docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
@@ -511,8 +511,8 @@ export interface ConnectorConfig {
 
   /**
    * The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit
-   * times out, a rebalance or shutdown continues without it. In a coordinator group, a value above the
-   * session timeout does not help, because the member has lost its partitions by then.
+   * times out, a rebalance or shutdown continues without it. In a coordinator group, do not set it above the
+   * session timeout: a member that cannot reach the coordinator for that long loses its partitions anyway.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 10000
    * - Default in coordinator groups: the value of `session.timeout.ms`
@@ -534,10 +534,10 @@ export interface ConnectorConfig {
   readonly 'offsets.commit.max.retries'?: number | string;
 
   /**
-   * How many times the first rebalance may fail before `createMessageStreams` stops waiting for it. The call
-   * then resolves rather than rejects, and the connector keeps retrying in the background, with a backoff
-   * that doubles up to 30 s. Coordinator groups have a higher default, because their backoff is short and a
-   * new coordinator takes seconds to start.
+   * How many times the first rebalance may fail before `createMessageStreams` stops waiting for it. Reaching
+   * this limit is not an error: the call resolves with your streams. The connector keeps retrying in the
+   * background, with a backoff that doubles up to 30 s. Coordinator groups have a higher default, because
+   * their backoff is short and a new coordinator takes seconds to start.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 4
    * - Default in coordinator groups: 50
@@ -578,11 +578,11 @@ export interface ConnectorConfig {
 
   /**
    * Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those
-   * that move (`cooperative`). In a coordinator group, the setting matters only if you have both
-   * `group.protocol=consumer` and a rebalance listener. That protocol passes only the moving partitions to
-   * the listener, so set `cooperative` to confirm that your listener expects this. If you do not, the member
-   * falls back to the classic protocol, in which `partition.assignment.strategy` decides whether rebalances
-   * are cooperative.
+   * that move (`cooperative`). In a coordinator group, you need this setting only if you combine
+   * `group.protocol=consumer` with a rebalance listener. Set it to `cooperative` there, to confirm that your
+   * listener expects only the partitions that move. Otherwise the member falls back to
+   * `group.protocol=classic`. With `classic`, choose cooperative rebalancing through
+   * `partition.assignment.strategy`.
    * - Allowed: "eager" or "cooperative"
    * - Default: eager
    */
@@ -601,9 +601,10 @@ export interface ConnectorConfig {
   /**
    * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
    * listener. If a message is not finished in time, the partition's next owner receives it again. If a
-   * ZooKeeper group also has members that run the old Scala consumer, stay well below 8 s, because they give
-   * up the rebalance after that time. In coordinator groups, the default is short enough for a shutdown to
-   * finish within Kubernetes' grace period of 30 s.
+   * ZooKeeper group also has members that run the old Scala consumer, keep this timeout well below 8 s. Those
+   * members wait only that long for a partition to be released, and then their rebalance fails. In
+   * coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace period
+   * of 30 s.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms), less than the value of
    *   `max.poll.interval.ms`

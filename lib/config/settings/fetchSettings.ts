@@ -62,7 +62,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     notBelow: 'fetch.message.max.bytes',
     inCoordinatorGroups: { min: 0, raisedTo: 1, lowersOther: true },
-    doc: 'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. Only a coordinator group allows a value below `fetch.message.max.bytes`, and then uses the lower value for both settings. The old Scala consumer ignores this setting.',
+    doc: 'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a ZooKeeper group, a value below `fetch.message.max.bytes` is an error. In a coordinator group, such a value also lowers `fetch.message.max.bytes`. The old Scala consumer ignores this setting.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'num.consumer.fetchers': {
@@ -94,7 +94,7 @@ export const FETCH_SETTINGS = {
     type: 'choice',
     choices: ['read_uncommitted', 'read_committed'],
     default: 'read_uncommitted',
-    doc: 'With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up to the first open transaction. If a transaction is open, `auto.offset.reset=largest` starts at the beginning of that transaction instead of at the end of the log, so that its messages are not missed when it commits.',
+    doc: 'With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up to the first open transaction. This also affects `auto.offset.reset=largest`: if a transaction is open, reading starts at its first message rather than at the end of the log. You therefore get all of its messages when it commits.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'client.rack': {

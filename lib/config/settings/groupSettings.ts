@@ -65,7 +65,7 @@ export const GROUP_SETTINGS = {
     // The minimum is 3, because the default heartbeat interval is a third of this value and must be at least 1.
     min: 3,
     kinds: IN_COORDINATOR_GROUP,
-    doc: "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30 s. With `group.protocol=consumer`, the brokers set the session timeout. This setting then has only one effect: if it is lower than the brokers' timeout, the member stops delivering messages sooner when its heartbeats fail.",
+    doc: "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30 s. With `group.protocol=consumer`, the brokers set the session timeout. A member whose heartbeats fail then stops delivering messages after the brokers' timeout, or after the time in this setting if that is shorter.",
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'heartbeat.interval.ms': {

@@ -27,7 +27,7 @@ export const OFFSET_SETTINGS = {
     default: 60_000,
     min: 1,
     inCoordinatorGroups: { default: 5000, min: 0, raisedTo: 1 },
-    doc: "The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash. The interval also matters with manual commits: the connector commits your last offsets to Kafka again at this interval (at most once a second), so that they do not expire. Keep the interval well below the brokers' `offsets.retention.minutes`. Coordinator groups also accept 0, which counts as 1.",
+    doc: "The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash. Even if you commit manually, the connector repeats your last commit to Kafka at this interval (at most once a second), so that the offsets do not expire. Keep the interval well below the brokers' `offsets.retention.minutes`. Coordinator groups also accept 0, which counts as 1.",
     source: 'kafka.consumer.ConsumerConfig',
   },
   'auto.offset.reset': {
@@ -41,7 +41,7 @@ export const OFFSET_SETTINGS = {
       problem: durationProblem,
     },
     hints: { by_duration: 'write it in lower case and with a duration, as in "by_duration:PT1H"' },
-    doc: 'Where to start reading a partition whose committed offset is missing or out of range. With `none`, the partition stops with an error until you call `seek`. The other values do not apply to a partition that is added while the group is reading the topic. Such a partition always starts at its first message: see docs/reference/delivery.md.',
+    doc: 'Where to start reading a partition whose committed offset is missing or out of range. With `none`, the partition stops with an error until you call `seek`. With any other value, there is one exception: a partition that is added while the group is reading the topic always starts at its first message. See docs/reference/delivery.md.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.storage': {
@@ -79,7 +79,7 @@ export const OFFSET_SETTINGS = {
     min: 1,
     javaName: 'default.api.timeout.ms',
     inCoordinatorGroups: { default: { from: 'session.timeout.ms' } },
-    doc: 'The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit times out, a rebalance or shutdown continues without it. In a coordinator group, a value above the session timeout does not help, because the member has lost its partitions by then.',
+    doc: 'The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit times out, a rebalance or shutdown continues without it. In a coordinator group, do not set it above the session timeout: a member that cannot reach the coordinator for that long loses its partitions anyway.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.commit.max.retries': {

@@ -16,7 +16,7 @@ export const REBALANCE_SETTINGS = {
     default: 4,
     min: 1,
     inCoordinatorGroups: { default: 50 },
-    doc: 'How many times the first rebalance may fail before `createMessageStreams` stops waiting for it. The call then resolves rather than rejects, and the connector keeps retrying in the background, with a backoff that doubles up to 30 s. Coordinator groups have a higher default, because their backoff is short and a new coordinator takes seconds to start.',
+    doc: 'How many times the first rebalance may fail before `createMessageStreams` stops waiting for it. Reaching this limit is not an error: the call resolves with your streams. The connector keeps retrying in the background, with a backoff that doubles up to 30 s. Coordinator groups have a higher default, because their backoff is short and a new coordinator takes seconds to start.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.backoff.ms': {
@@ -72,7 +72,7 @@ export const REBALANCE_SETTINGS = {
     kinds: IN_ANY_GROUP,
     ignoreCase: true,
     hints: { 'cooperative-sticky': 'that is a value of partition.assignment.strategy' },
-    doc: 'Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those that move (`cooperative`). In a coordinator group, the setting matters only if you have both `group.protocol=consumer` and a rebalance listener. That protocol passes only the moving partitions to the listener, so set `cooperative` to confirm that your listener expects this. If you do not, the member falls back to the classic protocol, in which `partition.assignment.strategy` decides whether rebalances are cooperative.',
+    doc: 'Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those that move (`cooperative`). In a coordinator group, you need this setting only if you combine `group.protocol=consumer` with a rebalance listener. Set it to `cooperative` there, to confirm that your listener expects only the partitions that move. Otherwise the member falls back to `group.protocol=classic`. With `classic`, choose cooperative rebalancing through `partition.assignment.strategy`.',
     source: 'this package',
   },
   'roundrobin.text.order': {
@@ -93,7 +93,7 @@ export const REBALANCE_SETTINGS = {
       default: { from: 'max.poll.interval.ms', dividedBy: 3, atMost: 25_000 },
       below: 'max.poll.interval.ms',
     },
-    doc: "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. If a message is not finished in time, the partition's next owner receives it again. If a ZooKeeper group also has members that run the old Scala consumer, stay well below 8 s, because they give up the rebalance after that time. In coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace period of 30 s.",
+    doc: "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. If a message is not finished in time, the partition's next owner receives it again. If a ZooKeeper group also has members that run the old Scala consumer, keep this timeout well below 8 s. Those members wait only that long for a partition to be released, and then their rebalance fails. In coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace period of 30 s.",
     source: 'this package',
   },
 } as const satisfies Settings;

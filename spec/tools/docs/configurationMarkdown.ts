@@ -37,16 +37,17 @@ lists every invalid value and every conflict between settings.
   most ${MAX_INT}. Spaces around a string are ignored, except in secrets.
 - Values are case-sensitive, except for booleans and for
   ${caseInsensitive().join(', ')}.
-- Some settings have a second name, which the Java consumer uses, and both names work. If you give the two names different
-  values, you get a warning. A coordinator group then uses the value that you gave under the Java name.
-  A ZooKeeper group uses the value that you gave under the name in this page's headings.
+- Some settings have a different name in the Java consumer. For example, \`auto.commit.enable\` is \`enable.auto.commit\` there.
+  You can use either name. If you set both to different values, you get a warning. The Java name then wins in a coordinator
+  group, and the other name wins in a ZooKeeper group.
 - \`session.timeout.ms\` is not a second name for \`zookeeper.session.timeout.ms\`. The first is for coordinator groups, and the
   second is for ZooKeeper groups.
 - A setting that has no effect causes a warning.
 - The values of \`ssl.*\` and \`sasl.*\` settings must be valid or empty, even if you use neither TLS nor SASL. The files that such
   unused settings name are not read.
-- A ZooKeeper group does not check the values of settings that are only for coordinator groups, and vice versa. A coordinator
-  group does not even warn about settings for the ZooKeeper connection.
+- Some settings are only for ZooKeeper groups, and others only for coordinator groups. In the other kind of group, such a
+  setting is ignored, and an invalid value is not an error. Settings for the ZooKeeper connection are ignored without a warning
+  in a coordinator group.
 - A properties file may be up to 1 MiB in size. As in Java, it is read as ISO-8859-1, so write other characters as escapes such as
   \`\\u8ba2\`. A file that starts with a byte order mark is read as UTF-8, which Java does not support. UTF-16 is refused.
 - In a properties file, a backslash starts an escape. In a Windows path, double each backslash, or use forward slashes, as in
@@ -88,22 +89,25 @@ ${table(
   ],
 )}
 
-The connector's constructor replaces each placeholder with its value. A provider reads files of up to 1 MiB. If the value is
-missing or the provider is unknown, the constructor throws, whereas Java would keep the placeholder's text as the value. There is
-no error if the placeholder is in a setting that has no effect.
+The connector's constructor replaces each placeholder with its value. It throws if the value does not exist or the provider is
+unknown. (Java would keep the placeholder's text as the value.) Such errors are not reported for settings that the connector
+ignores anyway. A provider reads files of up to 1 MiB.
 
 In three cases, a placeholder is left unchanged and causes a warning:
 
 - A placeholder is left unchanged if it names no provider, as in \`\${NAME}\`.
 - All placeholders are left unchanged if \`config.providers\` is not set.
-- A placeholder in a secret, such as a password, is left unchanged if its provider is not in \`config.providers\`.
+- A password or other secret may contain text like \`\${abc:def}\` by chance. That text is left unchanged, unless \`abc\` is a
+  provider in \`config.providers\`.
 `;
 
 const TAIL = `## Other properties
 
 Unknown properties and [options of kafka-node](../guide/moving-from-kafka-node.md#options) are ignored with a warning. If
 ignoring a property would [weaken security](security.md#settings-that-are-never-ignored), you get an error instead. Properties
-whose names start with \`external\` are ignored without a warning. So are the following properties, which this client does not need:
+whose names start with \`external\` are ignored without a warning.
+
+This client does not need the following properties, and ignores them without a warning:
 
 ${notNeeded()}
 
