@@ -179,6 +179,10 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
       const member = await scene
         .prepare({ 'consumer.timeout.ms': loop === 'forEach' ? 100 : -1 }, { consume: false })
         .start();
+      // The short timeout must not have to cover a fetch, which can take longer on a busy machine.
+      const isFetched = (): boolean =>
+        member.connector.ownedPartitions().every(({ highWatermark }) => highWatermark >= 0);
+      await scene.group.until('the first fetch', isFetched);
       const [slow, first] = [latch(), new AbortController()];
       const log: string[] = [];
       await member.stream().forEach(
@@ -198,8 +202,12 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
       const second =
         loop === 'forEach' ? member.stream().forEach(work, { ...options, concurrency: 5 }) : iterate();
       await scene.group.until(
-        'the rebalance',
-        () => member.connector.state === 'running' && member.owned.length === 2,
+        'the rebalance, and the next fetch',
+        () =>
+          member.connector.state === 'running' &&
+          member.owned.length === 2 &&
+          isFetched() &&
+          member.connector.metrics()['bytes-queued'] > 0,
       );
       await delay(300); // time to overtake, and to time out
       slow.open();
