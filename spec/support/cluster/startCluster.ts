@@ -18,7 +18,7 @@ export interface TapOptions {
 /** What `startCluster` returns. `taps` is empty unless the options ask for taps. */
 export type Started<C = EmbeddedCluster> = C & { readonly taps: BrokerTaps };
 
-interface EmbeddedOptions extends EmbeddedClusterOptions {
+export interface EmbeddedOptions extends EmbeddedClusterOptions {
   readonly on?: never;
 }
 
