@@ -28,18 +28,19 @@ const DEFAULT_INTERVAL_MS = 60_000;
  * the commit interval is.
  */
 const MIN_GRACE_MS = 30_000;
-/** A consumer still counts as keeping up if its commit reaches the end offset that the log had this long ago. */
+/**
+ * How far a group may trail the log and still count as keeping up. Its committed offset must have reached the end
+ * offset that was observed this long ago.
+ */
 const SLACK_MS = 10_000;
 /**
- * A grace period after the last member has left the group. A commit that is noticed within it counts as the final
- * commit of that member. The member list and the offsets are read at different moments, so the commit may be noticed
- * only after the member is gone.
+ * A commit that is noticed within this time after the group became empty still counts as the last member's final
+ * commit. The member list and the offsets are read at different moments, so that commit may be noticed late.
  */
 const FINAL_COMMIT_MS = 10_000;
 /**
- * The factors by which the estimate of a group's commit interval can shrink or grow at most after one commit. The
- * limits exist because a single commit may be an outlier. Examples are an extra commit at a rebalance, and the first
- * commit after a consumer has hung for a long time.
+ * Limits on how much one commit can change the estimate of a group's commit interval, as factors. A single commit may
+ * be an outlier, such as an extra commit at a rebalance, or the first commit after a long hang.
  */
 const SHRINK = 0.8;
 const GROW = 5;
@@ -68,9 +69,8 @@ interface Position {
 }
 
 /**
- * A commit in one partition. It is detected when the committed offset differs from the previous time it was read. The
- * exact time of the commit is therefore unknown, and so is the lag right after it. That lag lies between `minLag` and
- * `maxLag`.
+ * An observed commit in one partition. Committed offsets are polled, so the exact time of a commit is unknown. The lag
+ * right after the commit is therefore known only as a range, from `minLag` to `maxLag`.
  */
 interface Commit {
   readonly atMs: number;
@@ -88,7 +88,7 @@ interface Track {
   readonly offset: number | null;
   readonly wasSubscribed: boolean;
   /**
-   * Recent samples of the end offset, oldest first. They start with the newest sample that is at least `SLACK_MS` old.
+   * Recent samples of the log's end offset, oldest first. They cover the last `SLACK_MS`, plus one sample before that.
    */
   readonly ends: readonly { readonly atMs: number; readonly end: number }[];
   /** When unread messages were first seen at the current committed offset. Null if none are waiting. */
@@ -226,8 +226,8 @@ function afterCommit(before: Track, offset: number, end: number, round: Round): 
  * @param isBrief - true if the commits span too little time to report a new problem (see `gracePeriodOf`)
  */
 function laggingVerdict(commits: readonly Commit[], before: Verdict | null, isBrief: boolean): Verdict {
-  // A consumer that was keeping up and has been behind only briefly keeps its verdict, so that it has time to work off
-  // a burst of messages.
+  // If the group was keeping up until a short time ago, keep that verdict. This gives the group time to work off a
+  // burst of messages.
   if (isBrief && before === 'keeping-up') return before;
   if (commits.length < 2) return 'unknown';
   if (before === 'behind' || before === 'falling-behind') return directionOf(commits, before);
@@ -238,8 +238,9 @@ function laggingVerdict(commits: readonly Commit[], before: Verdict | null, isBr
 }
 
 /**
- * Returns a new estimate of the group's commit interval, after a commit was observed. The real interval is at least the
- * time that unread messages waited for this commit. It is at most the time since the previous commit.
+ * Updates the estimate of how often the group commits. Called when a new commit is observed. That commit gives two
+ * bounds for the real interval. The lower bound is how long unread messages waited for the commit. The upper bound is
+ * the time since the previous commit.
  */
 function intervalOf(
   { intervalMs, waitingSinceMs, committedAtMs }: Track,
@@ -264,9 +265,8 @@ function directionOf(commits: readonly Commit[], before: Verdict | null): Verdic
   const noise = NOISE * (late.offset - early.offset);
   if (late.minLag > early.maxLag + noise) return 'falling-behind';
   if (late.maxLag < early.minLag - noise) return 'catching-up';
-  // It is not certain that the lag has changed, because the ranges (`minLag` to `maxLag`) of `early` and `late` are too
-  // close. Keep the previous verdict if `maxLag` supports it: `falling-behind` if `maxLag` has risen, or `catching-up`
-  // if it has fallen. Otherwise return `behind`, which means a steady lag.
+  // The lag has not clearly risen or fallen. If the previous verdict was `falling-behind` or `catching-up`, keep it as
+  // long as `maxLag` still moves in that direction. Otherwise return `behind`, which means a steady lag.
   const leaning = late.maxLag > early.maxLag ? 'falling-behind' : 'catching-up';
   return leaning === before && Math.abs(late.maxLag - early.maxLag) > noise ? before : 'behind';
 }

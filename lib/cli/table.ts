@@ -104,9 +104,9 @@ function widthsWithin(width: number, columns: readonly Filled[]): number[] {
   for (const kind of ['above', 'below', 'shortened']) {
     for (const column of columns.filter(({ overflow }) => overflow === kind)) {
       const room = minWidth(column) + Math.max(0, width - totalOf([...widths.values()]));
-      // Make the column just wide enough for its longest text that fits into `room`. Texts that do not fit are printed
-      // on a separate line, so more width would be wasted, and the next column can use it. A `shortened` column is
-      // different: it cuts long texts to fit, so all of its texts count, up to the limit of `room`.
+      // `room` is the most width that this column can get. Ignore texts that are wider, because they are printed on a
+      // separate line anyway. This leaves more width for the next column. The exception is a `shortened` column: it
+      // cuts long texts to fit, so it can use all of `room`.
       const fitting = column.texts.map(textWidth).filter((one) => kind === 'shortened' || one <= room);
       const wanted = fitting.reduce((max, one) => Math.max(max, one), minWidth(column));
       widths.set(column, width === Infinity ? fullWidth(column) : Math.min(wanted, room));

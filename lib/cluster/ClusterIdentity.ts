@@ -11,7 +11,7 @@ const ABSENT_MS = 10_000;
 /** A cluster id that was read from ZooKeeper. It identifies the cluster that the data in ZooKeeper belongs to. */
 export interface NamedCluster {
   readonly id: string;
-  /** The path of the znode that contains the id. */
+  /** The path of the znode from which the cluster id was read. */
   readonly path: string;
 }
 
@@ -43,9 +43,9 @@ interface Sighting {
  */
 export class ClusterIdentity {
   #id: string | null = null;
-  /** The addresses that have reported a different cluster id since one of our own brokers last responded. */
+  /** The broker addresses that lead to a different cluster. Cleared whenever a broker of our own cluster responds. */
   readonly #foreign = new Map<string, Sighting>();
-  /** When one of our brokers last responded. */
+  /** The time of the last response from any broker of our own cluster. */
   #seenMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
   get id(): string | null {

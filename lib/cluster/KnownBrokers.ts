@@ -20,7 +20,10 @@ export class KnownBrokers {
   readonly #pool: BrokerPool;
   readonly #registry: () => ZookeeperRegistry | null;
   readonly #given: readonly BrokerEndpoint[];
-  /** The bootstrap servers, each given the lowest `registrationVersion` among the brokers in ZooKeeper. */
+  /**
+   * The bootstrap servers. Their Kafka version is unknown, so they are assumed to be as old as the oldest broker that
+   * is registered in ZooKeeper.
+   */
   #bootstrap: readonly BrokerEndpoint[];
   /** The bootstrap servers, followed by the brokers that were registered in ZooKeeper when it was last read. */
   #configured: readonly BrokerEndpoint[];

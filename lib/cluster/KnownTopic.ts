@@ -50,8 +50,8 @@ export class KnownTopic {
   /** The zxid of the transaction that created the topic's znode, or null if it is unknown. */
   createdBy: bigint | null = null;
   /**
-   * The topic id that was last read from that znode, or null if it is unknown. The id in `identity` comes from the
-   * brokers, so it belongs to a newer topic if the topic was recreated just before the first metadata request.
+   * The topic id that was last read from the topic's znode, or null if it is unknown. It can differ from `identity.id`,
+   * which comes from the brokers. That happens if the topic was recreated just before the first metadata request.
    */
   idInNode: string | null = null;
   /** True if the topic id has changed since the topic's znode was last read. */
@@ -63,18 +63,23 @@ export class KnownTopic {
   /** The highest known leader epoch of each partition. Metadata with a lower epoch is ignored as stale (KIP-320). */
   readonly #epochs = new Map<number, number>();
   /**
-   * The discarded leader epoch of each partition. An epoch is discarded if all brokers keep reporting lower ones. A
-   * consumer position may still contain that epoch, so `expectEpoch` ignores it. Otherwise the brokers' metadata for
-   * the partition would be rejected as stale again.
+   * The leader epochs that were discarded as wrong, by partition. An epoch is discarded if all brokers keep reporting a
+   * lower one. `expectEpoch` must not bring such an epoch back, because the brokers' metadata would then be rejected as
+   * stale again.
    */
   #overruledEpochs: ReadonlyMap<number, number> = new Map();
   /** The ids of earlier topics with this name. A broker with stale metadata may still report one of them. */
   #formerIds: readonly string[] = [];
-  /** Since when the brokers have reported only topic ids that differ from the cached one. Null if they do not. */
+  /**
+   * The time since which the brokers have reported a new topic id instead of the cached one. Null if that is not the
+   * case.
+   */
   #otherIdSinceMs: MonotonicMs | null = null;
   /** Since when the topic has been missing from the metadata. Null if it is listed. */
   #missingSinceMs: MonotonicMs | null = null;
-  /** Since when all brokers have reported older metadata than the cached state. Null if they do not. */
+  /**
+   * The time since which all brokers have reported older metadata than the cache holds. Null if that is not the case.
+   */
   #contradictedSinceMs: MonotonicMs | null = null;
 
   /** How long the topic has been missing from the metadata, or 0 if it is listed. */
@@ -187,7 +192,8 @@ export class KnownTopic {
   }
 
   /**
-   * Returns the report whose topic id should replace the cached id, or undefined if the change is not confirmed yet.
+   * Decides whether to accept a new topic id. Called when the brokers no longer report the cached id. Returns a
+   * broker's metadata with the id to accept, or undefined if the new id is not confirmed yet.
    */
   #successorIn(reports: readonly TopicMetadata[], isComplete: boolean): TopicMetadata | undefined {
     const next = reports.find(({ id }) => !this.#formerIds.includes(id ?? ''));
@@ -228,11 +234,11 @@ export class KnownTopic {
   }
 
   /**
-   * Returns true if a broker's metadata describes the cached topic, although it has a new topic id. The sign is that
-   * the leader epochs continue instead of restarting at 0.
+   * Returns true if a topic seems to have got a new id without being recreated. The evidence is that its leader epochs
+   * continue instead of restarting at 0.
    *
-   * A topic can get a new id because old tools remove the id from ZooKeeper when they reassign partitions. The next
-   * controller then generates a new one (KAFKA-14190).
+   * An id can change because old tools remove it from ZooKeeper when they reassign partitions. The next controller then
+   * generates a new id (KAFKA-14190).
    */
   #continuesIn(report: TopicMetadata): boolean {
     return [...this.partitions.values()].some(({ leaderEpoch }) => leaderEpoch > 0) && !this.#isOlder(report);

@@ -22,8 +22,8 @@ const CONTRADICTED_VIEWS = 3;
  */
 export const MAX_DELETED_TOPICS = 10_000;
 /**
- * A missing topic stays in the cache for at least this long, even above `MAX_DELETED_TOPICS`, because a broker with
- * stale metadata may omit any number of topics.
+ * A missing topic stays in the cache for at least this long, even if more than `MAX_DELETED_TOPICS` topics are missing.
+ * They may all still exist, because a broker with stale metadata can omit any number of topics.
  */
 const MIN_REMEMBERED_MS = 60_000;
 
@@ -201,8 +201,8 @@ export class MetadataCache {
   }
 
   /**
-   * Notifies the listener if a topic was recreated. If this client consumes the topic, also emits an event or logs a
-   * warning about the change.
+   * Announces that a topic was recreated or has a new id. For a recreated topic, it calls `onRecreated`. If this client
+   * consumes the topic, it also emits `topic:recreated`, or logs a warning about the new id.
    */
   report(name: string, change: TopicChange): void {
     const { events, logger } = this.#context;
@@ -217,7 +217,7 @@ export class MetadataCache {
     }
   }
 
-  /** Takes the list of topics in ZooKeeper, and marks every other cached topic as missing. */
+  /** Marks a cached topic as missing unless it is in `names`, the current list of topics in ZooKeeper. */
   keepOnly(names: ReadonlySet<string>): void {
     for (const [name, topic] of this.#topics) if (!names.has(name)) topic.markMissing();
     for (const name of names) if (this.#registered?.has(name) === false) this.#appeared(name);
@@ -225,7 +225,14 @@ export class MetadataCache {
     this.#forgetDeleted();
   }
 
-  /** Forgets the zxids that created the topics' znodes, because zxids of different ensembles cannot be compared. */
+  /**
+   * Forgets the creation zxid of each topic's znode, so that a different zxid is not taken as a sign of a recreated
+   * topic. This is needed in two cases:
+   *
+   * - ZooKeeper's data was copied to another ensemble, where the same znodes have different zxids.
+   * - A migrating member consumes through the coordinator, and so already detects recreated topics from broker
+   *   metadata.
+   */
   forgetNodes(): void {
     for (const topic of this.#topics.values()) topic.createdBy = null;
   }
@@ -255,9 +262,9 @@ export class MetadataCache {
   }
 
   /**
-   * Handles a topic that has newly appeared in the cluster's topic list. If the cache has evicted any deleted topics,
-   * this topic may have had the same name as one of them. It is then treated as recreated, because repeating messages
-   * is better than skipping them.
+   * Handles a topic that has newly appeared in the cluster's topic list. Once the cache has evicted deleted topics, it
+   * cannot tell a new topic from a recreated one. It then assumes that the topic was recreated, because repeating
+   * messages is better than skipping them.
    */
   #appeared(name: string): void {
     if (!this.#hasForgotten || this.topic(name).identity.isRecreated) return;

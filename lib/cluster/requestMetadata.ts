@@ -129,8 +129,8 @@ async function viewOf(
 }
 
 /**
- * Returns true if the broker behind `view` seems cut off from its cluster: it still lists the other broker, but the
- * other broker no longer lists it.
+ * Returns true if the broker that sent `view` seems cut off from its cluster. That is the case if `view` still lists
+ * the sender of `other`, but `other` no longer lists the sender of `view`.
  */
 function isCutOff(view: MetadataView, other: MetadataView): boolean {
   return lists(view, other.from) && !lists(other, view.from);

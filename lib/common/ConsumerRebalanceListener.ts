@@ -25,12 +25,14 @@ export interface ConsumerRebalanceListener {
    * Called before this member releases its partitions. Fetching has stopped, and with `auto.commit.enable`, the offsets
    * have been committed. No other member owns the partitions yet, so `commitOffsets` can still commit offsets.
    *
-   * The callback runs in every rebalance that changes something. In a ZooKeeper group, a change to a topic that this
-   * member does not consume can cause a rebalance. The callback then runs only if this member's partitions change. The
-   * callback is not called by `shutdown()`, or by a rebalance that `shutdown()` interrupts.
+   * The callback runs in every rebalance that changes something, with these exceptions:
+   *
+   * - In a ZooKeeper group, it is skipped if the rebalance was caused by a topic that this member does not consume, and
+   *   this member's partitions stay the same.
+   * - It is not called by `shutdown()`, or by a rebalance that `shutdown()` interrupts.
    *
    * @param owned - the member's partitions, by topic. The map is empty in the first rebalance and after a lost session.
-   * For a connector without a group, the map has only the partitions that are being released.
+   *   For a connector without a group, the map has only the partitions that are being released.
    */
   beforeReleasingPartitions?(owned: ReadonlyMap<string, ReadonlySet<number>>): void | Promise<void>;
   /**

@@ -9,8 +9,8 @@ import type { Lease, Moment } from './lease';
 const MIN_JUMP_MS = 50;
 
 /**
- * How many times per session timeout a timer checks whether the session may have expired. The timer fires this often so
- * that its delays reveal when the event loop is blocked.
+ * How many times per session timeout a timer checks whether the session may have expired. The checks are frequent
+ * because they also detect a blocked event loop, which makes the timer fire late.
  */
 const CHECKS_PER_TIMEOUT = 16;
 
@@ -154,7 +154,7 @@ export class SessionLease implements Lease {
  * `note` means that the event loop was blocked.
  */
 class EventLoopBlocks {
-  /** For each period between two calls of `note`, how long the event loop was active. */
+  /** How long the event loop was busy between consecutive calls of `note`, with one entry per call. */
   readonly #stretchesMs: number[] = [];
   #noted = performance.eventLoopUtilization();
 
@@ -163,7 +163,9 @@ class EventLoopBlocks {
     this.#noted = performance.eventLoopUtilization();
   }
 
-  /** Returns the total length of the active periods that lasted at least `minMs`, including the current period. */
+  /**
+   * Returns the total time for which the event loop was blocked, up to now. Stalls shorter than `minMs` do not count.
+   */
   totalMs(minMs: number): number {
     const blocks = [...this.#stretchesMs, this.#currentMs()].filter((ms) => ms >= minMs);
     return blocks.reduce((sum, ms) => sum + ms, 0);

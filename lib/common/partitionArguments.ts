@@ -18,8 +18,7 @@ export type LogPlace = 'smallest' | 'largest' | number;
  * Validates that every entry in a list from the application has a topic and a partition, and returns the entries.
  *
  * @param list - the application's argument
- * @param wanted - the start of the error message, such as `commitOffsets takes a list of { topic, partition, nextOffset
- * }`
+ * @param wanted - the start of the error message, such as "commitOffsets takes a list of ..."
  * @throws ConnectorError CONFIG_INVALID, listing all problems
  */
 export function partitionsGiven<T extends TopicPartition>(list: Iterable<T>, wanted: string): T[] {

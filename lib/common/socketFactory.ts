@@ -37,9 +37,9 @@ export async function socketFrom(
   signal: AbortSignal,
 ): Promise<Socket> {
   try {
-    // Call the factory from a microtask, so that the 'error' listener below is added in time. A new socket may emit an
-    // error from a `process.nextTick` callback. If a microtask schedules such a callback, Node first runs all remaining
-    // microtasks, including the one that adds the listener.
+    // Call the factory from a microtask, so that the 'error' listener below is added before the socket can emit an
+    // error. A new socket may emit one through `process.nextTick`. Node runs that tick only after all pending
+    // microtasks, and one of them adds the listener.
     const socket = await Promise.resolve({ host, port, signal }).then(factory);
     if (!(socket instanceof Socket)) throw new TypeError('it must return a net.Socket, or a promise of one');
     socket.on('error', () => undefined);

@@ -17,9 +17,11 @@ export const IN_ZOOKEEPER_GROUP: readonly MemberKind[] = ['zookeeper', 'migratin
 export const IN_COORDINATOR_GROUP: readonly MemberKind[] = ['migrating', 'coordinator'];
 export const IN_ANY_GROUP: readonly MemberKind[] = ['zookeeper', 'migrating', 'coordinator'];
 /**
- * Marks settings that apply with `group.membership=coordinator`, but not with `migrating`. The KIP-848 settings are
- * among them, because a migration works only with the classic protocol. So is static membership, because a static
- * member would remain in the coordinator group after a migration back to ZooKeeper.
+ * Marks settings that apply with `group.membership=coordinator`, but not with `migrating`. Two examples:
+ *
+ * - The KIP-848 settings, because a migration works only with the classic protocol.
+ * - Static membership, because a static member would remain in the coordinator group after a migration back to
+ *   ZooKeeper.
  */
 export const ONLY_COORDINATOR: readonly MemberKind[] = ['coordinator'];
 

@@ -18,8 +18,8 @@ const REFUSED_PAUSE_MS = 5_000;
 type Source = Pick<Claim, 'store' | 'cluster'>;
 
 /**
- * Reads committed offsets. Each offset is tagged with the identity of its topic, as known just before the read. If the
- * topic is later deleted and recreated, the tag shows that the offset is stale, and it is dropped.
+ * Reads committed offsets, and tags each offset with the identity that its topic had just before the read. The tag
+ * allows a stale offset to be dropped if the topic is later deleted and recreated.
  */
 export async function readPositions(
   { store, cluster }: Source,

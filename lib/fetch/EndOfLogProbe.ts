@@ -112,9 +112,9 @@ export class EndOfLogProbe {
   }
 
   /**
-   * Lets a loop with the `until` option finish although these partitions have not reached their end offsets. To do so,
-   * it lowers each end offset to the partition's fetch offset. A partition is left unchanged if its leader reports that
-   * more messages exist.
+   * Ends the reading of partitions that seem to have no messages left, so that a loop with the `until` option can
+   * finish. The loop waits for each partition to reach a target offset. This method lowers that target to the current
+   * fetch offset, unless the leader reports that more messages exist.
    */
   async endAtPositions(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     const version = link.connection.versions.of(LIST_OFFSETS) ?? 0;
@@ -125,9 +125,8 @@ export class EndOfLogProbe {
       const waiting: AssignedPartition[] = [];
       ending = ending.filter((assigned) => {
         const { offset = null, errorCode = UNSUPPORTED_VERSION } = offsets.get(assigned.key) ?? {};
-        // ListOffsets has returned no offset. If the broker has found none, or does not support the query, assume that
-        // the partition has no messages left. After any other error, make no decision. The query is repeated after the
-        // next empty fetch.
+        // If ListOffsets has found no offset, or the broker does not support the query, assume that the partition has
+        // no messages left. After any other error, keep waiting. The query is repeated after the next empty fetch.
         if (offset === null) return errorCode === NONE || errorCode === UNSUPPORTED_VERSION;
         const hasMore = (assigned.partition.fetch.offset ?? 0) < (time === 'newest' ? offset + 1 : offset);
         if (hasMore) waiting.push(assigned);
@@ -164,8 +163,8 @@ export class EndOfLogProbe {
 }
 
 /**
- * Returns true if the fetch offset is below the end offset of the `until` option, and the broker can serve all offsets
- * up to that end. A follower or a newly elected leader may lag behind, and then cannot serve them yet.
+ * Returns true if fetching has not yet reached `endOffset`, where a loop with the `until` option stops. Returns false
+ * if the broker cannot serve all offsets up to `endOffset` yet, which can happen on a follower or a new leader.
  */
 function isBeforeEnd({ fetch: { offset, readableEnd }, endOffset }: PartitionTopicInfo): boolean {
   return offset !== null && offset < endOffset && endOffset <= readableEnd;

@@ -35,9 +35,9 @@ export interface FetchChoice {
   readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
   /**
-   * The time since a starved partition last received data, if this fetch leaves out such a partition. With several, it
-   * is the shortest of their times. With none, it is Infinity. A partition is starved if it has run out of fetched data
-   * although the broker has more (see `BlockingQueue.sinceStarvedChunkMs`).
+   * Among the starved partitions that this fetch leaves out, the shortest time since one of them received data.
+   * Infinity if no starved partition is left out. A partition is starved if it has run out of fetched data although the
+   * broker has more (see `BlockingQueue.sinceStarvedChunkMs`).
    */
   readonly starvedMs: number;
   /**
@@ -65,9 +65,9 @@ export class FetcherPartitions {
   readonly #partitions = new Map<string, AssignedPartition>();
   #active = new Set<AssignedPartition>();
   /**
-   * The partitions that are only waiting for new messages, grouped by the queue of their stream. The grouping lets the
-   * fetcher check for queue space once per group. None of these partitions holds fetched data, so the check would give
-   * the same result for every partition of a group.
+   * The partitions that are only waiting for new messages, grouped by the queue of their stream. The fetcher can then
+   * check for free space once per queue instead of once per partition. One check is enough, because none of these
+   * partitions holds fetched data.
    */
   readonly #idle = new Map<BlockingQueue, Set<AssignedPartition>>();
   /** Caches the result of `leaders`. Reset to null when a partition is added or removed. */

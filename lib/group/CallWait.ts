@@ -15,7 +15,10 @@ export class CallWait {
   readonly #limitMs: number;
   #hasEnded = false;
   #resolve = (): void => undefined;
-  /** The timer that ends the wait. It is started by the first failed rebalance attempt in a series. */
+  /**
+   * The timer that ends the wait of the application's commit and seek calls. It starts when a rebalance attempt first
+   * fails, and is cancelled when an attempt succeeds.
+   */
   #timer: NodeJS.Timeout | undefined;
 
   constructor(config: ResolvedConfig) {

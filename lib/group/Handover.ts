@@ -50,8 +50,8 @@ export interface NewClaim extends Omit<Claim, 'offsets' | 'evidence'> {
   /** Aborted as soon as other members may own the partitions, and so may commit offsets for them. */
   readonly signal: AbortSignal;
   /**
-   * Looks up whether partitions without a committed offset were added after the group began to consume their topic. The
-   * result supplements what `OldPartitions` knows.
+   * Finds out, for each partition without a committed offset, whether it was added after the group began to consume its
+   * topic. The answers are combined with those of `OldPartitions`.
    */
   readonly findEvidence?: (missing: readonly TopicPartition[]) => Promise<Claim['evidence']>;
 }
@@ -122,7 +122,10 @@ export class Handover {
     );
   }
 
-  /** Returns true if this member has processed messages of the partition that it has not committed yet. */
+  /**
+   * Returns true if this member's position in the partition differs from the committed offset, or if the result of a
+   * commit is unknown.
+   */
   readonly isAhead = (at: TopicPartition): boolean =>
     this.#consumption.claimed.get(at)?.commits.isAhead === true;
 
@@ -147,8 +150,8 @@ export class Handover {
   }
 
   /**
-   * Returns the partitions that this member has to revoke, given that it wants to keep those in `staying`. To be kept,
-   * a partition must already be running on the consumer thread that `staying` names for it.
+   * Returns the partitions that this member has to revoke: all except those in `staying`. A partition in `staying` is
+   * revoked too, unless it is already running on the consumer thread that `staying` assigns it to.
    */
   allBut(staying: Claim['partitions']): ReadonlySet<PartitionTopicInfo> {
     const kept = staying.filter((at) => this.#keeps(at));
@@ -169,9 +172,9 @@ export class Handover {
     reason: RevokeOptions['reason'],
   ): Promise<StoppedPartitions> {
     if (this.#isCooperative && reason === 'rebalance' && this.#owned(partitions).length === 0) {
-      // This member keeps all partitions that it owns, so emit no `rebalance:step` events. Call `stop` anyway, to clean
-      // up after partitions that the member lost earlier. The application may still be processing their messages, and
-      // their owner znodes may still have to be deleted.
+      // This member gives up no partition in this rebalance, so emit no `rebalance:step` events. But `partitions` may
+      // contain partitions that the member lost earlier, and `stop` must still clean up after those. The application
+      // may still be processing their messages, and their owner znodes may still have to be deleted.
       this.#runs.throwIfClosing();
       await this.#consumption.stop(partitions);
       return { partitions, step: (_, work) => work() };
@@ -180,8 +183,8 @@ export class Handover {
       reason === 'shutdown' ? this.#runs.try(name, work) : this.#runs.step(name, work);
     await step('stop-fetchers', () => this.#consumption.stop(partitions));
     if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
-    // If correcting the committed offsets fails, only log the error and continue. The correction can fail because the
-    // topic was recreated with fewer partitions.
+    // Correct committed offsets that are no longer valid, for example after a log truncation. A failure is only logged,
+    // because it can simply mean that the topic was recreated with fewer partitions.
     await this.#consumption.automaticCommits.correctStored(partitions).catch((error: unknown) => {
       this.#context.logger.info('stored offsets could not be corrected', { error });
     });
@@ -266,9 +269,9 @@ export class Handover {
       missing.map((at) => {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
         const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
-        // There are two sources on whether the partition was added after the group began to consume the topic: the
-        // driver (`more`) and `OldPartitions` (`own`). If the driver says that it was added, ignore `OldPartitions`,
-        // which might wrongly classify the partition as pre-existing.
+        // Both the driver (`more`) and `OldPartitions` (`own`) report whether the partition was added after the group
+        // began to consume the topic. If the driver says yes, trust the driver, because `OldPartitions` can mistake an
+        // added partition for an old one.
         return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
       }),
     );

@@ -31,23 +31,24 @@ interface Request {
  * stops the retries.
  */
 export class RebalanceRuns {
-  /** The context for rebalance attempts. `close` aborts its signal, and its logger suppresses repeated warnings. */
+  /** The context for rebalance attempts. Its logger suppresses repeated warnings. Its signal is aborted by `close`. */
   readonly context: Context;
   readonly #options: RebalanceRunsOptions;
-  /** Executes the runs one at a time. `close` queues leaving the group as the last task. */
+  /** The queue that runs rebalances one at a time. `close` adds a final task, which leaves the group. */
   readonly #runs = new PQueue({ concurrency: 1 });
-  /** True while a run is queued but has not started. Further triggers are merged into that run. */
+  /** True while a rebalance is queued but has not started. Further triggers do not queue another one. */
   #isWaiting = false;
   /** Suppresses warnings that the previous attempt has already logged. */
   readonly #warnings: LogDeduplicator;
   /** Resolves when the current attempt has ended. Never rejects. */
   #attempt: Promise<void> = Promise.resolve();
   /**
-   * Makes the application's commits and seeks wait between attempts. Null unless the member is joining or rebalancing.
+   * Holds back the application's commit and seek calls while a failed rebalance attempt is waiting to be retried. Null
+   * unless the member is joining or rebalancing.
    */
   #callWait: CallWait | null = null;
   /**
-   * Cuts short the backoff before the next rebalance attempt. It is woken by events that may let a retry succeed.
+   * Ends the backoff before the next rebalance attempt early, when an event suggests that a retry could now succeed.
    * Events from before the start of the current attempt do not count.
    */
   #retryNow = new Wakeup();
@@ -58,7 +59,7 @@ export class RebalanceRuns {
   #joining: { resolve: () => void; reject: (error: ConnectorError) => void } | null = null;
   /** The calls of `request` that are still waiting. */
   readonly #requests = new Set<Request>();
-  /** The calls of `request` that were made before the current attempt started, and so get its result. */
+  /** The calls of `request` that the current rebalance attempt will answer. They were all made before it started. */
   #served: readonly Request[] = [];
 
   constructor(context: Context, options: RebalanceRunsOptions) {

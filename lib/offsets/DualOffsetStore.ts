@@ -13,8 +13,8 @@ import {
 } from './OffsetStore';
 
 /**
- * The store for offsets in ZooKeeper. After a topic has been deleted and recreated, ZooKeeper may still contain the old
- * topic's offsets. `ignored` has the stale offsets of this kind that the store has found, by partition key.
+ * The store for offsets in ZooKeeper. If a topic was deleted and recreated, ZooKeeper may still contain the old topic's
+ * offsets. The store lists such leftovers in `ignored`, by partition key.
  */
 type ZookeeperSide = OffsetStore & { readonly ignored?: ReadonlyMap<string, number> };
 
@@ -98,10 +98,10 @@ export class DualOffsetStore implements OffsetStore {
 }
 
 /**
- * Returns the larger of a partition's committed offsets in Kafka and in ZooKeeper, or the error if one could not be
- * read.
+ * Returns the larger of a partition's committed offsets in Kafka and in ZooKeeper. If either offset could not be read,
+ * returns that error.
  *
- * @param ignored - the offset in ZooKeeper, if it is stale because the topic has been deleted and recreated since
+ * @param ignored - a stale offset that a deleted topic of the same name has left in ZooKeeper, if there is one
  */
 export function largerOf<P extends StoredPosition | null | ConnectorError>(
   inKafka: P,

@@ -6,9 +6,9 @@ const LABEL = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i;
 /**
  * Returns the server name to send in the TLS handshake (SNI), or an empty string to send none.
  *
- * A name that is not a legal host name, such as one with an underscore or a trailing dot, is not sent. Java servers
- * would abort the handshake on it. A name without any dot is sent, because proxies may need it for routing. (The Java
- * client omits such names.)
+ * Java servers abort the handshake if the name is not a legal host name. So a trailing dot is removed, and a name with
+ * an illegal character, such as an underscore, is not sent. Unlike the Java client, this client also sends names
+ * without a dot, because proxies may need them for routing.
  */
 export function serverName(host: string): string {
   const name = host.replace(/\.$/, '');

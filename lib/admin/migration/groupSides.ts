@@ -12,8 +12,8 @@ export function nodesOf({ zookeeper }: ClusterAccess, group: string): MigrationN
 }
 
 /**
- * Prevents the group from switching back to ZooKeeper, so that the caller can safely write offset metadata. It does so
- * by taking the steward role, which is the exclusive right to advance the migration. The caller keeps the role until
+ * Keeps a migrating group from switching back to ZooKeeper while the caller commits the group's offsets to Kafka. To do
+ * so, it takes the steward role, which is the exclusive right to advance the migration. The caller keeps the role until
  * its ZooKeeper session ends.
  *
  * Returns false if another process has the role, or if the migration state has changed since the caller read it.

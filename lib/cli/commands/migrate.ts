@@ -55,8 +55,8 @@ export const migrateStatus: Command = {
       ...(members.length === 0 ? [] : ['', ...tableLines(MEMBERS, members, terminal.width)]),
       ...(offsets.length === 0 ? [] : ['', ...tableLines(OFFSETS, offsets, terminal.width)]),
     ];
-    // Print the reasons that would block the next switch between ZooKeeper and the coordinator. Omit them while a
-    // switch is in progress. It is normal for members to join and leave then, but that would be listed as an obstacle.
+    // Print the obstacles to the group's next switch between ZooKeeper and the coordinator. Omit them while a switch is
+    // in progress, because members that join and leave as part of the switch would be listed as obstacles.
     const refusal = status.phase === status.goal ? refusalLines(status) : [];
     await print(status, invocation, [...tables, ...fitted(refusal, terminal.width)]);
     if (status.ok) return EXIT.ok;

@@ -8,14 +8,14 @@ import type { MigrationNodes } from './MigrationNodes';
 /** Finds out which Kafka cluster a group's znodes belong to. */
 
 /**
- * The maximum number of top-level znodes to check for a forgotten chroot. The result only improves an error message, so
- * the search stays short in a ZooKeeper that many applications share.
+ * The maximum number of top-level znodes to search for a chroot that the user may have left out of `zookeeper.connect`.
+ * A shared ZooKeeper can have many such znodes, and the search only serves to improve an error message.
  */
 const MAX_CHROOTS = 200;
 
 /**
- * Returns the cluster id that the brokers have stored in this ZooKeeper, or else the one that the group's migration has
- * stored. Returns null if there is neither.
+ * Returns the id of the Kafka cluster that this ZooKeeper belongs to, or null if no id is stored. The id is read from
+ * the brokers' znode, or else from the group's migration znodes.
  */
 export async function clusterOf(
   session: ZookeeperSession,
@@ -30,8 +30,8 @@ export async function clusterOf(
 }
 
 /**
- * Searches the top-level znodes for the chroot that `zookeeper.connect` probably should have. A match has our cluster
- * id, or has no cluster id but contains this group.
+ * Looks for a chroot that the user may have left out of `zookeeper.connect`. Returns a top-level znode that contains
+ * our cluster id. A znode without any cluster id also qualifies if it contains this group.
  */
 export async function forgottenChroot(
   { session, paths }: MigrationNodes,

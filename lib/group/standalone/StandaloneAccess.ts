@@ -34,7 +34,8 @@ export class BrokerAccess implements StandaloneAccess {
     this.#context = context;
     this.#cluster = cluster;
     this.connectLimitMs = config['socket.timeout.ms'];
-    // These commits have no generation, so the coordinator refuses them while the group has members.
+    // This connector does not join the group, so it commits without a generation id. The coordinator refuses such
+    // commits while the group has members.
     this.offsets = new KafkaOffsetStore(context, { group: config['group.id'], cluster, isValid: () => true });
   }
 

@@ -7,7 +7,8 @@ import { MessageReadError } from './MessageReadError';
 import { readMessage } from './readMessage';
 
 /**
- * The maximum nesting depth of compressed message sets. Correct producers use one level, but buggy ones have used two.
+ * The maximum nesting depth of compressed message sets. Correct producers use one level, and buggy ones have used two.
+ * The limit allows one level more than that.
  */
 const MAX_DEPTH = 3;
 

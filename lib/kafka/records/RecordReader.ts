@@ -166,8 +166,8 @@ export class RecordReader implements MessageRun {
   }
 
   /**
-   * Updates this reader after `InflatedSet.trim` or `InflatedSet.restore` has replaced the buffer with the decompressed
-   * records. It switches to the new buffer, and adds `shift` to the read positions. Returns `shift`.
+   * Switches this reader to a new buffer of decompressed records, after `InflatedSet.trim` or `InflatedSet.restore` has
+   * replaced the old one. Adds `shift` to the read positions, and returns `shift`.
    */
   #follow({ source, needsTrim }: InflatedSet, shift: number): number {
     this.#source = source;

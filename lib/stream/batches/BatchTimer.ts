@@ -5,17 +5,17 @@ import type { TopicPartition } from '../../common/types';
 import type { BatchLimits } from './BatchLimits';
 
 /**
- * Sets how often a timer checks whether the event loop has been blocked. The interval is `BatchLimits.dangerousMs` (the
- * blocking time that endangers the group session) divided by this number. A blocking time shorter than that interval
- * cannot be detected reliably.
+ * How many times per `BatchLimits.dangerousMs` a timer checks whether the event loop has been blocked. (`dangerousMs`
+ * is the blocking time that endangers the group session.) A stall that is shorter than the interval between two checks
+ * may be missed.
  */
 const SAMPLES_PER_LIMIT = 8;
 
-/** The time measurement for a batch that the application is processing. */
+/** A running measurement of how long the processing of one batch blocks the event loop. */
 export interface TimedBatch {
   readonly at: TopicPartition;
   readonly size: number;
-  /** The time, from `BatchTimer.now()`, at which this batch was last checked for blocking the event loop. */
+  /** When this measurement was started or last updated, as a value of `BatchTimer.now()`. */
   sampledMs: MonotonicMs;
   longestMs: number;
 }
@@ -42,7 +42,7 @@ export class BatchTimer {
     this.#intervalMs = limits.dangerousMs / SAMPLES_PER_LIMIT;
   }
 
-  /** Returns the monotonic time, minus all the time that other streams have spent delivering. */
+  /** Returns the time on a monotonic clock that stands still while other streams deliver messages. */
   now(): MonotonicMs {
     return performance.now() - this.#heldByOthersMs();
   }

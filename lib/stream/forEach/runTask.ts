@@ -97,7 +97,7 @@ export async function runTask<Item, Raw>(
           logIgnoredError(task, work, owner);
           if (size > 0) break;
         } else if (size === 0) {
-          // The callback threw after marking its whole batch, so there is nothing left to retry.
+          // The callback marked its whole batch as processed before it threw, so there is nothing left to retry.
           if (onFailure === undefined && plan.retries === 0) throw error;
           warnOfLateError(task, work, owner);
         } else {

@@ -6,9 +6,9 @@ export interface StartEvidence {
    */
   readonly isAdded: boolean;
   /**
-   * Present if the look-up of the partition's age has failed, so that `isAdded` is only a guess. This function repeats
-   * the look-up, and is called once the partition has a leader. It resolves with true if the partition existed before
-   * the group began to read the topic.
+   * Retries a failed look-up of the partition's age, and resolves with true if the partition existed before the group
+   * began to read the topic. Called once the partition has a leader. Present only if the first look-up failed, in which
+   * case `isAdded` is just a guess.
    */
   readonly provesOld?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
   /**

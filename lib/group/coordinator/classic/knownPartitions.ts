@@ -1,9 +1,15 @@
 import type { PartitionCounts } from '../../OldPartitions';
 
-/** The partition counts that a member sends to the leader when it joins; see `OldPartitions`. */
+/**
+ * Tells the group leader how many partitions each topic had when the group began to consume it, as far as one member
+ * knows. The member sends this report when it joins. See `OldPartitions`.
+ */
 export interface PartitionReport {
   readonly known: PartitionCounts;
-  /** True if the member has had an assignment before. Otherwise its counts are only what it found at startup. */
+  /**
+   * True if the member has had an assignment before. If false, `known` holds only the partition counts that the member
+   * saw at startup.
+   */
   readonly hasJoinedBefore: boolean;
 }
 
@@ -37,10 +43,13 @@ export function decodeReport(bytes: Buffer): PartitionReport | null {
   };
 }
 
-/** Merges the reports of all members by taking each topic's smallest count, which comes from the oldest member. */
+/**
+ * Merges the members' reports by taking the smallest partition count of each topic. Topics only gain partitions, so the
+ * smallest count is the oldest.
+ */
 export function mergeReports(reports: readonly PartitionReport[]): PartitionReport {
   const older = reports.filter(({ hasJoinedBefore }) => hasJoinedBefore);
-  // Use the counts of new members only for topics that no older member reports.
+  // For each topic, prefer the partition counts of members that have had an assignment before.
   return {
     known: new Map([...smallestIn(reports), ...smallestIn(older)]),
     hasJoinedBefore: older.length > 0,

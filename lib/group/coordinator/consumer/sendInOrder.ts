@@ -6,9 +6,8 @@ import { CONSUMER_GROUP_HEARTBEAT } from '../../../kafka/protocol/consumerGroupH
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 
 /**
- * How long a request may stay in flight after its caller has aborted. The member lets the request finish, so that it
- * reaches the coordinator before the member's request to leave the group. The leave request waits during this time, so
- * a longer value could make it time out.
+ * How long a request may stay in flight after its caller has aborted. The request should reach the coordinator before
+ * the member leaves the group. The time is short, because a long wait could make the member's leave time out.
  */
 const GRACE_MS = 1_000;
 

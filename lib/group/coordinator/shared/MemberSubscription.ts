@@ -40,10 +40,11 @@ export class MemberSubscription {
   }
 
   /**
-   * Returns the topics to subscribe to, and warns about missing topics and unread streams.
+   * Returns the topics to subscribe to. Warns about missing topics, and about streams that the application does not
+   * read.
    *
-   * @param isAwaited - true if the group is waiting for this member to rejoin. To save time, topics that existed before
-   *   are then not looked up again.
+   * @param isAwaited - true if the group is waiting for this member to rejoin. To save time, topics that are already
+   *   known to exist are then not looked up again.
    * @throws ConnectorError REGISTRATION_INVALID if the filter cannot be evaluated
    */
   async wanted(isAwaited = false): Promise<WantedTopics> {

@@ -14,7 +14,10 @@ const NO_CONTROLLER = -1;
  */
 export class BrokerView implements KafkaState {
   readonly #cluster: KafkaState;
-  /** The frozen or cleared metadata that replaces the live cluster state, or null while the broker is up to date. */
+  /**
+   * The metadata that this broker serves after a test has called `freeze` or `clear`. Null while the broker serves the
+   * live cluster state.
+   */
   #own: Metadata | null = null;
 
   constructor(cluster: KafkaState) {

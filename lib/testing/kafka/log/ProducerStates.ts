@@ -47,7 +47,7 @@ export class ProducerStates {
     const state = this.#states.get(producerId);
     if (state === undefined) {
       // Since Kafka 2.5, a producer that is unknown to the log may start with any sequence number (KIP-360). Before
-      // that, it must start with 0.
+      // that, it must start with 0. Of the releases that embedded brokers imitate, 3.9 is the first with the new rule.
       if (isSince(this.#generation, '3.9') || baseSequence === 0) return;
       throw new AppendRefusal('UNKNOWN_PRODUCER_ID', `unknown producer ${producerId}`);
     }
@@ -86,8 +86,8 @@ export class ProducerStates {
   }
 
   /**
-   * Forgets each producer whose batches have all been deleted from the log. `offset` is the new log start offset. Real
-   * brokers since Kafka 2.5 remember such producers, so this method does nothing for those releases.
+   * Forgets each producer whose batches have all been deleted from the log. `offset` is the new log start offset. Does
+   * nothing when imitating Kafka 3.9 or later, because real brokers have kept such producers since 2.5.
    */
   forgetBefore(offset: number): void {
     if (isSince(this.#generation, '3.9')) return;
