@@ -193,9 +193,10 @@ export class GroupAdmin {
   }
 
   /**
-   * Returns the offsets that would be deleted for the given topics or partitions. No member may be subscribed to these
-   * topics. If `execute` is true, it also deletes the offsets: from both ZooKeeper and Kafka, or only from the store
-   * that `offsets.storage` names.
+   * Deletes a group's offsets for the given topics or partitions, and returns those offsets. The call is a dry run
+   * unless `execute` is true. No member may be subscribed to the topics.
+   *
+   * The offsets are deleted from both ZooKeeper and Kafka, unless `offsets.storage` names one of the two.
    *
    * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE, MIGRATION_BLOCKED; CONFIG_INVALID for a topic without offsets
    */

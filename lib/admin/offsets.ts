@@ -73,12 +73,12 @@ export async function importOffsets(
 }
 
 /**
- * Returns a copy of the record without the migration phase that was found in Kafka's offset metadata. The group then no
- * longer counts as migrated, so an import can move it back to ZooKeeper even after `migrate finish`.
+ * Returns a copy of the group's record without the migration mark, so that the group no longer counts as migrated. An
+ * import can then move the group back to ZooKeeper, even after `migrate finish`. The mark is the migration phase,
+ * stored in the metadata of the group's offsets in Kafka.
  *
- * It throws if the chroot in `zookeeper.connect` looks wrong. With a wrong chroot, the import would write the offsets
- * to a path that the members do not read. It would also erase the phase in Kafka, so the members would find neither the
- * offsets nor the phase.
+ * Throws if the chroot in `zookeeper.connect` looks wrong. With a wrong chroot, the import would write the offsets
+ * where the members cannot find them, and would also erase the mark in Kafka.
  */
 async function withoutMarks(access: ClusterAccess, record: GroupRecord): Promise<GroupRecord> {
   const { group, kafka } = record;

@@ -10,8 +10,10 @@ export function isTotalLabel(cell: string): boolean {
 }
 
 /**
- * True if the row by itself looks like a row of totals. Either it has a label such as "Total" and is not a valid offset
- * row, or it has a number but neither a topic nor a partition.
+ * True if the row looks like a row of totals, judging only by its own cells. There are two such cases:
+ *
+ * - The row has a label such as "Total", and lacks a valid topic or partition.
+ * - The row has a number in the offset column, but its topic and partition are empty.
  *
  * @param fields - the cells of the columns `[group,] topic, partition, offset`
  */
@@ -54,9 +56,9 @@ export class RunningTotals {
   }
 
   /**
-   * True if the topic cell may hold a label such as "Total" rather than a topic name. Only English labels are
-   * recognized by their text. Any other text may be a label if the partition cell is empty, or if the text is not a
-   * legal topic name.
+   * True if the topic cell may hold the label of a row of totals, rather than a topic name. English labels such as
+   * "Total" are recognized by their text. To catch labels in other languages, an illegal topic name also counts, and so
+   * does any text next to an empty partition cell.
    */
   #mayBeLabel(topic: string, partition: string): boolean {
     if (isTotalLabel(topic)) return !this.#realTopics.has(topic);

@@ -87,7 +87,8 @@ export class Cluster {
   #tiedTo: NamedCluster | null = null;
   #current: { readonly session: ZookeeperSession; readonly registry: ZookeeperRegistry } | null = null;
   /**
-   * The cluster id and the zxid that created `/brokers/topics`, as read at the start of the latest ZooKeeper session.
+   * Two values that were read at the start of the latest ZooKeeper session: the Kafka cluster id, and the creation zxid
+   * of the znode `/brokers/topics`.
    */
   #zookeeper: { readonly clusterId: string | null; readonly topicsCreatedBy: bigint | null } | null = null;
 
@@ -110,10 +111,9 @@ export class Cluster {
       brokers: this.brokers,
       identity: this.#identity,
       onRecreated: (topic) => this.listeners.forEach((listener) => listener.topicRecreated(topic)),
-      // If the client does not use ZooKeeper, assume that the cluster has the topic `__consumer_offsets`. An empty
-      // topic list is then taken as a sign that the broker is still starting. The assumption can be wrong for a client
-      // without a group, whose cluster may really have no topics. That mistake does less harm than trusting the empty
-      // list of a starting broker.
+      // Without ZooKeeper, treat an empty topic list as a sign that the broker is still starting, because a cluster
+      // normally has at least `__consumer_offsets`. A client without a group may meet a cluster that really has no
+      // topics. Misjudging such a cluster does less harm than believing a broker that is still starting.
       hasOffsetsTopic: () => !usesZookeeper(config) || !this.readsZookeeper(this.#current?.session),
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
@@ -151,9 +151,9 @@ export class Cluster {
   }
 
   /**
-   * Makes this client accept only brokers with the cluster id in `named`, which was read from ZooKeeper. This stays in
-   * force even if ZooKeeper becomes unavailable. If `named` is null, the method only asks the brokers for their cluster
-   * id.
+   * Pins the client to the cluster id in `named`, which was read from ZooKeeper. From then on, brokers of other
+   * clusters are rejected, even while ZooKeeper is unavailable. If `named` is null, nothing is pinned, and the method
+   * only learns the cluster id from the brokers.
    *
    * @throws ConnectorError CONFIG_INVALID if `bootstrap.servers` belong to a different cluster. Bootstrap servers that
    *   do not respond cause no error.
@@ -178,8 +178,11 @@ export class Cluster {
   }
 
   /**
-   * Logs a warning, once, if the cluster is migrating to KRaft and this client has no `bootstrap.servers` to find the
-   * brokers afterwards. Must be called in each new ZooKeeper session, and whenever its watch fires. Never rejects.
+   * Warns once if the cluster is migrating to KRaft and `bootstrap.servers` is not set. The client will need that
+   * setting to find the brokers after the migration. Never rejects.
+   *
+   * The check sets a watch on the znode `/migration`. Call this method again when the watch fires, and in each new
+   * ZooKeeper session.
    */
   async watchForKraft(): Promise<void> {
     const { config, logger } = this.#context;
@@ -192,8 +195,8 @@ export class Cluster {
   }
 
   /**
-   * Returns true if this client has no `bootstrap.servers`, and no broker has ever used its ZooKeeper. That happens
-   * when the chroot is missing from `zookeeper.connect`. Never rejects.
+   * Returns true if `bootstrap.servers` is not set, and no broker has ever registered at the location in
+   * `zookeeper.connect`. That happens when the user has forgotten the chroot. Never rejects.
    *
    * The method checks for `/brokers/topics`, which the first broker creates. It sends no request if that znode existed
    * at the start of the session.
@@ -278,8 +281,8 @@ export class Cluster {
       await this.metadata.refresh(topics, options);
     } catch (error) {
       if (!options.signal.aborted && this.#identity.hasOnlyForeign(askedMs)) {
-        // Prefer the cluster id in ZooKeeper: offsets stored there belong to that cluster, even if the broker addresses
-        // now lead to a different one.
+        // The brokers that answered belong to another cluster, so decide which cluster to use from now on. If ZooKeeper
+        // names a cluster, choose that one, because the offsets in ZooKeeper are valid only for it.
         const named = (await this.#registry?.clusterId()) ?? this.#tiedTo?.id;
         const successor = named ?? this.#identity.successorAt(this.brokers.advertised, askedMs);
         if (successor !== null) this.#replaceBy(successor);
@@ -418,11 +421,11 @@ export class Cluster {
   }
 
   /**
-   * Returns the endpoint with the hint `kafka09`, which says how likely it is that the broker runs Kafka 0.9.
+   * Adds the hint `kafka09` to an endpoint if the broker may run Kafka 0.9, but certainly not 0.8. A connection can
+   * detect 0.9 reliably only when 0.8 is ruled out.
    *
-   * The hint is set only if the broker is known to be newer than 0.8, because only then can a connection detect 0.9
-   * reliably. There are two such cases. Either the broker's registration in ZooKeeper has format version 2, or the
-   * client does not use ZooKeeper, and so never connects to 0.8 brokers.
+   * - `possible`: the client does not use ZooKeeper, and such a client never connects to 0.8 brokers.
+   * - `likely`: the broker's registration in ZooKeeper has format version 2.
    */
   #withAge(broker: BrokerEndpoint): BrokerEndpoint {
     if (!usesZookeeper(this.#context.config)) return { ...broker, kafka09: 'possible' };
@@ -445,8 +448,9 @@ export class Cluster {
   }
 
   /**
-   * Waits until `reading` has fetched the topics' znodes, and returns those znodes. It also compares each znode with
-   * the cached topic. If the znode was recreated, the topic is marked as recreated, unless its topic id is unchanged.
+   * Detects recreated topics by comparing their znodes with the cached metadata. A topic is marked as recreated if its
+   * znode is newer than the cached one, unless the topic id is unchanged. `reading` is the pending read of the znodes,
+   * and its result is returned.
    */
   async #compared<N extends TopicNode>(registry: ZookeeperRegistry, reading: Promise<N[]>): Promise<N[]> {
     const nodes = await reading;

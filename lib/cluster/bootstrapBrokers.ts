@@ -3,9 +3,9 @@ import { usesZookeeper, type ResolvedConfig } from '../config/configTable';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
 /**
- * The Kafka version to assume for bootstrap servers, by kind of group. Each value stands for the oldest broker that
- * such a group could find at a bootstrap address. The values are not release numbers. They are format versions of the
- * broker registration in ZooKeeper.
+ * The `registrationVersion` to assume for a bootstrap server, by kind of group. The client normally estimates a
+ * broker's Kafka release from the format version of its registration in ZooKeeper. For a bootstrap server, no
+ * registration is read, so the client assumes the oldest broker that the group might find there.
  */
 const REGISTRATION_VERSIONS = {
   // A ZooKeeper group needs bootstrap servers only to find KRaft brokers, so assume the newest registration version.

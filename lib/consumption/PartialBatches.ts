@@ -37,8 +37,8 @@ export class PartialBatches {
     // Ignore this commit unless its offset is higher than that of the previous one. Commits can come out of order,
     // because concurrent batches may finish in any order.
     if (last?.jumps === jumps && last.nextOffset >= nextOffset) return;
-    // `last` may describe an earlier batch that the application has left after committing only a part of it. In that
-    // case, do not overwrite `last`. The next automatic commit needs it to log the warning about that batch.
+    // Keep `last` if the application committed only a part of an earlier batch, and has since moved on to a later
+    // batch. The next automatic commit needs `last` to warn about the partly committed batch.
     const leftEnd = last?.jumps === jumps ? (last.batchEnd ?? Infinity) : Infinity;
     if ((processedOffset ?? 0) >= leftEnd && nextOffset > leftEnd) return;
     const end = receivedOffset ?? 0;

@@ -11,8 +11,8 @@ const MIN_POOLED_BYTES = 128 * 1024;
  */
 const SPARE_ROOM = 1 / 4;
 /**
- * How long the buffer of a fetch response is kept after the response has arrived. During this time, unread messages can
- * stay in the buffer. Once they have been read, a later response can reuse the buffer.
+ * How long a fetch response's buffer is kept, counted from the arrival of the response. Until then, unread messages
+ * need not be copied out of the buffer, and a later response can reuse the buffer once all messages are read.
  */
 export const LINGER_MS = 1_000;
 

@@ -8,16 +8,16 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
  * The longest acceptable throttle time. If a broker throttles a fetch for longer, the next fetch is made smaller, so
  * that messages arrive sooner.
  *
- * Smaller fetches help against a byte-rate quota, but would be useless against a request-time quota. A request-time
- * quota never exceeds this value, because it throttles for at most one second (`quota.window.size.seconds`).
+ * The value is one second so that only byte-rate quotas shrink fetches. Smaller fetches would not help against a
+ * request-time quota, and such a quota throttles for at most one second (`quota.window.size.seconds`).
  */
 const WANTED_HOLD_MS = 1_000;
 /** The fetch size is multiplied by this factor after an empty response whose throttle time exceeds `WANTED_HOLD_MS`. */
 const LONG_CUT = 0.25;
 /**
- * The fetch size is multiplied by this factor after an empty response with a short throttle time. The size must shrink
- * at least a little, or the fetcher could be stuck forever. Older brokers never serve a fetch that exceeds the byte
- * allowance of a whole quota window, however small the excess is.
+ * The fetch size is multiplied by this factor when a broker throttles a fetch briefly and returns no data. Older
+ * brokers never serve a fetch that is even slightly larger than the quota allows for a whole quota window. If the size
+ * did not shrink, the fetcher could repeat such a fetch forever.
  */
 const SHORT_CUT = 0.99;
 /**
@@ -32,16 +32,16 @@ const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
  */
 const MAX_RESPONSE_MS = 500;
 /**
- * The maximum wait time of a fetch that leaves out some partitions. It is short, so that those partitions do not have
- * to wait until the requested ones get messages.
+ * How long the broker may wait for messages when a fetch omits some of the fetcher's partitions. The time is short,
+ * because the omitted partitions cannot be fetched until this fetch returns.
  */
 export const SHORT_WAIT_MS = 10;
 /**
- * Shortens the maximum wait time of a fetch that leaves out a starved partition. A partition is starved if it has run
- * out of fetched data although the broker has more. Such a partition should be fetched soon, but no new fetch can be
- * sent while the broker holds the current one.
+ * Limits how long the broker may hold a fetch that omits a starved partition. The limit is this fraction of the time
+ * since that partition last received data.
  *
- * The wait time is limited to this fraction of the time since the starved partition last received data.
+ * A partition is starved if the client has run out of its messages, although the broker has more. It needs a new fetch
+ * soon, but the fetcher cannot send one until the current fetch returns.
  */
 const STARVED_WAIT_SHARE = 1 / 3;
 /**
@@ -145,9 +145,9 @@ export class FetchSizes {
   readonly #minBytes: number;
   readonly #maxBytes: number;
   /**
-   * The partitions whose fetch size may grow. A partition qualifies if its stream had run out of data when the response
-   * arrived. The list is empty if the response rules out any growth. That happens, for example, if the response was
-   * slow, or if it had so many partitions that larger sizes would not fit.
+   * The partitions whose fetch size may grow, because their streams had run out of data when the response arrived. The
+   * list is empty if no size may grow, for example because the response was slow, or had too many partitions to leave
+   * room for larger sizes.
    */
   readonly #waiting: readonly PartitionTopicInfo[];
 
@@ -188,9 +188,8 @@ export class FetchTiming {
   /** How many consecutive responses were empty and arrived immediately. */
   #instantRounds = 0;
   /**
-   * How many fetch responses in a row have been empty since a stream last reported free space. The count sets the
-   * maximum wait time of a fetch that leaves out the partitions of a full stream. That wait time starts short, and
-   * grows with each empty response.
+   * The number of consecutive empty responses. It is reset when a stream reports free space. While fetches omit the
+   * partitions of a full stream, a higher count lets the broker wait longer for messages.
    */
   #emptyRounds = 0;
   #savedMs = 0;
@@ -211,8 +210,8 @@ export class FetchTiming {
   /**
    * Returns how long the broker may wait for messages in the next fetch.
    *
-   * @param starvedMs - Infinity, unless the fetch leaves out a partition that has run out of data despite a backlog. In
-   *   that case, the time since that partition last received data.
+   * @param starvedMs - if the fetch omits a starved partition, the time since that partition last received data. A
+   *   partition is starved if the client has run out of its messages, although the broker has more.
    */
   waitMs(leftOut: LeftOut, starvedMs = Infinity): number {
     const hurriedMs = Math.max(1, Math.ceil(starvedMs * STARVED_WAIT_SHARE));

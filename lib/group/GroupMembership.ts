@@ -57,13 +57,13 @@ export interface GroupMembership {
   /** Overrides `auto.commit.interval.ms` while it is defined. */
   readonly commitIntervalMs?: number | undefined;
   /**
-   * Resolves when the current rebalance has finished, or has failed in such a way that commits and seeks should stop
-   * waiting for it.
+   * Resolves when the current rebalance has finished. Commits and seeks wait for this promise. If the rebalance keeps
+   * failing, the promise resolves after a limited time, so that those calls do not hang.
    */
   readonly rebalanceSettled: Promise<void>;
   /**
-   * Joins the group. Resolves after the first successful rebalance, or after `rebalance.max.retries` failed attempts.
-   * In that case, the attempts continue in the background.
+   * Joins the group, and resolves after the first successful rebalance. It also resolves if `rebalance.max.retries`
+   * attempts have failed, and then keeps trying in the background.
    */
   join(): Promise<void>;
   /** Returns the partitions that are assigned to other members, but that those members have not taken over. */

@@ -58,8 +58,8 @@ export interface WriteOptions {
 }
 
 /**
- * Reads and writes the committed offsets of a group. An instance belongs to one group session, and writes only while
- * that session cannot have expired.
+ * Reads and writes the committed offsets of a group. An instance belongs to one group session. It refuses to write if
+ * that session may have expired.
  */
 export interface OffsetStore {
   /** True if the store expires offsets after some time, so that even unchanged offsets must be written again. */

@@ -11,8 +11,8 @@ import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
 /**
- * A loop with the `until` option stops at a fixed end offset. This is how often to check whether the log has shrunk
- * below that offset, which the loop would then never reach.
+ * How often a loop with the `until` option checks that its end offsets still exist. If a log has shrunk below the end
+ * offset, the loop would otherwise never finish.
  */
 const REVIEW_MS = 1_000;
 const BACKOFF = { firstMs: 100, maxMs: 2_000 };
@@ -125,9 +125,9 @@ export class EndOffsets {
     };
     const onError = (partition: PartitionTopicInfo, cause: unknown): void => {
       error = cause;
-      // OFFSET_INVALID means that the end offset is too large for a JavaScript number. The fetcher will queue an error
-      // for such a partition. But the loop reads nothing from a partition whose end offset is unknown. So set "no end
-      // offset", which lets the loop reach the queued error and throw it.
+      // OFFSET_INVALID means that the end offset is too large for a JavaScript number. Let the loop read this partition
+      // without an end offset, so that it reaches the error that the fetcher will queue. If the end offset stayed
+      // unknown, the loop would never read the partition, and would hang.
       if (ConnectorError.is(cause) && cause.code === 'OFFSET_INVALID') onOffset(partition, NO_END);
     };
     for (let failures = 0; !signal.aborted;) {

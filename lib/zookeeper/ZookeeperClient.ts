@@ -101,7 +101,8 @@ export class ZookeeperClient {
   readonly #options: ZookeeperClientOptions;
   readonly #pending = new PendingRequests((code) => this.#requestFailed(code));
   /**
-   * The callbacks of pending `untilConnected` calls. Each is called with true on connecting, or false if the wait ends.
+   * The callbacks of pending `untilConnected` calls. Each gets true when the client connects, or false if the wait
+   * times out or is cancelled.
    */
   readonly #waiting = new Set<(connected: boolean) => void>();
   /** The watcher callback. One function is used for all watches, so that a path never gets a duplicate watcher. */

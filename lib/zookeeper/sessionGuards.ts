@@ -51,7 +51,7 @@ const CONNECTING = 1;
 const MAX_WATCH_BYTES = 512 * 1024;
 
 /**
- * Makes node-zookeeper-client call `connect` whenever it needs a new socket. Its own method is replaced because it
+ * Makes node-zookeeper-client call `connect` whenever it needs a new socket. The package's built-in way of connecting
  * supports neither TLS nor IPv6 addresses.
  */
 export function replaceConnect(connections: ConnectionManager, connect: () => void): void {

@@ -63,9 +63,9 @@ async function logOffsets(
       onOffset: (at, offset) => offsets.set(keyOf(at), offset),
       onError: (at, error) => {
         if (!ConnectorError.is(error)) throw error;
-        // Store null ("no offset") if the partition's leader answered with error code NONE but returned no offset. A
-        // partition without a leader can also produce an error with the code NONE, and that error must be kept. The two
-        // cases differ in `context.broker`, which is set only if a leader answered.
+        // If the leader reported success (code NONE) but returned no offset, store null instead of the error. Check
+        // `context.broker` to be sure that a leader answered, because the error for a partition without a leader can
+        // also have the code NONE.
         const isFromLeader = error.context.broker !== undefined;
         offsets.set(keyOf(at), isFromLeader && error.context.brokerCode === NONE ? null : error);
       },

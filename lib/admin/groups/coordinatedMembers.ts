@@ -30,7 +30,8 @@ export type CoordinatedMembers = Pick<DescribedConsumerGroup, 'state' | 'assigno
   readonly members: readonly (Omit<DescribedConsumerGroup['members'][number], 'target'> &
     CoordinatedMember)[];
   /**
-   * True if the coordinator group has ever had members. False if the group uses the coordinator only to store offsets.
+   * True if a member has ever joined the group through the coordinator. False if the group uses the coordinator only to
+   * store offsets.
    */
   readonly isManaged: boolean;
   /** True if the group uses the consumer protocol of KIP-848. */

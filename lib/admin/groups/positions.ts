@@ -74,8 +74,9 @@ export function positionsIn(
   for (const [key, [inZookeeper, inKafka]] of positions) {
     if (inKafka === undefined) continue;
     if (inZookeeper.offset === inKafka.offset) positions.set(key, [{ ...inKafka, store: 'both' }]);
-    // Put the offset that members would start from first. Members of a coordinator group read only Kafka's offset. For
-    // other groups, take the larger offset, as members with `dual.commit.enabled` do.
+    // ZooKeeper and Kafka disagree, so start the list with the offset that members would use. In a coordinator group,
+    // that is Kafka's offset. In other groups it is the larger offset, because members with `dual.commit.enabled`
+    // resume there.
     else if (kindOf(record) === 'coordinator' || rankOf(inKafka) > rankOf(inZookeeper))
       positions.set(key, [inKafka, inZookeeper]);
   }

@@ -155,9 +155,8 @@ export function shownErrors(errors: readonly string[]): string[] {
 }
 
 /**
- * True if the report `one` has data from ZooKeeper or the coordinator that the report `other` lacks because of an
- * outage. The member lists of two such reports must not be compared, because the outage would look like members leaving
- * or joining.
+ * True if ZooKeeper or the coordinator answered for the report `one`, but was unavailable for the report `other`. The
+ * two member lists must then not be compared, because the outage would look like members leaving or joining.
  */
 function seesMore(one: GroupReport, other: GroupReport): boolean {
   return one.sources.some((source) => source !== 'logs' && other.silent.includes(source));

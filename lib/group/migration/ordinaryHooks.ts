@@ -6,8 +6,9 @@ import type { ZookeeperHooks } from '../zookeeper/ZKRebalanceListener';
 import { RolledBackOffsets } from './RolledBackOffsets';
 
 /**
- * Returns the hooks for a member with `group.membership=zookeeper`. They protect the member in case its group is
- * migrating or has migrated.
+ * Returns the hooks for a member with `group.membership=zookeeper`, whose group may be migrating or may have migrated
+ * to the coordinator. The hooks check that the brokers belong to the cluster that the migration has recorded. They also
+ * restore offsets from Kafka if the migration has deleted them from ZooKeeper.
  */
 export function ordinaryHooks(parts: DriverParts): ZookeeperHooks {
   const { cluster } = parts;

@@ -62,20 +62,20 @@ const MAX_WATCHED = 100;
 
 /**
  * Manages one session's owner znodes. Each is an ephemeral znode at `/consumers/[group]/owners/[topic]/[partition]`
- * that contains the thread id. A znode is ours only if its ephemeralOwner is this session; those of an earlier session
- * will disappear.
+ * that contains the thread id. A znode is ours only if this session created it. The znodes of an earlier session will
+ * disappear.
  *
  * A claim also reports whether another member has owned the partition since our previous claim (see
  * {@link OwnershipToken}). There are two ways to tell:
  *
- * - A release sets a watch right after deleting the znode. If the watch has not fired when we recreate the znode on the
- *   same connection, nobody else has owned the partition. Our own create fires the watch too, so events after that
- *   request was sent are ignored. That is safe: another member that claims and releases within our one round trip
- *   cannot have consumed a message, which takes separate requests to create the znode, read the offset, fetch, and
- *   delete the znode.
- * - If the watch was lost with its connection or session, we compare how many owner znodes other members have ever
- *   created for the topic. If that number is unchanged, nobody else has claimed any of its partitions, for example
- *   because this member is alone in its group.
+ * - When we release a partition, we watch the path of the deleted znode. If the watch has not fired by the time we
+ *   claim the partition again on the same connection, nobody else has owned it.
+ * - If the watch was lost with its connection or session, we count the owner znodes that other members have ever
+ *   created for the topic. An unchanged count means that nobody else has claimed a partition of the topic.
+ *
+ * Our own create request fires the watch too, so watch events are ignored once that request is sent. Another member
+ * could own the partition unnoticed during that one round trip, but could not consume a message. It would need four
+ * requests in a row: create the znode, read the offset, fetch, and delete the znode.
  */
 export class PartitionOwnership {
   readonly #session: ZookeeperSession;
@@ -154,10 +154,11 @@ export class PartitionOwnership {
   /**
    * Deletes our owner znodes. Znodes that no longer exist or now belong to another session are left alone.
    *
-   * @param matters - selects the partitions whose znode path is watched after the deletion. The watch shows whether
-   *   another member owns the partition before we claim it again. A partition is also watched if no other member owned
-   *   it between our last two claims.
-   * @param staying - the partitions whose znodes are kept
+   * Some of the deleted paths are then watched, to learn whether another member owns the partition before we claim it
+   * again. A path is watched if `matters` selects its partition. It is also watched if nobody else took the partition
+   * the last time that we released it.
+   *
+   * @param staying - the partitions whose znodes are not deleted
    */
   async release(
     matters: (at: TopicPartition) => boolean = () => false,

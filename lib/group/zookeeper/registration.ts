@@ -15,8 +15,9 @@ import {
 } from '../subscription';
 
 /**
- * Encodes a registration exactly as a JVM member does. Keys are written in map order, and escaped once. `timestamp` is
- * a string because JVM members up to 0.10 cannot parse such a large number, which would block the whole group.
+ * Encodes a member's registration exactly as a JVM member does. Topics are written in the order of the subscription
+ * map, and their names are escaped only once. `timestamp` is written as a string, because JVM members up to 0.10 cannot
+ * parse such a large number. Their parse error would block the whole group.
  */
 export function encodeRegistration(registration: Subscription & { readonly timestampMs: number }): Buffer {
   const { subscription, pattern, timestampMs } = registration;

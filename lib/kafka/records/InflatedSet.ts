@@ -17,9 +17,9 @@ const MAX_PARTS = 16;
  */
 const LARGEST_PART = 7 / 8;
 /**
- * A decompression buffer that is likely to be reused is allocated this fraction larger than required, so that a
- * slightly larger message set fits into it later. The fraction also limits wasted memory: a buffer is not reused for a
- * set if the unused space would exceed twice this fraction of the set's size.
+ * The extra space in a new decompression buffer, as a fraction of the message set's size. The extra space lets the
+ * buffer be reused for a slightly larger set. To limit waste, a buffer is not reused for a much smaller set: the unused
+ * space may be at most twice this fraction of the set's size.
  */
 const SPARE_ROOM = 1 / 8;
 
@@ -64,17 +64,18 @@ export class InflatedSet {
   }
 
   /**
-   * The buffer that holds this set, if it may be overwritten by decompressing the next set. Null if the application may
-   * have a view of the buffer, or if there is no buffer to reuse.
+   * This set's buffer, so that the next set can be decompressed into it. Null if there is no reusable buffer, or if the
+   * application may still hold a view of the buffer.
    */
   get spare(): Buffer | null {
     return this.source.isShared ? null : this.#output;
   }
 
   /**
-   * Replaces this set's compressed bytes with a copy, so that the buffer of the fetch response can be released. `entry`
-   * must be a copy of the record batch or wrapper message that contains the set. The compressed bytes are taken from
-   * the end of `entry`, which is where all message formats store them.
+   * Makes this set take its compressed bytes from `entry`, so that the buffer of the fetch response can be released.
+   *
+   * @param entry - a copy of the record batch or wrapper message that contains the set. In all message formats, the
+   *   compressed bytes are at its end.
    */
   moveTo(entry: Buffer): void {
     this.#compressed = entry.subarray(entry.length - this.#compressed.length);
@@ -107,10 +108,9 @@ export class InflatedSet {
     const setBytes = bytes.length;
     const partEnd = end + Math.ceil(Math.max(memory.allowedBytes(), setBytes / MAX_PARTS));
     if (partEnd - at < setBytes * LARGEST_PART) {
-      // Use the mode 'copies', in which the application gets copies of keys and values instead of views of this buffer.
-      // A single view would keep the whole buffer in memory, even after the buffer has stopped counting towards the
-      // memory limit. This can happen even if the application keeps no message, because V8 may keep an already
-      // processed message alive.
+      // Give the application copies of keys and values, not views. A single view would keep this whole buffer alive
+      // after the memory limit has stopped counting it. Even if the application drops every message, V8 may still hold
+      // on to one.
       this.source = new SetBytes(Buffer.from(bytes.subarray(at, partEnd)), 'copies');
       this.#output = null;
       this.#start = at;

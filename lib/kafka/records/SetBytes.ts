@@ -21,10 +21,11 @@ export type Sharing = 'views' | 'windows' | 'copies';
  */
 const WINDOW_BYTES = 64 * 1024;
 /**
- * The maximum size of a key or value for which a new window is created. A window is a copied block of a fetch buffer
- * that will be reused, and keys and values are handed out as views of that block. If a field extends beyond the current
- * window, the next window starts at that field, so a part of the field is copied twice. For a larger field that would
- * waste too much, so the field gets its own copy instead.
+ * A key or value above this size gets its own copy if it does not fit into the current window. A smaller one starts a
+ * new window instead. A window is a block copied from the fetch buffer, and the application gets views of that block.
+ *
+ * The limit avoids wasted copying: if a key or value starts a new window, the part of it that was in the old window is
+ * copied twice.
  */
 const MAX_FIELD_IN_WINDOW = WINDOW_BYTES / 8;
 /** Fields up to this size are copied byte by byte, which is faster than creating the view that a native copy needs. */

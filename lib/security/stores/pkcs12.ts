@@ -104,9 +104,9 @@ function storedKey(
       const plain =
         kind === KEY_BAG ? value : protection.decrypt(value.item(0), value.item(1).octets(), password);
       const key = readPrivateKey(plain.encoded);
-      // The file may contain several certificates of the same issuer. When building the key's certificate chain, prefer
-      // those that are not marked as trusted, because they were stored together with the key. A certificate that is
-      // marked as trusted was added separately, and may be older.
+      // The file may contain several versions of the same CA certificate. For the key's chain, prefer a version that is
+      // not marked as trusted, because it was stored together with the key. A version that is marked as trusted was
+      // added separately, and may be older.
       const all = bags
         .toSorted((a, b) => Number(a.isTrusted) - Number(b.isTrusted))
         .map((bag) => bag.certificate);

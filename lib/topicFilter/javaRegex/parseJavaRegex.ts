@@ -5,7 +5,8 @@ import type { AnchorNode, LookNode, RegexNode, RepeatNode } from './regexTree';
 import { ALL_TOPIC_CHARS, charsBetween, MAX_TOPIC_LENGTH } from './topicChars';
 
 /**
- * The maximum length of a regex. It is enough to list hundreds of topics; a longer regex could take the engine seconds.
+ * The maximum length of a regex. It is enough to list hundreds of topics. With a longer regex, the regex engine could
+ * run for seconds.
  */
 const MAX_LENGTH = 20_000;
 

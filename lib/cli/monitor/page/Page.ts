@@ -58,8 +58,8 @@ export class Page {
   }
 
   /**
-   * Renders the page header and the warnings that surround the main content. This method runs every second, because
-   * both show how old the data is.
+   * Renders the page header, and the warnings above the main content. This method runs every second, because the header
+   * and the warnings show the age of the data.
    */
   #drawFrame(): void {
     const figures = this.#figures;

@@ -14,8 +14,8 @@ interface ReportingMember extends SubscribedMember {
 }
 
 /**
- * Does the work of the group leader. It assigns the partitions, and monitors the topics of all members, because only
- * the leader can start a rebalance when their partitions change.
+ * Does the work of the group leader, which is to assign the partitions. It also monitors the topics of all members,
+ * because only the leader can start a rebalance when a topic's partitions change.
  */
 export class GroupLeader {
   /**

@@ -86,10 +86,12 @@ export class MemberRequests {
   }
 
   /**
-   * True if the coordinator is known to renew the session for every heartbeat that it answers with
-   * REBALANCE_IN_PROGRESS. Up to Kafka 2.6.0, coordinators do not renew it between JoinGroup and SyncGroup. The API
-   * versions do not show which releases have the fix. So this is true only for JoinGroup version 8 or later, which came
-   * with Kafka 3.2.
+   * True if heartbeats are certain to keep the session alive throughout a rebalance, even when the coordinator answers
+   * them with REBALANCE_IN_PROGRESS. Up to Kafka 2.6.0, a heartbeat between JoinGroup and SyncGroup does not renew the
+   * session.
+   *
+   * The API versions do not show exactly which brokers have the fix. To be safe, this requires JoinGroup version 8
+   * (Kafka 3.2).
    */
   get renewsInEveryRebalance(): boolean {
     return this.#joinVersion >= 8;
@@ -211,8 +213,8 @@ export class MemberRequests {
       };
       try {
         return await untilAnyAborted([signal, lost.signal], (ending) =>
-          // With a member id, wait without a deadline: the coordinator uses the longest rebalance timeout of all
-          // members, which may exceed ours.
+          // If the request has a member id, wait for the response without a deadline. The coordinator may hold the
+          // request for longer than our rebalance timeout, because it uses the longest timeout of all members.
           turn.send(
             watched,
             new Deadline(hasId ? MAX_INT : deadline.leftMs, ending),

@@ -43,7 +43,8 @@ export class ConsumerDriver extends CoordinatorDriver {
   /** The topics that this member sends to the coordinator as its subscription. */
   #topics: readonly string[] = [];
   /**
-   * The `Grant` (the coordinator's assignment of a partition) under which each partition was started, by {@link keyOf}.
+   * The `Grant` that each partition had when this member started to consume it, by {@link keyOf}. A grant stands for
+   * one assignment of a partition to this member, so a different grant means that the partition was assigned anew.
    */
   #claimed: ReadonlyMap<string, Grant> = new Map();
   #expected: ExpectedAssignment | null = null;
@@ -236,9 +237,9 @@ export class ConsumerDriver extends CoordinatorDriver {
     // then be read without first waiting for a connection.
     this.store.prepare();
     if (this.parts.oldPartitions.isUnrecorded) {
-      // A broker lists no topics while it is starting. Trusting that empty list would make existing topics look newly
-      // created later. So wait until the coordinator responds, which shows that the topics have been loaded. If the
-      // list was empty, request it again.
+      // A starting broker reports an empty topic list. If this member believed that list, it would later mistake
+      // existing topics for new ones. So wait for a response from the coordinator, which shows that the topics have
+      // been loaded. Then list the topics again if none were found before.
       await this.#describe();
       if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
     }
@@ -259,7 +260,10 @@ export class ConsumerDriver extends CoordinatorDriver {
     this.#expectPartitionsOf(wanted.topics.filter((topic) => !before.has(topic)));
   }
 
-  /** Adds topics to those for which this member is waiting to be assigned partitions. */
+  /**
+   * Records that this member expects to be assigned partitions of the `added` topics, besides any that it already
+   * expects.
+   */
   #expectPartitionsOf(added: readonly string[]): void {
     const subscribed = new Set(this.#topics);
     const topics = [...(this.#expected?.topics ?? []), ...added].filter((topic) => subscribed.has(topic));
@@ -283,8 +287,8 @@ export class ConsumerDriver extends CoordinatorDriver {
     // The revoked partitions are now stopped and committed, so the coordinator may give them to other members.
     if (!signal.aborted) this.session.keepOnly(grants);
     if (!isUpToDate) {
-      // Record the topics' partition counts again, because the brokers may not have known a topic when this member
-      // joined.
+      // Record which partitions exist now, so that partitions added later can be recognized. The join has already done
+      // this, but the brokers may not have known every topic at that time.
       await this.recordOldPartitions(wanted);
       this.#claimed = granted;
       const partitions = without(mine, handover.owned);
@@ -337,9 +341,9 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /**
-   * Returns true if the application should get its streams now, although this member is still waiting for some of its
-   * partitions. Otherwise the partitions that it already has would sit idle until other members have released the rest.
-   * If `isOverdue` is true, it also logs why the wait is taking so long.
+   * Decides whether to hand the streams to the application before this member has received all its partitions. The
+   * member's current partitions then need not sit idle until other members release the rest. If `isOverdue` is true,
+   * the method also logs why the wait is taking so long.
    */
   #mayProceed(unnamed: readonly string[], isOverdue: boolean): boolean {
     const { logger } = this.context;

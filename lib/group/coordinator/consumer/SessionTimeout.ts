@@ -16,8 +16,8 @@ import { sendInOrder } from './sendInOrder';
 
 const OF_GROUP = 'consumer.session.timeout.ms';
 /**
- * The broker setting for the maximum session timeout of a group. It has to be read separately: Kafka 4.4 enforces this
- * maximum, but DescribeConfigs for the group returns the group's own value even if that is higher.
+ * The name of the broker setting that caps a group's session timeout. The client must read the cap too, because
+ * DescribeConfigs returns a group's timeout uncapped, although Kafka 4.4 enforces the cap.
  */
 const OF_BROKER = 'group.consumer.max.session.timeout.ms';
 const OF_MEMBER = 'session.timeout.ms';

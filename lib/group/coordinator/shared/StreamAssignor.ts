@@ -12,9 +12,9 @@ type Divide = (partitions: readonly TopicPartition[], streams: AvailableStreams)
 /**
  * Divides a member's partitions among its streams.
  *
- * If the application stops reading a stream, that stream's partitions move to other streams. They move back when the
- * application resumes reading it. The other streams keep their own partitions throughout. This matters because an
- * application may be reading one of those streams until it reaches the end of that stream's partitions.
+ * If the application stops reading a stream, that stream's partitions move to the other streams until reading resumes.
+ * A stream that is being read never loses its own partitions in these moves, because the application may be waiting to
+ * reach the end of those partitions.
  */
 export class StreamAssignor {
   readonly #toAll: Divide;

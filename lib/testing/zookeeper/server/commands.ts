@@ -81,8 +81,8 @@ function connections(server: EnsembleServer, details: (conversation: ClientConve
   return [...server.conversations]
     .map((conversation) => {
       const { session, connection, traffic } = conversation;
-      // A connection without a session is usually the connection on which this four-letter command arrived. A real
-      // server has received one packet on that connection and has stopped reading from it, so report the same values.
+      // A connection without a session is usually the one that sent this four-letter command. Report it as a real
+      // server does: with one packet received, and with the interest flag 0 (the server has stopped reading).
       const [interest, received] = session === null ? [0, 1] : [1, traffic.received];
       const counts = `queued=0,recved=${received},sent=${traffic.sent}`;
       return ` /127.0.0.1:${connection.remotePort}[${interest}](${counts}${details(conversation)})\n`;

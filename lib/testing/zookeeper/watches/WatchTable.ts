@@ -85,9 +85,8 @@ export class WatchTable {
   }
 
   /**
-   * Returns true if there is a watch on the path, for a checkWatches request. As on real servers, the watch may belong
-   * to any client, not just to `watcher`. The result is also true if `#modes` lists a recursive watch of `watcher` on
-   * the path.
+   * Answers a checkWatches request. Returns true if any client watches the path, because real servers do not check that
+   * the watch belongs to the asking client (`watcher`).
    */
   contains(path: string, watcher: Watcher): boolean {
     if (this.#watchers.has(path)) return true;
