@@ -3,9 +3,7 @@ import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVe
 import { firstToConnect } from '../kafka/connection/firstToConnect';
 import type { Connect } from './connectWith';
 
-/**
- * If a connection to one of a broker's listeners is not open after this time, its next listener is tried in parallel.
- */
+/** How long to wait for a connection to one listener before trying the broker's next listener in parallel. */
 const HEAD_START_MS = 1_000;
 
 /** Connects to a broker through whichever listener is reachable, and tries that one first next time. */

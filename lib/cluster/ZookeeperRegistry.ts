@@ -17,7 +17,10 @@ import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import { decodeBroker, type Broker } from './brokerRegistration';
 import { decodeId, decodeTopicPartitions } from './topicRegistration';
 
-/** A topic that may be named in a metadata request, because it is known or assumed to exist. */
+/**
+ * A topic that is known or assumed to exist. Metadata requests should name only such topics, because old brokers would
+ * auto-create a missing topic.
+ */
 export interface ExistingTopic {
   readonly name: string;
   /**
@@ -58,11 +61,11 @@ export class ZookeeperRegistry {
   }
 
   /**
-   * Returns the usable registered brokers. A broker with an unusable registration is logged and skipped, because the
-   * other brokers may still lead our partitions.
+   * Returns the brokers that are registered in ZooKeeper. A registration is logged and skipped if it is malformed, or
+   * has no listener for our `security.protocol`. The other brokers may still lead our partitions.
    *
    * @throws ConnectorError BROKER_UNREACHABLE if no broker is registered and `mayBeNone` is false, or BROKER_ERROR if
-   *   none of the registered brokers is usable
+   *   all registrations are skipped
    */
   async brokers({ mayBeNone }: { readonly mayBeNone: boolean }): Promise<readonly Broker[]> {
     const ids = await this.#registeredIds();

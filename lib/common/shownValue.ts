@@ -40,7 +40,7 @@ export function wholeText(value: unknown): string {
 }
 
 function shownObject(value: object): string {
-  // JSON would show it as null.
+  // Handle an invalid Date separately, because `JSON.stringify` would show it as null.
   if (types.isDate(value) && Number.isNaN(value.getTime())) return 'an invalid Date';
   const json = jsonOf(value);
   if (json === undefined) return 'an object';

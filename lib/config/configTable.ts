@@ -101,8 +101,8 @@ export function usesZookeeper(config: ResolvedConfig): boolean {
 }
 
 /**
- * True if the settings select cooperative rebalancing, in which the member keeps reading the partitions that stay
- * assigned to it. The result does not apply to a member that uses the KIP-848 protocol, which is always cooperative.
+ * True if the settings select cooperative rebalancing: during a rebalance, the member keeps reading the partitions that
+ * stay assigned to it. A KIP-848 member is always cooperative, even if this function returns false.
  */
 export function isCooperative(config: ResolvedConfig): boolean {
   if (['zookeeper', 'migrating'].includes(config['group.membership']))

@@ -78,7 +78,7 @@ export function readingWarnings(settings: object): string[] {
 }
 
 /**
- * Returns the property names that may really be secrets, as found by {@link loadConsumerProperties}. For example, a
+ * Returns the property names that {@link loadConsumerProperties} suspects of containing a secret. For example, a
  * password on a line of its own is parsed as a property name.
  */
 export function strayNames(settings: object): ReadonlySet<string> {

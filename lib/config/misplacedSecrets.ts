@@ -20,9 +20,8 @@ const SECRET_NAME =
 const SECURITY_NAME = /(^|\.)(security|ssl|sasl)\./;
 
 /**
- * Matches words that are common in the values of security settings, such as "SASL" or "PKCS12". Words that users often
- * enter by mistake are included. A value that consists only of these words is not a password, so an error message may
- * show it.
+ * Matches words that users commonly write in security settings, such as "SASL" or "PKCS12". Not all of them are valid
+ * values. A value that consists only of these words is not a password, so an error message may show it.
  */
 const SECURITY_WORD =
   /^(\d?|256|512|(TLS|SSL)(v\d)?|SASL|PLAIN(TEXT)?|SCRAM|SHA\d{0,3}|GSSAPI|KERBEROS|OAUTH(BEARER)?|AWS|MSK|IAM|JKS|JCEKS|BCFKS|PKCS1[12]|P12|PEM|HTTPS?|LDAPS|NONE|TRUE|FALSE|YES|NO|ON|OFF)$/i;
@@ -50,7 +49,7 @@ function hasLogin(text: string): boolean {
   return /[:/]/.test(text.slice(0, text.lastIndexOf('@') + 1));
 }
 
-/** True if the value of a setting may be a secret, and so must not appear in the error message if it is invalid. */
+/** True if the value of a setting may be a secret. Error messages must not show such a value. */
 export function mayBeSecret(name: string, setting: Setting, given: ReadonlyMap<string, unknown>): boolean {
   const value = given.get(name);
   const text = wholeText(value).trim();
@@ -58,8 +57,8 @@ export function mayBeSecret(name: string, setting: Setting, given: ReadonlyMap<s
   // Users are most likely to put a password into a security setting by mistake. Treat such a value as a secret unless
   // it consists only of well-known terms, such as "SASL_SSL".
   if (SECURITY_NAME.test(name)) return typeof value !== 'string' || !text.split(',').every(isSecurityTerm);
-  // Do not treat free-text values such as names and addresses as secrets. Any such value could be a password, so hiding
-  // possible passwords would mean hiding all of these values.
+  // Let error messages show free-text values, such as names and addresses. Free text cannot be told apart from a
+  // password, so the only alternative would be to hide every such value.
   if (typeof value !== 'string' || setting.type === 'string') return false;
   return (
     text.length >= MIN_PASSWORD_LENGTH &&

@@ -20,7 +20,7 @@ export class PropertiesSyntaxError extends Error {
 
 export interface PropertiesText {
   readonly properties: ReadonlyMap<string, string>;
-  /** Property names that may really be secrets or parts of secrets, such as a password on a line of its own. */
+  /** Property names that may contain a secret. For example, a password on a line of its own is parsed as a name. */
   readonly strays: ReadonlySet<string>;
   /** Advice for values that were probably not read as intended, keyed by property name. */
   readonly misread: ReadonlyMap<string, string>;
@@ -82,9 +82,8 @@ export function parsePropertiesText(text: string): PropertiesText {
 }
 
 /**
- * True if the raw text has a backslash that the user probably meant literally, but that the parser treats as an escape.
- * A backslash counts as literal if the letter after it forms no valid escape. In a file path, the backslashes in `\t`,
- * `\n`, `\r` and `\f` count as literal too.
+ * True if the parser drops a backslash that the user probably meant literally. This is assumed for a backslash that
+ * starts no valid escape, such as `\d`. In a file path, it is also assumed for `\t`, `\n`, `\r` and `\f`.
  */
 function losesBackslash(name: string, rawText: string): boolean {
   const single = rawText.replaceAll('\\\\', '/');

@@ -93,9 +93,9 @@ function checkList(setting: ListSetting, given: unknown): Checked {
   if (first === -1 || (setting.isSingle && words.length > 1)) {
     return { why: unsupported.map((word) => hintAbout(setting, word)).find((hint) => hint !== undefined) };
   }
-  // Choose which unsupported items to warn about. An item gets a warning if its name is unknown, or if the user prefers
-  // it to all supported items by listing it before them. A known item after a supported one is only a fallback, so it
-  // is dropped silently.
+  // Unsupported items are dropped from the list. Warn about an item if we do not recognize its name, or if it comes
+  // before the first supported item, and so is the user's preference. Any other item is only a fallback and needs no
+  // warning.
   const preferred = new Set(words.slice(0, first));
   const dropped = unsupported.filter((word) => preferred.has(word) || hintAbout(setting, word) === undefined);
   const value = [...new Set(choices)].filter((choice) => choice !== undefined);
@@ -138,9 +138,8 @@ function checkString(setting: StringSetting, given: unknown): Checked {
 }
 
 function problemText(setting: Setting, raw: unknown, why: string | undefined, mayBeSecret: boolean): string {
-  // `why` explains what is wrong with the value, and for a string setting it may quote the value. Omit such an
-  // explanation if the value may be a misplaced secret. If the setting is declared as secret, `why` is safe to show,
-  // because the validators of those settings never quote the value.
+  // Omit the explanation `why` if it may quote a password that was put into the wrong setting. Settings that are meant
+  // to hold secrets need no such check, because their validators never quote the value.
   const revealsValue =
     mayBeSecret && setting.type === 'string' && !isSecret(setting, raw) && why?.includes('"');
   const reason = why === undefined || revealsValue ? '' : `: ${why}`;

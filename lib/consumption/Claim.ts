@@ -18,8 +18,8 @@ export interface Claim {
   /** The committed offsets of the partitions. They were read after this member had acquired the partitions. */
   readonly offsets: StoredPositions;
   /**
-   * What is known about the age of each partition that has no committed offset, by {@link keyOf}. It decides where
-   * reading starts.
+   * For each partition without a committed offset: whether it seems to have been created after the group began to read
+   * the topic. This decides where reading starts. The keys come from {@link keyOf}.
    */
   readonly evidence: ReadonlyMap<string, StartEvidence>;
   readonly store: OffsetStore;
@@ -28,9 +28,9 @@ export interface Claim {
 }
 
 /**
- * Shows whether another member has owned a partition between two assignments to this member. This member gets a token
- * with each assignment, and compares it with the previous token. If at least one field is equal, nobody else has owned
- * the partition in between.
+ * Shows whether another member has owned a partition since this member last did. This member gets a token each time it
+ * is assigned the partition. If the old and the new token agree in either field (null does not count), nobody else has
+ * owned the partition in between.
  *
  * Comparing committed offsets would not be enough, because another owner may not have committed anything.
  */
@@ -41,8 +41,8 @@ export interface OwnershipToken {
    */
   readonly watched: symbol;
   /**
-   * Compared between two tokens of the same partition. Equal values mean that no other member has acquired any
-   * partition of the topic in the time between those tokens. Null if this member cannot tell.
+   * An opaque value that changes whenever another member acquires any partition of the same topic. Null if this member
+   * cannot observe that.
    */
   readonly othersInTopic: string | null;
 }

@@ -19,7 +19,7 @@ import { logTruncated } from './positionErrors';
 interface Validation {
   readonly assigned: AssignedPartition;
   readonly revision: number;
-  /** The fetch offset at which the search began. */
+  /** The partition's fetch offset at the start of the truncation check. */
   readonly from: number;
   /** The offset to validate next. `history` has the leader epochs up to that offset. */
   readonly offset: number;
@@ -117,11 +117,11 @@ export class FetchPositions {
   }
 
   /**
-   * Checks whether each partition's log was truncated below the fetch offset (KIP-320).
+   * Runs one round of the check for log truncation (KIP-320). Returns the validations that need another round.
    *
-   * It takes the leader epoch of the last fetched message, and asks the leader at which offset that epoch ends. An end
-   * below the fetch offset means truncation, and the offset is moved back. The new offset may lie in an earlier epoch,
-   * which needs the same check. Returns the validations that need this further request.
+   * For each partition, it asks the leader where the leader epoch of the last fetched message ends. If the epoch ends
+   * below the fetch offset, the log was truncated, and the offset is moved back. Another round is needed if the new
+   * offset lies in an earlier epoch.
    */
   async #validate(
     validations: readonly Validation[],
@@ -156,9 +156,9 @@ export class FetchPositions {
         this.#complete(validation);
         continue;
       }
-      // The leader's log may lack the leader epoch that the request named. The leader then returns the end offset of an
-      // earlier epoch instead. This client may have recorded a different end offset for that earlier epoch. The fetched
-      // messages match the leader's log only up to the lower of the two offsets, so use that one.
+      // Find the offset up to which the fetched messages match the leader's log. Normally that is `endOffset`. But if
+      // the leader does not have the requested epoch, it responds with the end of an earlier epoch. Our own record of
+      // that earlier epoch may end sooner, so take the lower of the two ends.
       const lacksEpoch = leaderEpoch < history.epochBefore(offset);
       const nextOffset = Math.min(endOffset, lacksEpoch ? history.endOf(leaderEpoch) : Infinity);
       if (nextOffset >= offset) {

@@ -39,9 +39,8 @@ export function lookUpOffset<P extends TopicPartition>(
   if (typeof place !== 'number') return source.list(at, place);
   // Clamp the time to 0, because ListOffsets gives negative timestamps special meanings.
   return new TimeSearch(at, Math.max(0, place), source).run().catch((error: unknown) => {
-    // If the error concerns only this partition, return it. Rethrow any other error, such as a connection error. The
-    // difference matters because a fetcher may stop reading a partition after a returned error. A connection error must
-    // not have that effect.
+    // Return only errors that are specific to this partition, because the fetcher may stop reading the partition when
+    // it gets an error as the result. Rethrow all others: a connection error, for example, must not stop the partition.
     if (ConnectorError.is(error) && error.context.topic !== undefined) return error;
     throw error;
   });
@@ -92,8 +91,8 @@ class TimeSearch<P extends TopicPartition> {
   }
 
   /**
-   * Returns the offset and timestamp of the message with the largest timestamp, which may already be deleted. Returns
-   * null if the leader cannot report it.
+   * Returns the offset and timestamp of the message with the largest timestamp, or null if the leader cannot provide
+   * them. The leader may report a message that has already been deleted.
    */
   async #newest(): Promise<{ readonly offset: number; readonly timestampMs: number } | null> {
     if ((this.#source.version() ?? 0) < FIRST_WITH_NEWEST) return null;
@@ -118,12 +117,12 @@ class TimeSearch<P extends TopicPartition> {
   }
 
   /**
-   * Skips as many messages as possible that are older than the wanted time, using a binary search. All messages before
-   * the returned offset are certain to be older than that time.
+   * Uses a binary search to skip messages that are older than the wanted time. Every message before the returned offset
+   * is older than that time.
    *
-   * Timestamps need not be in order. So when the search finds an old message, the messages before it may still be new.
-   * To be safe, the search sends that message's timestamp to the broker with ListOffsets. It skips only up to the
-   * offset that the broker returns, because everything before that offset has a lower timestamp.
+   * Timestamps can be out of order, so finding one old message does not prove that all messages before it are old. The
+   * search therefore looks up the old message's timestamp with ListOffsets. The broker returns the first offset with at
+   * least that timestamp, and it is safe to skip to there.
    */
   async #skipOlder(start: number, end: number): Promise<number> {
     let [proven, low, high] = [start, start, end];
@@ -139,8 +138,8 @@ class TimeSearch<P extends TopicPartition> {
   }
 
   /**
-   * Reads the log from `start`, and returns the offset of the first message that is new enough. If it finds none within
-   * `MAX_SCANS` steps, returns the offset that it has reached.
+   * Reads the log from `start`, and returns the offset of the first message whose timestamp is at least the wanted
+   * time. Gives up after `MAX_SCANS` steps, and then returns the offset where it stopped.
    */
   async #scan(start: number, end: number): Promise<number> {
     let from = start;

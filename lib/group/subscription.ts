@@ -17,8 +17,8 @@ export interface Subscription {
 }
 
 /**
- * A member's registration, read from a znode below `/consumers/[group]/ids`. An unknown pattern is treated as `static`,
- * as JVM members do.
+ * A member's registration, read from a znode below `/consumers/[group]/ids`. If the znode's `pattern` field has an
+ * unknown value, it is read as `static`, as in JVM members.
  */
 export interface Registration extends Subscription {
   /** The path of the registration's znode, for error messages. */

@@ -54,8 +54,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
    */
   readonly #unmarked = new Map<string, string>();
   /**
-   * The offsets that the last read has ignored because they were written before their topic's znode was created, by
-   * {@link keyOf}.
+   * The offsets that the last `read` has ignored, keyed by {@link keyOf}. They were ignored because they were written
+   * before their topic's znode was created.
    */
   readonly ignored = new Map<string, number>();
 
@@ -182,15 +182,13 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * Returns the offsets that are left over from a deleted topic of the same name. An offset is such a leftover if all
-   * of these hold:
+   * Returns the offsets that are left over from a deleted topic of the same name. Such an offset was last written
+   * before the current topic's znode was created.
    *
-   * - It was last written before the current topic's znode was created.
+   * Copying the znodes to a new ensemble can produce the same order. To rule that out, two more conditions must hold:
+   *
    * - At least one topic has been deleted in this ZooKeeper ensemble.
-   * - It was last written after `/brokers/topics` was created.
-   *
-   * The first condition alone is not enough. Copying the znodes to a new ensemble can also make an offset older than
-   * its topic's znode.
+   * - The offset was last written after `/brokers/topics` was created.
    */
   async #olderThanNode(topic: string, offsets: readonly OffsetNode[]): Promise<OffsetNode[]> {
     const node = await this.#session.exists(topicPath(topic));
@@ -222,9 +220,9 @@ export class ZookeeperOffsetStore implements OffsetStore {
         throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
       }
       if (identity?.isContested === true) throw contested({ topic, partition });
-      // Refuse the commit if this member has lost the partition at any time since the commit was requested. The check
-      // in `#assertOwned` does not cover every such case. It misses the loss if the member has since forgotten the
-      // partition or acquired it again.
+      // Refuse the commit if this member has lost the partition at any time since the commit was requested.
+      // `#assertOwned` alone would miss the loss if the member no longer tracks the partition's owner znode, or has
+      // acquired the partition again.
       if (isNoLongerOwned?.() !== true) return;
       const text = `${topic}/${partition} was lost, so nothing is committed for it`;
       throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });

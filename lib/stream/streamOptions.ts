@@ -12,7 +12,7 @@ import type {
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 import { decoders, isAwaited } from './decoders';
 
-/** The type of the options of each method that reads a stream, by method name. */
+/** Maps the name of each method that reads a stream to the type of its options. */
 interface OptionsOfLoops {
   readonly messages: NonNullable<Parameters<KafkaStream['messages']>[0]>;
   readonly batches: NonNullable<Parameters<KafkaStream['batches']>[0]>;
@@ -106,8 +106,8 @@ export function warnOfUndefinedDecoders(options: StreamOptions<unknown, unknown>
 }
 
 /**
- * Throws if the options of a loop are not an object, have an invalid value, or have a name that the method does not
- * know.
+ * Validates the options of a method that reads a stream, such as `forEach`. `loop` is the method's name. Throws if
+ * `options` is not an object, or contains an unknown option or an invalid value.
  */
 export function assertLoopOptions(loop: keyof OptionsOfLoops, options: object): void {
   const problems = unknownNameProblems(

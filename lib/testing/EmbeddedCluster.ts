@@ -33,7 +33,7 @@ const BY_START = Symbol('start');
  * protocols, so any client can connect. Nothing is stored on disk, and only Node is required.
  *
  * TLS, SASL, transactions, quotas, compaction and log retention are not supported. The replicas of a partition share
- * one log, so they differ only while a broker is isolated.
+ * one log, so they never lag. Only a broker that was cut off with `isolateBroker` serves an outdated copy.
  *
  * Each method reports all of its invalid arguments in a single error. After `stop`, the methods throw an Error. The
  * server addresses, `operations` and `network.connections()` can still be read.
@@ -156,9 +156,9 @@ export class EmbeddedCluster implements AsyncDisposable {
    * Appends messages directly to the partition logs, without a Produce request. This works even if a partition has no
    * leader. Consumers with a pending fetch receive the messages.
    *
-   * If one message is rejected, normally none is written. There is one special case. The log may recompress messages in
-   * format 0 or 1, and the result may exceed the size limit. Other partitions may have been written by then, and the
-   * error message lists them.
+   * If one message is rejected, none is written, with one exception. Messages in format 0 or 1 may exceed the size
+   * limit only after the log has recompressed them. Other partitions may already have been written by then, and the
+   * error message lists those partitions.
    *
    * @returns the partition and offset of each message
    * @throws TypeError for invalid arguments, RangeError for an unknown topic or partition, and for messages that are

@@ -28,7 +28,7 @@ export abstract class TopicFilter {
    * and surrounding quotes removed.
    */
   readonly regex: string;
-  /** The kind of filter, under the name that the member's registration in ZooKeeper uses. */
+  /** The kind of filter. This value is written to the `pattern` field of the member's registration in ZooKeeper. */
   abstract readonly pattern: 'white_list' | 'black_list';
   /** @internal */
   readonly [BRAND] = true;

@@ -46,8 +46,8 @@ export function topicPattern(subscribed: string, path?: string): TopicPattern {
 }
 
 /**
- * Normalizes the text of a filter as the JVM client does before compiling it: replaces commas with `|`, and removes
- * spaces and surrounding quotes, which may come from a properties file.
+ * Normalizes the text of a filter, as the JVM client does before compiling it. Commas become `|`. Spaces and
+ * surrounding quotes are removed, since a value from a properties file may contain them.
  */
 export function filterText(raw: string): string {
   return (

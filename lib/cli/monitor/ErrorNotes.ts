@@ -8,7 +8,9 @@ import type { Terminal } from '../Terminal';
  */
 export class ErrorNotes {
   readonly #terminal: Terminal;
-  /** The errors from the last reading of the cluster that returned data, normalized by `gistOf`. */
+  /**
+   * The errors of the previous reading, normalized by `gistOf`. A reading that fails entirely leaves the set unchanged.
+   */
   #known = new Set<string>();
   #isWell = true;
 

@@ -257,8 +257,8 @@ const OUTDATED_CIPHER =
   '"openssl pkcs8 -topk8 -v2 aes256 -provider legacy -provider default -in old.pem -out new.pem"';
 
 /**
- * Decrypts a private key. It tries the exact password first. If that fails, it tries the password without surrounding
- * white space, which is what the Java clients use.
+ * Decrypts a private key. If the exact password fails, tries again with the password trimmed, because the Java clients
+ * trim it.
  */
 function decryptedKey({ text: key }: PemBlock, password: string): KeyObject {
   try {

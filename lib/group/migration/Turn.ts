@@ -8,11 +8,12 @@ import { Member, type CreateDriver } from '../Member';
 import type { RebalanceRuns } from '../RebalanceRuns';
 
 /**
- * Says whether one of a migrating connector's two memberships may consume. At most one of them does at a time.
+ * Says whether a member may consume during a migration. A migrating connector has two members, one in the ZooKeeper
+ * group and one in the coordinator group. Each has its own `Turn`, and at most one of them consumes at a time.
  *
  * - `waiting`: the member is in its group, but claims nothing, and does not touch the connector's partitions.
  * - `reading`: the member consumes as usual.
- * - `ending`: the member's next rebalance attempt revokes all partitions, and then it is `waiting`.
+ * - `ending`: the member's next rebalance attempt revokes all partitions, and then the state becomes `waiting`.
  */
 export class Turn {
   state: 'waiting' | 'reading' | 'ending';
@@ -34,7 +35,10 @@ export class Turn {
   }
 }
 
-/** One of a migrating connector's two members. It consumes only while its `Turn` is in the state `reading`. */
+/**
+ * A group member that consumes only while its `Turn` is in the state `reading`. A migrating connector has two: one in
+ * the ZooKeeper group and one in the coordinator group.
+ */
 export class MemberInTurn extends Member {
   readonly #consumption: Consumption;
   readonly #turn: Turn;

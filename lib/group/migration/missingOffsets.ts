@@ -4,8 +4,8 @@ import type { TopicPartition } from '../../common/types';
 import type { StoredPositions } from '../../offsets/OffsetStore';
 
 /**
- * Returns the partitions that have no offset, and so may take one from the other store (Kafka or ZooKeeper). Recreated
- * topics are excluded, because the other store's offsets for them are stale.
+ * Returns the partitions that have no offset in `positions`. During a migration, an offset that is missing in Kafka may
+ * be taken from ZooKeeper, and vice versa. Recreated topics are left out, because such an offset would be stale.
  */
 export function missingOffsets(
   partitions: readonly TopicPartition[],

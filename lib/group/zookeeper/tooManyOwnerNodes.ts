@@ -3,8 +3,8 @@ import type { GroupPaths } from '../../zookeeper/paths';
 
 const MIB = 1024 * 1024;
 /**
- * The total size of owner znode paths at which to warn. It is half of the largest transaction that ZooKeeper servers
- * can read by default, which is twice `jute.maxbuffer`.
+ * A warning is logged when the paths of a session's owner znodes add up to this size. Closing the session puts all
+ * these paths into one transaction, and ZooKeeper's default limit for that is 2 MiB (twice `jute.maxbuffer`).
  */
 const WARN_AT_BYTES = MIB;
 /** The size of the length prefix before each path in a ZooKeeper transaction. */

@@ -49,7 +49,7 @@ export interface WasmInstance {
 
 /**
  * The maximum input and output size for decompressing in WebAssembly. Larger data is decompressed without WebAssembly,
- * which avoids copying the data into and out of WebAssembly memory.
+ * to avoid copying so much data into and out of WebAssembly memory.
  */
 const MAX_SET_BYTES = 16 * 1024 * 1024;
 /**

@@ -207,8 +207,8 @@ class LoginAttempt {
 const MAX_SHOWN_CHARACTERS = 300;
 
 /**
- * The `cause` of the error for a login that was aborted while the SASL mechanism was producing a token. It shows that
- * the client was waiting for the mechanism at that moment, and not for the broker.
+ * Shows that a login was aborted while the client was waiting for the SASL mechanism, and not for the broker. It is
+ * used as the `cause` of the login's error.
  */
 export class MechanismInterrupted extends Error {
   override readonly name = 'MechanismInterrupted';

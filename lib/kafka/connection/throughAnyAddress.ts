@@ -115,8 +115,8 @@ function raceAddresses<T extends { close(): void }>(
     untilAnyAborted([lost, allFailed.signal], async (ending) => {
       for (let retries = 0; ; retries += 1) {
         await delay(backoff(retries, RETRY_BACKOFF), ending);
-        // Stop retrying. The caller should see only why the initial attempt at each address failed. So throw a plain
-        // Error: `firstToConnect` includes only ConnectorErrors in the combined error that it reports.
+        // Stop retrying. Throw a plain Error, because `firstToConnect` reports only ConnectorErrors. The caller then
+        // sees only why the first attempt at each address failed.
         if (ending.aborted) throw new Error('the first attempts have ended');
         const connection = await tryAll([...unreachable], ending).catch(() => null);
         if (connection !== null) return connection;

@@ -7,7 +7,8 @@ export class MessageReadError extends Error {
   /** The offset of the last unreadable message. Reading can continue after this offset. */
   readonly lastOffset: number;
   /**
-   * The offset of the first unreadable message. Null if it is unknown; the cursor then reports the offset it expected.
+   * The offset of the first unreadable message, or null if it is unknown. For null, `MessageCursor` reports the offset
+   * that it was about to read.
    */
   readonly firstOffset: number | null;
 

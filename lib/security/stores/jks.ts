@@ -22,8 +22,8 @@ const SHA1_BYTES = 20;
 const CHECKSUM_WORDS = Buffer.from('Mighty Aphrodite');
 const KEY_CIPHER = '1.3.6.1.4.1.42.2.17.1.1';
 /**
- * The maximum size of an encrypted key, which is several times the largest RSA key. It is limited because decryption
- * computes one hash for every 20 bytes.
+ * The maximum size of an encrypted key. The limit bounds the decryption time, since decryption computes one hash for
+ * every 20 bytes. Even the largest RSA keys are several times smaller.
  */
 const MAX_KEY_BYTES = 1 << 16;
 

@@ -6,8 +6,9 @@ import type { Task } from './Task';
 
 export const SLOW_CHECK_MS = 250;
 /**
- * How long a task may run before a warning is logged. `FULL_THRESHOLD_MS` applies if the task is stalling its
- * partition, because later messages have reached the `maxAhead` limit. Otherwise `WARN_AFTER_MS` applies.
+ * How long a task may run before a warning is logged. The usual threshold is `WARN_AFTER_MS`. The shorter
+ * `FULL_THRESHOLD_MS` applies if the partition has paused because too many later messages have piled up behind the task
+ * (see the `maxAhead` option).
  */
 const FULL_THRESHOLD_MS = 1_000;
 const WARN_AFTER_MS = 10_000;
@@ -15,7 +16,10 @@ const MAX_THRESHOLD_MS = 300_000;
 
 interface Sighting {
   readonly task: Task;
-  /** The task's index when it was first seen. A task object gets a new index when it is reused for the next message. */
+  /**
+   * The task's sequence number within its partition, when the task was first seen. The number changes when the task
+   * object is reused for later messages.
+   */
   readonly index: number;
   /** The task's offset when it was first seen. The offset advances when the application marks messages as processed. */
   readonly offset: number;
@@ -88,8 +92,8 @@ export function placeOf({ topic, partition, offset }: TaskPlace): TaskPlace {
 
 /**
  * Returns, for each partition, the offset of the task that keeps the partition's position from advancing. Normally that
- * is the oldest running task. The exception is a batch that is redelivered again and again because the callback marks
- * none of its messages as processed. If the oldest batch is of that kind, its offset is returned.
+ * is the oldest running task. But the partition's oldest batch counts even while it is not running, if it keeps being
+ * redelivered because the callback marks none of its messages as processed.
  */
 export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = false): TaskPlace[] {
   return partitions.flatMap((work) => {

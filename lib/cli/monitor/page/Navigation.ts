@@ -69,8 +69,8 @@ export class Navigation {
 }
 
 /**
- * Returns the URL of the clicked link. Returns null unless the click is on a link within the page, without modifier
- * keys.
+ * Returns the URL of the clicked link if the link leads to a view of this monitor. Returns null for any other click, or
+ * if a modifier key is held.
  */
 function followedUrl({ target, ctrlKey, metaKey, shiftKey, altKey }: MouseEvent): string | null {
   if (ctrlKey || metaKey || shiftKey || altKey || !(target instanceof Element)) return null;

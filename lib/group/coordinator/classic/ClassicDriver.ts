@@ -30,8 +30,8 @@ import { protocolsOf, reportIn } from './protocols';
  */
 const MAX_ROUNDS = 5;
 /**
- * The timeout for checking whether the group leader has left partitions unassigned until the second round of a
- * cooperative rebalance. It is short because the check is optional.
+ * The timeout for the DescribeGroups request that checks whether a cooperative rebalance needs a second round. The
+ * timeout is short because the check is optional.
  */
 const WITHHELD_CHECK_MS = 3_000;
 
@@ -110,9 +110,10 @@ export class ClassicDriver extends CoordinatorDriver {
         // If the partitions are lost during a shutdown, cancel the pending JoinGroup. There is nothing left to commit,
         // and a retried JoinGroup would list partitions as ours that other members may own by now.
         if (this.context.signal.aborted) this.#leaving.abort();
-        // If a JoinGroup is already pending, do not send another. The assignment that results from the pending one will
-        // be valid. Extra joins could cause endless rebalances if the group has a dead static member. Each rebalance
-        // would renew the dead member's session, and would then wait for that member until the other members time out.
+        // If a join is already in progress, do not start another, because that join will yield a valid assignment. An
+        // extra join could start an endless cycle if a static member has died. A rebalance renews the dead member's
+        // session and waits for it. Meanwhile the live members time out, and their extra joins start the next
+        // rebalance.
         if (isRejoining) runs.trigger('session-lost');
         else this.#rejoin('session-lost');
       },
@@ -132,9 +133,9 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Called when a topic was deleted and recreated. If the brokers compute the group's assignment (KIP-848), drops the
-   * topic's partitions and rejoins. Brokers assign by topic id, so they may already have given the new topic's
-   * partitions to other members.
+   * Called when a topic was deleted and recreated. It matters only if the group also has KIP-848 members, so that the
+   * brokers compute the assignment. Brokers assign by topic id, and may already have given the new topic's partitions
+   * to other members. This member therefore drops its partitions of the topic and rejoins.
    */
   topicRecreated(topic: string): void {
     const last = this.#lastAssigned;
@@ -171,7 +172,8 @@ export class ClassicDriver extends CoordinatorDriver {
       const staying = handover.owned.filter(({ topic }) => topics.has(topic));
       await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
       if (streams.areAllSilent && handover.owned.length === 0) {
-        // Leave the group, so that other members get the partitions until the application reads a stream again.
+        // The application has not read any stream for `max.poll.interval.ms`. Leave the group, so that other members
+        // get the partitions until the application reads again.
         await this.session.leave();
         this.#assigned = null;
         break;
@@ -229,8 +231,8 @@ export class ClassicDriver extends CoordinatorDriver {
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
     await this.#hooks?.beforeClaiming(assigned.memberId);
-    // `recordOldPartitions` already ran before the join. But it skips its check of the committed offsets while a
-    // migration keeps this member from consuming. Call it again, so that the check is done before any partition starts.
+    // Make sure that the recorded partition counts are checked against the committed offsets before any partition
+    // starts. The same call before the join skips this check if a migration is keeping this member from consuming.
     await this.recordOldPartitions(wanted);
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
@@ -377,9 +379,9 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Reads the partition counts that the other members have put into their subscriptions. The counts say how many
-   * partitions each topic had when those members started. The group leader may not have passed them on, so this method
-   * fetches the subscriptions with DescribeGroups.
+   * Finds out how many partitions each topic had when the other members started, so that partitions added since then
+   * can be recognised. Members put these counts into their subscriptions, but the group leader may not pass them on. So
+   * this method reads the subscriptions with DescribeGroups.
    *
    * Returns false if a new rebalance has begun, because DescribeGroups returns no subscriptions during a rebalance.
    */
@@ -397,12 +399,12 @@ export class ClassicDriver extends CoordinatorDriver {
 }
 
 /**
- * Returns an ownership token for each assigned partition. An unchanged token means that no other member can have owned
- * the partition since this member's last assignment.
+ * Returns an ownership token for each partition of the new assignment, `joined`. A partition keeps its token from the
+ * previous assignment, `last`, only if no other member has owned it in between. That is certain in two cases:
  *
- * A partition keeps its token if this member is still consuming it. It also keeps its token if the member id is
- * unchanged and the member has missed no generation since that assignment. The member id is compared because generation
- * ids restart when a group is deleted.
+ * - This member is still consuming the partition.
+ * - Both assignments have the same member id, and no other generation lies between them. The member id is compared
+ *   because generation ids restart when a group is deleted.
  */
 function tokensOf(
   joined: Pick<Assigned, 'generationId' | 'memberId' | 'partitions'>,

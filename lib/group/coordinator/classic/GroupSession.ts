@@ -46,9 +46,9 @@ const MIN_HEARTBEATS = 3;
  */
 const HURRIED_PAUSE_MS = 60;
 /**
- * If this fraction of the session timeout passes during a rejoin without a certain renewal of the session, the member
- * checks the group's state with DescribeGroups. Older coordinators do not renew the session for every heartbeat during
- * a rebalance. The state shows whether the member can rely on a renewal.
+ * During a rebalance, a heartbeat response from an older coordinator does not prove that the session was renewed. A
+ * rejoining member therefore checks with DescribeGroups once it has gone this fraction of the session timeout without
+ * such proof.
  */
 const CONFIRM_AFTER = 1 / 4;
 
@@ -80,8 +80,8 @@ type Phase = 'syncing' | 'stable' | 'over' | 'rejoining';
 interface Generation {
   readonly identity: GenerationIdentity;
   /**
-   * Stops the heartbeats when aborted. If the member keeps its partitions while it joins the next generation, that
-   * generation reuses this controller.
+   * Stops the heartbeats when aborted. The next generation reuses this controller if the member keeps its partitions
+   * while it rejoins.
    */
   readonly ending: AbortController;
   /** Wakes the heartbeat loop before its interval has passed. */
@@ -100,8 +100,8 @@ interface Generation {
 }
 
 /**
- * Manages this member's session with the coordinator: its member id, its generation, its heartbeats, and its lease (the
- * time until which the coordinator cannot have given its partitions to others).
+ * Manages this member's session with the coordinator: the member id, the generation, the heartbeats and the lease. The
+ * lease is the period during which the member is guaranteed to still own its partitions.
  *
  * A generation lasts from `enter` until the member is removed or starts to rejoin. If the member keeps partitions while
  * it rejoins, the old generation lasts until the new one begins, and the lease continues across both.
@@ -112,8 +112,8 @@ export class GroupSession implements CommittingMember {
    */
   lastGenerationId = -1;
   /**
-   * The time until which the session cannot have expired. Each successful response extends it, counted from when the
-   * request was sent. That is safe, because the coordinator counts from the request's arrival.
+   * Tracks how long the session is guaranteed to stay alive. Each successful response extends the lease, counting from
+   * when the request was sent. That errs on the safe side, because the coordinator counts from the request's arrival.
    */
   readonly lease = new SessionLease({
     over: () => this.#leaseIsOver(),
@@ -128,8 +128,8 @@ export class GroupSession implements CommittingMember {
    */
   #memberId = '';
   /**
-   * A member id that the coordinator has rejected as unknown, and for which a LeaveGroup is still to be sent. Empty if
-   * none.
+   * A former member id that the coordinator has rejected as unknown, or empty. A LeaveGroup is still to be sent for
+   * this id, in case the rejection was wrong and the coordinator still counts the id as a member.
    */
   #refusedId = '';
   #generation: Generation | null = null;
@@ -285,8 +285,8 @@ export class GroupSession implements CommittingMember {
   commitRefused(errorCode: number, identity: GenerationIdentity): void {
     const generation = this.#generation;
     if (generation?.identity !== identity) return;
-    // A static member's commit can be refused because another process has fenced it, or merely because its own delayed
-    // JoinGroup has replaced its member id. Send a heartbeat to find out which.
+    // For a static member, a refused commit is ambiguous. Another process may have fenced the member. Or a delayed
+    // JoinGroup from this process may just have changed the member id. Send a heartbeat to find out which.
     if (this.#isStatic) void this.#heartbeat();
     else this.#react(reactionTo('OffsetCommit', errorCode), generation);
   }
@@ -320,9 +320,8 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Ends the current generation. If the coordinator has rejected a member id as unknown, also sends a LeaveGroup for
-   * that id. The rejection may have been a mistake, and the coordinator would then wait for the old id in the next
-   * rebalance.
+   * Ends the current generation. If the coordinator has rejected our member id as unknown, also sends a LeaveGroup for
+   * that id as a precaution. If the coordinator did still have the id, the next rebalance would wait for it in vain.
    */
   async #exit(): Promise<void> {
     this.#end();
@@ -361,9 +360,8 @@ export class GroupSession implements CommittingMember {
       await generation.wakeup.wait(signal, pauseMs);
       if (this.#generation !== generation) return;
       const startedMs = performance.now();
-      // Skip the heartbeat if this loop was woken by `hurry()`, which shortens the heartbeat interval to detect a
-      // second rebalance round. `hurry()` is called right after an assignment, so no member can have started that round
-      // yet.
+      // Send a heartbeat, unless `hurry()` has just woken this loop to switch to a shorter interval. The faster
+      // heartbeats are meant to detect a second rebalance round, and it is too early for one right after an assignment.
       const hasResponse = generation.hurriesSinceMs !== sinceMs || (await this.#heartbeat());
       // If the heartbeat took a whole interval, the application may be blocking the event loop repeatedly. Send the
       // next heartbeat without waiting for a timer, because the event loop could be blocked again before the timer
@@ -432,12 +430,12 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Sends DescribeGroups to check that the group is still in the state PreparingRebalance. If so, returns the time at
-   * which the request was sent. Returns null if the group is in another state, or if no check is needed.
+   * Checks with DescribeGroups that the group is still in PreparingRebalance. If so, returns the request's send time,
+   * from which the session timeout can be counted. Returns null for any other state, or if no check is needed.
    *
-   * The check is needed because older coordinators do not renew the session for every heartbeat during a rebalance. In
-   * PreparingRebalance, however, a renewal is certain to follow. The coordinator renews the session at the next
-   * heartbeat, or when the group leaves that state. So the session timeout can be counted from the returned time.
+   * During a rebalance, a heartbeat response from an older coordinator does not prove that the session was renewed.
+   * Seeing PreparingRebalance is enough, though: the coordinator will renew the session at the next heartbeat, or when
+   * the group leaves that state.
    */
   async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
     const { config } = this.#context;
@@ -449,9 +447,12 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Extends the lease, the time until which the coordinator cannot have removed this member. The lease ends at the
-   * earlier of two times. One is `sentAt` plus the session timeout. The other is the time when the group was last seen
-   * stable, plus the rebalance timeout. Heartbeats during a rebalance do not postpone the second time.
+   * Extends the lease: the period during which this member is guaranteed to stay in the group. The lease ends at the
+   * earlier of these deadlines:
+   *
+   * - `sentAt` plus the session timeout.
+   * - The time when the group was last seen stable, plus the rebalance timeout. Heartbeats during a rebalance do not
+   *   postpone this deadline.
    */
   #extendLease(sentAt: Moment, isSettled: boolean): void {
     const { config } = this.#context;
@@ -495,9 +496,9 @@ export class GroupSession implements CommittingMember {
     const setting = isSessionShorter ? 'session.timeout.ms' : 'max.poll.interval.ms';
     const syncing = this.#generation?.phase === 'syncing' ? this.#generation : null;
     this.#lose(whyExpired(this.lease, setting, config[setting]), syncing !== null);
-    // The session timed out while this member was waiting for its SyncGroup response. The member has lost the previous
-    // generation's partitions, but it may still belong to the new generation. So restore that generation and restart
-    // its heartbeats. If the coordinator has removed the member, the SyncGroup response will contain an error.
+    // The session timed out while this member was waiting for its SyncGroup response. Its old partitions are lost, but
+    // it may still belong to the generation that it has just joined. So enter that generation again, to restart the
+    // heartbeats. If the coordinator has in fact removed the member, the SyncGroup response will say so.
     if (syncing !== null) this.enter({ ...syncing.identity });
   }
 

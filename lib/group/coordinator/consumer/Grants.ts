@@ -3,7 +3,8 @@ import type { OwnershipToken } from '../../../consumption/Claim';
 import type { PartitionsOfTopic } from '../../../kafka/protocol/consumerGroupHeartbeat';
 
 /**
- * A partition that the coordinator has assigned to this member. The object stays the same until the member releases it.
+ * A partition that the coordinator has assigned to this member. Later assignments reuse the same `Grant` object until
+ * the member releases the partition.
  */
 export interface Grant {
   readonly topicId: string;

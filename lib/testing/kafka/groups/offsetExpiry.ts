@@ -4,9 +4,8 @@ import type { ConsumerGroup } from './consumer/ConsumerGroup';
 import type { StoredOffset } from './OffsetStore';
 
 /**
- * Returns the time at which a committed offset will expire, in milliseconds since 1970. The result assumes that the
- * group does not change until then. Newer Kafka releases keep an offset as long as a group member may be subscribed to
- * its topic (KIP-211). In that case, the result is Infinity.
+ * Returns the time at which a committed offset will expire if the group does not change, in milliseconds since 1970. In
+ * newer Kafka releases, the result is Infinity while a member may be subscribed to the offset's topic (KIP-211).
  *
  * @param group - the group, or undefined if it no longer exists. Old Kafka releases delete a group when its last member
  *   leaves, but keep its offsets.

@@ -1,8 +1,8 @@
 import type { KafkaErrorName } from '../protocol/errorCodes';
 
 /**
- * Thrown inside PartitionLog when records are invalid or cannot be converted. PartitionLog catches it and returns its
- * Kafka error code.
+ * Thrown inside PartitionLog when records are invalid or cannot be converted. PartitionLog catches this error, and
+ * returns the Kafka error code for `errorName`.
  */
 export class AppendRefusal extends Error {
   override readonly name = 'AppendRefusal';

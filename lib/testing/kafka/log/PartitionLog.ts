@@ -273,7 +273,8 @@ export class PartitionLog {
   }
 
   #refusal(refusal: AppendRefusal): AppendResult {
-    // Brokers before Kafka 2.4 do not have INVALID_RECORD, and return CORRUPT_MESSAGE instead.
+    // Brokers before Kafka 2.4 return CORRUPT_MESSAGE instead of INVALID_RECORD. The test is for 3.9 because the
+    // embedded brokers imitate no release between 1.1 and 3.9.
     const isOlder = refusal.errorName === 'INVALID_RECORD' && !isSince(this.options.generation, '3.9');
     const errorName = isOlder ? 'CORRUPT_MESSAGE' : refusal.errorName;
     const isTold =

@@ -67,8 +67,8 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
 }
 
 /**
- * Groups the partitions by owning member, with unowned ones under null. A partition with different offsets in ZooKeeper
- * and Kafka is included only once.
+ * Groups the partitions by the member that owns them. Unowned partitions have the key null. The input lists a partition
+ * twice if its offsets in ZooKeeper and Kafka differ, but the result lists it only once.
  */
 function partitionsByMember(partitions: readonly Partition[]): Map<string | null, Partition[]> {
   const byMember = new Map<string | null, Partition[]>();

@@ -10,7 +10,7 @@ const CONTENT_SIZE_BYTES = 8;
 const BLOCK_BYTES = 64 * 1024;
 const STORED = 0x8000_0000;
 const MIN_COPY_BYTES = 4;
-/** The largest length that fits into a sequence's token. A length of 15 or more continues in extra bytes. */
+/** The maximum value of a 4-bit length field in an lz4 token. It signals that extra length bytes follow. */
 const LONG = 15;
 
 /**
