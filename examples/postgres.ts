@@ -19,6 +19,8 @@ import { runExample, type Arguments } from './runExample';
 
 /** The number of partitions that a stream writes at once. */
 const CONCURRENCY = 4;
+/** The health check fails while more than half of this many recent messages were rejected. */
+const RECENT_MESSAGES = 20;
 /** PostgreSQL's error codes for invalid values, violated constraints, and values that exceed a limit. */
 const BAD_DATA = /^(22|23|54)/;
 const LOCK_TIMEOUT = '55P03';
@@ -26,17 +28,23 @@ const OF_PARTITION = 'WHERE group_id = $1 AND topic = $2 AND partition = $3';
 
 /** Your work: here, messages such as {"id": "a7", "amount": 9.95} become rows. Write only through this client. */
 async function store(client: PoolClient, messages: readonly Message[]): Promise<void> {
+  // The database decodes the bytes and refuses invalid UTF-8, which toString() would silently replace.
   await client.query(
     `INSERT INTO orders (id, amount)
-     SELECT value->>'id', (value->>'amount')::numeric FROM unnest($1::jsonb[]) AS value`,
-    [messages.map(({ value }) => value?.toString())],
+     SELECT value->>'id', (value->>'amount')::numeric
+     FROM unnest($1::bytea[]) AS bytes, CAST(convert_from(bytes, 'UTF8') AS jsonb) AS value`,
+    [messages.map(({ value }) => value)],
   );
 }
 
-/** Halves a batch that the database refuses until it has found the bad messages. Any other error is worth a retry. */
-async function storeOrReject(client: PoolClient, messages: readonly Message[]): Promise<void> {
+/**
+ * Halves a batch that the database refuses until it has found the bad messages, and returns those. Any other error is worth a
+ * retry.
+ */
+async function storeOrReject(client: PoolClient, messages: readonly Message[]): Promise<Message[]> {
   const [first] = messages;
-  if (first === undefined) return;
+  if (first === undefined) return [];
+  const rejected: Message[] = [];
   await client.query('SAVEPOINT attempt');
   try {
     await store(client, messages);
@@ -45,20 +53,41 @@ async function storeOrReject(client: PoolClient, messages: readonly Message[]): 
     await client.query('ROLLBACK TO attempt');
     if (messages.length > 1) {
       const half = Math.floor(messages.length / 2);
-      await storeOrReject(client, messages.slice(0, half));
-      await storeOrReject(client, messages.slice(half));
+      rejected.push(...(await storeOrReject(client, messages.slice(0, half))));
+      rejected.push(...(await storeOrReject(client, messages.slice(half))));
     } else {
       const { topic, partition, offset, key, value } = first;
       const row = [topic, partition, offset, key, value, error.message];
       await client.query('INSERT INTO rejected_messages VALUES ($1, $2, $3, $4, $5, $6)', row);
       logger.warn('the database has refused a message', { topic, partition, offset, error });
+      rejected.push(first);
     }
   }
   await client.query('RELEASE attempt');
+  return rejected;
+}
+
+/** After a mistake in the schema, the database refuses good messages too. The lag does not show that, so the health check must. */
+class Rejections {
+  #total = 0;
+  /** For each recent message, whether it was rejected. */
+  #recent: boolean[] = [];
+
+  record(messages: readonly Message[], rejected: readonly Message[]): void {
+    this.#total += rejected.length;
+    const outcomes = messages.map((message) => rejected.includes(message));
+    this.#recent = [...this.#recent, ...outcomes].slice(-RECENT_MESSAGES);
+  }
+
+  health(): { ok: boolean; recent: number; total: number } {
+    const recent = this.#recent.filter(Boolean).length;
+    return { ok: recent <= RECENT_MESSAGES / 2, recent, total: this.#total };
+  }
 }
 
 /** Writes batches together with their positions, and keeps the connector at those positions. */
 class Writer {
+  readonly rejections = new Rejections();
   readonly #pool: Pool;
   readonly #connector: ZookeeperConsumerConnector;
   /** The position that the database is known to have reached, by "topic/partition". */
@@ -82,7 +111,7 @@ class Writer {
   async write(batch: MessageBatch): Promise<void> {
     const key = this.#keyOf(batch);
     const expected = this.#reached.get(nameOf(batch)) ?? 0;
-    const stored = await inTransaction(this.#pool, async (client) => {
+    const { stored, fresh, rejected } = await inTransaction(this.#pool, async (client) => {
       // Only a row that exists can be locked.
       await client.query('INSERT INTO positions VALUES ($1, $2, $3) ON CONFLICT DO NOTHING', key);
       const { rows } = await client.query<PositionRow>(
@@ -90,13 +119,14 @@ class Writer {
         key,
       );
       const position = positionIn(rows);
-      if (position < expected) return position;
-      const fresh = batch.messages.filter(({ offset }) => offset >= position);
-      await storeOrReject(client, fresh);
+      if (position < expected) return { stored: position, fresh: [], rejected: [] };
+      const messages = batch.messages.filter(({ offset }) => offset >= position);
+      const refused = await storeOrReject(client, messages);
       const next = Math.max(position, batch.nextOffset);
       await client.query(`UPDATE positions SET next_offset = $4 ${OF_PARTITION}`, [...key, next]);
-      return next;
+      return { stored: next, fresh: messages, rejected: refused };
     });
+    this.rejections.record(fresh, rejected); // after the commit, so that a retry counts nothing twice
     // The batch's first offset could not reveal a loss, because compaction and transactions leave gaps.
     if (stored < expected) {
       logger.warn(`the database has lost rows of ${nameOf(batch)}, which are read again`, {
@@ -183,13 +213,17 @@ function log(level: string): Logger['info'] {
 async function reportHealth(
   connector: ZookeeperConsumerConnector,
   pool: Pool,
+  writer: Writer,
   response: ServerResponse,
 ): Promise<void> {
   const database = await pool.query('SELECT 1').then(() => 'ok', String);
   const kafka = connector.health();
+  const rejections = writer.rejections.health();
   response
-    .writeHead(kafka.ok && database === 'ok' ? 200 : 503, { 'content-type': 'application/json' })
-    .end(JSON.stringify({ kafka, database }));
+    .writeHead(kafka.ok && database === 'ok' && rejections.ok ? 200 : 503, {
+      'content-type': 'application/json',
+    })
+    .end(JSON.stringify({ kafka, database, rejections }));
 }
 
 async function main({ config, topic, threads }: Arguments): Promise<void> {
@@ -211,7 +245,7 @@ async function main({ config, topic, threads }: Arguments): Promise<void> {
     },
   });
 
-  const server = createServer((_, response) => void reportHealth(connector, pool, response));
+  const server = createServer((_, response) => void reportHealth(connector, pool, writer, response));
   try {
     await once(server.listen(Number(process.env['PORT'] ?? 8080)), 'listening');
     logger.info('serving the health check', { port: (server.address() as AddressInfo).port });

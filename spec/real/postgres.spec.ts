@@ -9,6 +9,7 @@ import type { KraftCluster } from '../support/cluster/KraftCluster';
 import { startCluster } from '../support/cluster/startCluster';
 import { LineProcess } from '../support/LineProcess';
 import { range } from '../support/members/readOn';
+import { Producer } from '../support/produce/Producer';
 import { produceValues } from '../support/produceValues';
 import { FaultProxy, passBytes } from '../support/proxy/FaultProxy';
 import type { Link } from '../support/proxy/Link';
@@ -138,11 +139,11 @@ async function withWaitingTransactions(
   }
 }
 
-async function healthOf(member: LineProcess): Promise<number> {
+async function healthOf(member: LineProcess): Promise<{ status: number; rejections: { recent: number } }> {
   const port = /"port":(\d+)/.exec(member.logTail(400))?.[1] ?? '';
   const response = await fetch(`http://127.0.0.1:${port}/`, { headers: { connection: 'close' } });
-  await response.text();
-  return response.status;
+  const { rejections } = (await response.json()) as { rejections: { recent: number } };
+  return { status: response.status, rejections };
 }
 
 it('has the statements that the guide shows', async () => {
@@ -263,12 +264,12 @@ it('reports an outage of the database, shuts down during one, and continues afte
   await produce(0, 10);
   const first = start();
   await untilStored(10);
-  await until('good health', async () => (await healthOf(first)) === 200);
+  await until('good health', async () => (await healthOf(first)).status === 200);
   await postgres.crash();
   try {
     await produce(10, 20);
     await until('a failed attempt', () => first.logTail().includes('ECONNREFUSED'));
-    expect(await healthOf(first)).toBe(503);
+    expect(await healthOf(first)).toMatchObject({ status: 503 });
     await first.stop(WAIT_LIMIT_MS);
     expect(first.end).toBe('exit code 0');
     const second = start();
@@ -278,7 +279,7 @@ it('reports an outage of the database, shuts down during one, and continues afte
     await postgres.restart();
     await produce(20, 30);
     await untilStored(30);
-    await until('good health', async () => (await healthOf(second)) === 200);
+    await until('good health', async () => (await healthOf(second)).status === 200);
   } finally {
     await postgres.restart();
   }
@@ -331,6 +332,49 @@ it('sets bad messages aside, and stores the others of their batch', async () => 
     'SELECT value FROM rejected_messages ORDER BY message_offset',
   );
   expect(rejected.map(({ value }) => String(value))).toEqual(bad);
+});
+
+it('rejects invalid UTF-8 and a null value, and stores other text unchanged', async () => {
+  await cluster.createTopic(name);
+  const text = JSON.stringify({ id: 'café \\ "☕"', amount: 1 });
+  const bad = [Buffer.from('{"id":"café","amount":1}', 'latin1'), null];
+  await using producer = new Producer({ brokers: cluster.brokers, magic: 2 });
+  await producer.send(
+    name,
+    0,
+    [...bad, text].map((value) => ({ value })),
+  );
+  start();
+  await until('a row', async () => (await query('SELECT FROM orders')).length > 0);
+  expect(await query('SELECT id FROM orders')).toEqual([{ id: 'café \\ "☕"' }]);
+  expect(await query('SELECT value FROM rejected_messages ORDER BY message_offset')).toEqual(
+    bad.map((value) => ({ value })),
+  );
+});
+
+it('fails its health check after a mistake in the schema, but not for one bad message, and the guide replays the rows', async () => {
+  await cluster.createTopic(name);
+  await produceValues(cluster, name, ['no JSON']);
+  const member = start();
+  const untilRecent = (count: number): Promise<unknown> =>
+    until(`${count} recent rejections`, async () => (await healthOf(member)).rejections.recent === count);
+  await until('a rejection', () => member.logTail().includes('has refused a message'));
+  await untilRecent(1);
+  expect(await healthOf(member)).toEqual({ status: 200, rejections: { ok: true, recent: 1, total: 1 } });
+
+  await query('ALTER TABLE orders ADD customer text NOT NULL');
+  await produce(0, 30);
+  await untilRecent(20);
+  expect(await healthOf(member)).toEqual({ status: 503, rejections: { ok: false, recent: 20, total: 31 } });
+
+  await query('ALTER TABLE orders ALTER customer DROP NOT NULL');
+  const page = await readFile(path.join(ROOT, 'docs/guide/exactly-once.md'), 'utf8');
+  await query(/^WITH replayed[^;]*/m.exec(page)?.[0] ?? '');
+  await produce(30, 40);
+  await untilRecent(10);
+  expect(await healthOf(member)).toEqual({ status: 200, rejections: { ok: true, recent: 10, total: 31 } });
+  expect(await finalIds()).toEqual(range(0, 40));
+  expect(await query('SELECT value FROM rejected_messages')).toEqual([{ value: Buffer.from('no JSON') }]);
 });
 
 it('exits instead of skipping messages if its position is beyond the log', async () => {
