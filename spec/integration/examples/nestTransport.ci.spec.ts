@@ -20,6 +20,7 @@ beforeEach(async () => {
   cluster = await startCluster({ kafka: '4', topics: { orders: 1, refunds: 1 } });
 });
 afterEach(async () => {
+  jest.restoreAllMocks();
   await app?.close();
   await cluster.stop();
 });
@@ -70,6 +71,25 @@ async function listen(controllers: Type[], options?: ConnectorTransportOptions):
   return created;
 }
 
+/** Runs the code of the guide, with `more` added to the transport's options. */
+async function listenAsInGuide(
+  controllers: Type[],
+  more: ConnectorTransportOptions = {},
+): Promise<INestMicroservice> {
+  const code = blocksOf('guide/recipes.md', 'NestJS')
+    .join('')
+    .replace(/^import .*/, '');
+  return (await run(`${code.replace('concurrency: 10', '$&, ...more')} return app;`, {
+    ZookeeperConsumerConnector,
+    ConnectorTransport,
+    NestFactory,
+    throwError,
+    more,
+    settings: settings(),
+    AppModule: { module: Root, controllers },
+  })) as INestMicroservice;
+}
+
 it("gives controllers the payloads and contexts of Nest's own transport, when started as in the guide", async () => {
   const headers = [
     { key: 'trace', value: Buffer.from('{"id":1}') },
@@ -114,13 +134,7 @@ it("gives controllers the payloads and contexts of Nest's own transport, when st
   await app.close();
 
   const ours = recorder();
-  app = (await run(`${blocksOf('guide/recipes.md', 'NestJS').join('')} return app;`, {
-    ZookeeperConsumerConnector,
-    ConnectorTransport,
-    NestFactory,
-    settings: settings(),
-    AppModule: { module: Root, controllers: ours.controllers },
-  })) as INestMicroservice;
+  app = await listenAsInGuide(ours.controllers);
   await untilLength(ours.calls, 7);
   await app.close();
   expect(new Set(ours.calls)).toEqual(new Set(theirs.calls));
@@ -195,6 +209,22 @@ it("takes onFailure, and Nest's parser options and deserializer", async () => {
   });
   await untilLength(calls, 2);
   expect(calls).toEqual(['gave up 0', 'orders 7b7d']);
+});
+
+it("gives onFailure the handler's own error, with the exception filter of the guide", async () => {
+  cluster.produce('orders', ['promise', 'observable']);
+  const error = new Error('sold out');
+  const work = (payload: unknown): unknown =>
+    payload === 'promise' ? Promise.reject(error) : throwError(() => error);
+  const errors: unknown[] = [];
+  const warn = jest.spyOn(console, 'warn').mockImplementation();
+  app = await listenAsInGuide([controller(EventPattern('orders'), work)], {
+    retries: 0,
+    onFailure: (_, failure) => errors.push(failure),
+  });
+  await untilLength(errors, 2);
+  expect(errors).toEqual([error, error]);
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('goes to onFailure: sold out'));
 });
 
 it('refuses a handler that expects to reply', async () => {

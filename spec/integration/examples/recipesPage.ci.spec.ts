@@ -25,7 +25,10 @@ class Connector extends ZookeeperConsumerConnector {
 }
 
 const LIBRARY = { ZookeeperConsumerConnector: Connector, decoders, Whitelist };
-const recipe = (heading: string): string => blocksOf('guide/recipes.md', heading).join('');
+const recipe = (heading: string): string =>
+  blocksOf('guide/recipes.md', heading)
+    .join('')
+    .replace(/^import .*/, '');
 const shutDown = (): Promise<unknown> => Promise.all(connectors.splice(0).map((one) => one.shutdown()));
 const inGroup = (): ConnectorSettings => ({
   'group.membership': 'coordinator',
@@ -141,6 +144,8 @@ it('the rate limit starts 100 messages in each interval, and holds up no rebalan
 
 describe('the circuit breaker', () => {
   const OUTAGE = new Error('no database');
+  const warn = jest.fn();
+  beforeEach(() => void warn.mockClear());
 
   /** Resolves when the breaker has opened and refused a call. */
   async function startInOutage(halfOpenAfter: number): Promise<{
@@ -151,6 +156,7 @@ describe('the circuit breaker', () => {
     const database = { isUp: false, calls: 0, stored: [] as string[], dead: [] as string[] };
     let hasRefused = false;
     const started = await startOnOrders('A circuit breaker', ['a', 'bad', 'b'], {
+      console: { warn },
       handleWhen,
       ConsecutiveBreaker,
       circuitBreaker: (...[policy, options]: Parameters<typeof circuitBreaker>) =>
@@ -169,8 +175,9 @@ describe('the circuit breaker', () => {
     return { ...started, database };
   }
 
-  it('spares the database, and holds up no rebalance or shutdown', async () => {
+  it('logs the cause, spares the database, and holds up no rebalance or shutdown', async () => {
     const { connector, running, database } = await startInOutage(600_000);
+    expect(warn.mock.calls).toEqual([['the circuit breaker has opened:', OUTAGE]]);
     const { calls } = database;
     await rebalance(connector);
     await withDeadline(Promise.all([shutDown(), running]), WAIT_LIMIT_MS, 'the shutdown');

@@ -6,7 +6,6 @@ import { GroupAdmin } from '../../../lib/admin';
 import { cluster, useCluster } from '../../support/cluster/useCluster';
 import { blocksOf, run } from '../../support/pageCode';
 import { Producer } from '../../support/produce/Producer';
-import { produceValues } from '../../support/produceValues';
 import { waitFor } from '../../support/waitFor';
 
 useCluster({ kafka: '3.9.1' });
@@ -16,21 +15,16 @@ const brokers = (): string[] => cluster.brokers.map(({ host, port }) => `${host}
 it('a retry topic gives a failed message a second attempt after the delay, and then sends it to the dead letters', async () => {
   const delayMs = 1_000;
   for (const topic of ['orders', 'orders.retry', 'orders.dead']) await cluster.createTopic(topic);
-  await produceValues(cluster, 'orders', ['flaky', 'good', 'bad']);
   const attempts: string[] = [];
   const agesMs: number[] = [];
   const store = ({ topic, value, timestamp }: Message): void => {
     attempts.push(`${topic} ${String(value)}`);
     if (topic === 'orders.retry') agesMs.push(Date.now() - Number(timestamp));
-    if (String(value) === 'bad' || attempts.length === 1) throw new Error('no database');
+    if (String(value) === 'bad' || attempts.length === 1) throw new Error(`failed in ${topic}`);
   };
+  const settings = { 'bootstrap.servers': brokers(), 'auto.offset.reset': 'earliest' } as const;
   await using connector = new ZookeeperConsumerConnector(
-    {
-      'group.membership': 'coordinator',
-      'group.id': 'g',
-      'bootstrap.servers': brokers(),
-      'auto.offset.reset': 'earliest',
-    },
+    { ...settings, 'group.membership': 'coordinator', 'group.id': 'g' },
     { logger: null },
   );
   await using ends = new Producer({ brokers: cluster.brokers, magic: 2 });
@@ -39,6 +33,8 @@ it('a retry topic gives a failed message a second attempt after the delay, and t
   });
   await producer.connect();
   try {
+    const messages = ['flaky', 'good', 'bad'].map((value) => ({ value, headers: { trace: `of ${value}` } }));
+    await producer.send({ topic: 'orders', messages });
     const code = blocksOf('guide/recipes.md', 'Retry topics').join('').replace('60_000', String(delayMs));
     const running = run(code, { connector, store, producer });
     await waitFor(() => ends.offset('orders.dead', 0), { description: 'the dead letter' });
@@ -53,8 +49,27 @@ it('a retry topic gives a failed message a second attempt after the delay, and t
     'orders.retry bad',
     'orders.retry flaky',
   ]);
-  expect(await ends.offset('orders.dead', 0)).toBe(1);
   expect(Math.min(...agesMs)).toBeGreaterThanOrEqual(delayMs);
+
+  await using reader = new ZookeeperConsumerConnector(
+    { ...settings, 'group.membership': 'none' },
+    { logger: null },
+  );
+  const stream = (await reader.createMessageStreams({ 'orders.dead': 1 })).get('orders.dead')?.[0];
+  const dead: string[][] = [];
+  await stream?.forEach(
+    ({ headers }) => dead.push(headers.map(({ key, value }) => `${key}=${String(value)}`)),
+    { until: 'end' },
+  );
+  expect(dead).toEqual([
+    [
+      'trace=of bad',
+      'retry.source=orders/0@2',
+      'retry.error=Error: failed in orders',
+      'dead.source=orders.retry/0@1',
+      'dead.error=Error: failed in orders.retry',
+    ],
+  ]);
 });
 
 it('a period is read from partitions that go on after it, end in it, have nothing in it, or are empty', async () => {
