@@ -59,9 +59,8 @@ export function columnsOf(titles: readonly string[], where: string): Columns | n
 }
 
 /**
- * True if the titles look like the header of a table of some other figure than committed offsets, such as lags or end
- * offsets. That is the case if there is a topic column, no offset column, and a last column with a known title such as
- * "lag".
+ * True if these column titles belong to the wrong kind of table, such as a table of lags or end offsets. Such a table
+ * has a topic column but no column of committed offsets, and its last column has a title such as "lag".
  */
 export function namesOtherFigure(titles: readonly string[]): boolean {
   const meanings = titles.map(meaningOf);

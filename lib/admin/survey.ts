@@ -19,8 +19,8 @@ export interface GroupReport extends Reading {
   /** The topics that the group has offsets or partitions in, or subscribes to, sorted. */
   readonly topics: readonly string[];
   /**
-   * Where the data about the group came from. `sources` lists the servers that returned data: ZooKeeper, the
-   * coordinator or the partition leaders. `silent` lists those that returned no data and may have failed.
+   * `sources` lists the servers that returned data about the group: ZooKeeper, the coordinator or the partition
+   * leaders. `silent` lists the servers whose data is missing, probably because a request failed.
    */
   readonly sources: readonly Source[];
   readonly silent: readonly Source[];

@@ -20,7 +20,7 @@ export async function explainKafkaPorts<T>(
   const { servers } = parseConnectString(options.servers);
   const ending = new AbortController();
   const { signal } = ending;
-  // Each server adds an abort listener, which is not a leak.
+  // Turn off Node's listener leak warning, because the probe of every server adds an abort listener to this signal.
   setMaxListeners(Infinity, signal);
   const found = new Set<string>();
   void delay(timeoutMs / 2, signal).then(() =>

@@ -33,8 +33,8 @@ export function openSessionWith(
       accessOf: (path) => (config['zookeeper.set.acl'] && path !== CONSUMERS_PATH ? 'creator' : 'open'),
     };
     const opening = ZookeeperSession.open(sessionOptions, last);
-    // Skip the probe for Kafka ports if an earlier session has proved the addresses right, or if TLS is on, because the
-    // probe is unencrypted.
+    // Probe whether `zookeeper.connect` points at Kafka brokers by mistake. Skip the probe if an earlier session has
+    // proved the addresses right. Also skip it with TLS, because the probe is unencrypted.
     return last === null && !security.tls ? explainKafkaPorts(opening, sessionOptions) : opening;
   };
 }

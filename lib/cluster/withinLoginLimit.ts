@@ -8,9 +8,8 @@ const MIN_PAUSE_MS = 1_000;
 const JITTER_MS = 1_000;
 
 /**
- * Calls `connect`, and retries with a backoff while the broker refuses the login because of its rate limit. Rejects
- * with the last refusal if the deadline leaves no time for another attempt, or if its signal is aborted during a
- * backoff.
+ * Calls `connect`, and retries with a backoff while the broker throttles logins. Rejects with the last throttling error
+ * if the deadline leaves no time for another attempt, or if `deadline.signal` is aborted during a backoff.
  */
 export async function withinLoginLimit<T>(deadline: Deadline, connect: () => Promise<T>): Promise<T> {
   for (;;) {

@@ -286,8 +286,8 @@ function fillDefaults(settings: SettingsByName, given: ReadonlyMap<string, unkno
     } else {
       const { from, dividedBy = 1, atLeast = 0, atMost = MAX_INT } = setting.default;
       const value = values.get(from);
-      // This default is derived from another setting. If that setting has no value, it is invalid and has already been
-      // reported.
+      // The default is derived from the setting `from`. A missing value means that `from` is invalid, and that problem
+      // has already been reported.
       if (value === undefined) continue;
       const part = (whole: number): number =>
         Math.min(Math.max(Math.floor(whole / dividedBy), atLeast), atMost);

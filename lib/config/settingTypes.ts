@@ -17,8 +17,8 @@ interface SettingBase {
   /** The name of the same setting in the Java consumer. Both names work in every kind of group. */
   readonly javaName?: string;
   /**
-   * The name of the same setting in librdkafka. It is used only if the setting is needed and not given under its own
-   * name.
+   * The name of the same setting in librdkafka. This alias is accepted only for a required setting, or for a SASL
+   * setting that `security.protocol` uses. The setting's own name takes precedence.
    */
   readonly librdkafkaName?: string;
   /**
@@ -27,8 +27,8 @@ interface SettingBase {
    */
   readonly kinds?: readonly MemberKind[];
   /**
-   * The name of a boolean setting that turns this setting on. Unless that boolean is true, this setting is ignored and
-   * not validated. If `needs` is present, a null value of this setting also counts as not set.
+   * The name of a boolean setting that turns this setting on. Unless the boolean is true, this setting is ignored and
+   * not validated. A setting with a `needs` field also treats null as not set.
    */
   readonly needs?: string;
   /** If true, a blank string or null counts as not set. */

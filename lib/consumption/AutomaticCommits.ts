@@ -68,11 +68,11 @@ export class AutomaticCommits {
   /**
    * Performs the final commits for partitions that this member is about to give up. Never rejects.
    *
-   * If automatic commits are on, a position is committed here only if a seek or offset reset has moved it since the
+   * With automatic commits, this method commits only the positions that a seek or an offset reset has moved since the
    * last commit. The next owner then starts at the new position.
    *
-   * If automatic commits are off, the existing committed offsets are preserved. Offsets that have disappeared from the
-   * store are restored. The others are written again, so that they do not expire.
+   * Without automatic commits, it only keeps the committed offsets from getting lost. It restores offsets that have
+   * disappeared from the store, and writes the others again so that they do not expire.
    */
   async storeAtRelease(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     if (!this.#isEnabled) {
@@ -88,17 +88,16 @@ export class AutomaticCommits {
   }
 
   /**
-   * Corrects two kinds of committed offset. The first kind points into a part of the log that has been truncated. The
-   * second points at an offset that holds no message, such as that of a transaction marker. If automatic commits are
-   * off, a partition is corrected only if the application has committed an offset for it.
+   * Replaces committed offsets that do not point at a message. An offset in a truncated part of the log moves back to
+   * the point of truncation. An offset in a gap, such as a transaction marker, moves past the gap. If automatic commits
+   * are off, only partitions that the application has committed are corrected.
    */
   async correctStored(partitions: Iterable<TopicPartition>): Promise<void> {
     const owned = this.#partitions
       .ownedAmong(partitions)
       .filter(({ commits }) => this.#isEnabled || commits.isManual);
-    // If the topic was deleted and recreated, the corrected offset is the start of the new topic. That offset is valid
-    // even before the new topic's leader is known. Remove the old topic's identity from the commit, because a commit
-    // for a deleted topic would be dropped.
+    // If the topic was deleted and recreated, do not tag the commit with the old topic's identity, or the commit would
+    // be dropped. The corrected offset is the start of the new topic, and is valid even before the new leader is known.
     const wanted = wantedOf(owned, ({ commits }) => commits.correctedOffset(this.#mayChoose)).map((one) =>
       one.identity?.isGone === true ? { ...one, identity: null } : one,
     );
@@ -145,8 +144,8 @@ export class AutomaticCommits {
     const isOver = (): boolean => signal.aborted;
     let failures = 0;
     while (this.#isEnabled && !isOver()) {
-      // Leave out the partitions of a deleted or recreated topic. Their offsets cannot be committed until the fetcher
-      // has found a position in the new topic.
+      // Skip the partitions whose topic was deleted or recreated. Such a partition has no valid offset to commit until
+      // its fetcher has found a position in the new topic.
       const unstored = this.#partitions.owned.filter(
         ({ commits, reader }) => commits.isUnstored && reader.history.topic?.isGone !== true,
       );

@@ -27,7 +27,7 @@ interface Entry {
 export class ClaimedPartitions {
   readonly #fetchSizeBytes: number;
   #claim: Claim | null = null;
-  /** The owned and remembered partitions, by partition key. */
+  /** The partitions that this member owns or has given up since the last assignment, by partition key. */
   #entries = new Map<string, Entry>();
   /** The topics and partitions that the application has paused. Pauses survive rebalances. */
   readonly #pauses = new Pauses();
@@ -142,9 +142,9 @@ export class ClaimedPartitions {
     );
     if (partition.reader.history.topic === null) partition.bind(topic.identity);
     if (entry?.outdatedBy === 'replaced cluster') partition.commits.replaces(entry.partition.commits);
-    // If the store has lost the committed offset, schedule a commit that restores it. Kafka needs extra care, because
-    // it deliberately deletes the offsets of a deleted topic. So restore an offset in Kafka only if this member can
-    // rule out that the topic was deleted and recreated.
+    // If the store has lost the committed offset, schedule a commit that restores it. Kafka, however, deletes the
+    // offsets of a deleted topic on purpose. So restore an offset in Kafka only if this member would have noticed that
+    // the topic was deleted and recreated.
     if (isRemembered && (showsRecreation(topic) || !store.forgets)) partition.commits.foundMissing();
     partition.forgetIfGone();
     partition.setPaused(this.#pauses.has(at));
@@ -153,15 +153,14 @@ export class ClaimedPartitions {
   }
 
   /**
-   * Returns the state object for a newly assigned partition. Reading normally starts at the committed offset.
+   * Returns the state object for a newly assigned partition, and decides where reading starts.
    *
-   * If this member has owned the partition before, reading may instead continue where it stopped. Two conditions must
-   * hold: no other member has owned the partition in between, and nobody (such as an admin tool) has committed a
-   * different offset.
+   * Reading normally starts at the committed offset. There is one exception: this member was the partition's last
+   * owner, and nobody else (such as an admin tool) has committed a different offset. Reading then resumes:
    *
-   * Reading then continues after the last delivered message. But if the partition has failed or has moved to another
-   * stream, reading continues after the last processed message. The application may not have finished the messages
-   * after that one.
+   * - after the last processed message, if the partition has failed or has moved to another stream. The application may
+   *   not have finished every delivered message.
+   * - after the last delivered message, in all other cases.
    *
    * @param stored - the committed offset, null if there is none, or the error if it could not be read
    * @param before - the state object from this member's previous ownership; undefined if other members may have owned
@@ -202,9 +201,8 @@ function showsRecreation({ identity, createdBy }: KnownTopic): boolean {
 function isSameTopic({ partition, wasRecreated }: Entry, topic: KnownTopic, isAdded: boolean): boolean {
   const { identity } = topic;
   if (!isAdded && !identity.isRecreated) return true;
-  // At some time, the topic was recreated or the partition was added. The remembered offsets are valid only if that
-  // happened before this member last acquired the partition. So check that the topic has not changed since that
-  // acquisition.
+  // The topic is known to be recreated, or the partition is new and may belong to a recreated topic. Trust the
+  // remembered offsets only if the topic is provably the same as when this member last acquired the partition.
   return (
     showsRecreation(topic) &&
     partition.reader.history.topic === identity &&

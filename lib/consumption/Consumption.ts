@@ -122,12 +122,11 @@ export class Consumption {
     }
     void this.automaticCommits.restoreMissing(claim.partitions, this.#claimEnds.signal);
     this.automaticCommits.positionsChanged();
-    // The application may have called commit or seek while this member had no partitions. Let those waiting calls
-    // continue now.
+    // Resume the application's commit and seek calls that are waiting for this member to get partitions.
     //
-    // The exception is an empty assignment in a cooperative rebalance. The calls then keep waiting, because a follow-up
-    // rebalance may bring partitions. This cannot block a call from the rebalance listener, since the listener does not
-    // run for an empty assignment.
+    // Keep them waiting if a cooperative rebalance has assigned nothing, because a follow-up rebalance may bring
+    // partitions. The rebalance listener cannot get stuck in such a call, because it does not run for an empty
+    // assignment.
     if (claim.partitions.length > 0 || !this.isCooperative) for (const resolve of this.#onClaimed) resolve();
   }
 
@@ -316,9 +315,9 @@ export class Consumption {
     for (const partition of stopping) {
       partition.enter(state);
       staying.delete(partition);
-      // At the end of a rebalance, the partitions in `#kept` are reported as unchanged. A stopped partition normally
-      // leaves that set. But it stays if the shutdown is what stops it. Otherwise a rebalance that ends during the
-      // shutdown would wrongly report the partition as moved.
+      // Remove the partition from `#kept`, so that the rebalance reports it as moved. Skip this if the partition is
+      // only being stopped for the shutdown. A rebalance that ends during the shutdown must still report such a
+      // partition as unchanged.
       if (this.#shutdownMs === null || state === 'lost') this.#kept.delete(partition);
     }
     for (const stream of this.streams) stream.stop();

@@ -14,9 +14,9 @@ const UNREAD_INTERVAL_MS = 5_000;
  */
 const CORRECT_INTERVAL_MS = 1_000;
 /**
- * Committed offsets are checked periodically, and those of idle partitions are written again so that they do not
- * expire. This is the shortest interval between two checks. A partition counts as idle if it has delivered nothing for
- * one interval. A shorter interval could make it look idle while the application is still committing its last message.
+ * The minimum interval of the task that recommits the offsets of idle partitions, so that the offsets do not expire. A
+ * partition counts as idle if it has delivered nothing for one interval. With a shorter interval, a partition could
+ * look idle while the application is still committing its last message.
  */
 const MIN_RENEW_INTERVAL_MS = 1_000;
 /** A periodic task sleeps at most this long at a time, so that it notices if its interval has been shortened. */

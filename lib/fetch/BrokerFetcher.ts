@@ -118,9 +118,9 @@ export class BrokerFetcher {
   /** The time by which the broker should respond to the fetch in flight. Infinity if no fetch is in flight. */
   #dueMs: MonotonicMs = Infinity;
   /**
-   * The memory allowance per partition, as of the last time that the fetch sizes of all partitions were computed. When
-   * the allowance changes, the broker must be sent the new fetch sizes. That includes idle partitions, because the
-   * broker's fetch session remembers their old sizes.
+   * The memory allowance per partition that the current fetch sizes are based on. When the allowance changes, the
+   * fetcher must send new fetch sizes for all partitions. That includes idle partitions, because the broker's fetch
+   * session remembers their old sizes.
    */
   #shareBytes = 0;
   #hasConnected = false;
@@ -179,7 +179,7 @@ export class BrokerFetcher {
     this.#wakeup.wake();
   }
 
-  /** Wakes the fetch loop, because the partition `changed` has changed, or because a queue has free space. */
+  /** Wakes the fetch loop. Called when a queue has free space, or when the state of the given partition has changed. */
   wake(changed?: PartitionTopicInfo): void {
     if (changed !== undefined) this.#partitions.activate(changed);
     this.#timing.onSpace();
@@ -360,10 +360,11 @@ export class BrokerFetcher {
   }
 
   /**
-   * Handles partitions whose fetches keep coming back empty before the end offset of the `until` option. The
-   * application's loop would wait forever for these partitions. Only a partition's leader can tell whether any messages
-   * are left. So a fetcher that reads from a follower gives the partitions up, and they are fetched from their leaders
-   * instead.
+   * Keeps a loop with the `until` option from waiting forever for an end offset that it cannot reach. Called for
+   * partitions whose fetches keep coming back empty before that offset.
+   *
+   * The fetcher asks the leader whether any messages are left, and ends the partitions that have none. A follower
+   * cannot answer that question, so a follower's fetcher hands the partitions over to their leaders instead.
    */
   async #endEmpty(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     if (this.#settings.source === 'replica') for (const assigned of empty) this.#refer(assigned, null);

@@ -59,8 +59,8 @@ export class ResponseReader {
   }
 
   /**
-   * Processes one response, and yields to the event loop from time to time if it is large. Partitions that are not in
-   * the response stay unchanged.
+   * Processes one fetch response. While processing a large response, it yields to the event loop from time to time.
+   * Partitions that are not in the response stay unchanged.
    */
   async read({ partitions, isCut, throttleMs }: FetchResponse, tookMs: number): Promise<ResponseOutcome> {
     logSlowPaths(this.#context.logger);
@@ -171,12 +171,11 @@ export class ResponseReader {
         );
       }
       fetch.resize(Math.min(limitBytes, Math.max(scan.needsBytes, fetch.sizeBytes * 2)));
-      // Return true (progress) only if the data contains the beginning of a message. A larger fetch will then return
-      // the whole message.
+      // Report progress only if the response contains the beginning of a message, because a larger fetch will then
+      // return the whole message.
       //
-      // Otherwise the data is one of two things: the padding that a broker sends for down-converted transaction
-      // markers, or a compressed batch whose last messages were removed by compaction. Neither shows that another
-      // message exists. The next message may need a larger fetch, or may not have been produced yet.
+      // Otherwise, the fetched bytes do not prove that another message exists. They are either a broker's padding for
+      // down-converted transaction markers, or a compressed batch that has lost its last messages to compaction.
       return scan.partial;
     }
     fetch.advance(nextOffset, scan);

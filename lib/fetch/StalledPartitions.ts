@@ -6,8 +6,8 @@ import type { Context } from '../config/Context';
 import type { PartitionTopicInfo, Selection } from '../stream/partition/PartitionTopicInfo';
 
 /**
- * A warning is logged when a partition could not be fetched for this long. It is longer than a leader election or a
- * broker restart usually takes.
+ * How long a partition must be stalled before a warning is logged. Leader elections and broker restarts usually take
+ * less time.
  */
 export const WARN_AFTER_MS = 5_000;
 const CHECK_MS = 500;
@@ -23,8 +23,8 @@ export interface Stall {
 
 interface Entry extends Stall {
   /**
-   * The start of the period in which the partition has continuously needed data. The period starts again whenever the
-   * partition is paused or has no space for more data.
+   * The time from which the stall counts towards `WARN_AFTER_MS`. It is reset while the partition is paused or has no
+   * space for more data, because the partition would not be fetched then anyway.
    */
   wantedSinceMs: number;
   isLogged: boolean;
@@ -86,11 +86,11 @@ export class StalledPartitions {
     /** The partitions to log, grouped by cause, because one unavailable broker stalls many partitions. */
     const due = new Map<string, { partitions: PartitionTopicInfo[]; error: ConnectorError }>();
     for (const [partition, stall] of this.#partitions) {
-      // A paused or full partition would not be fetched anyway, so this time does not count as a stall.
+      // Restart the wait for the warning while the partition is paused or full, because it would not be fetched anyway.
       if (partition.isFetchPaused || !partition.hasSpace) {
         stall.wantedSinceMs = nowMs;
-        // A stall normally ends with a successful fetch, but a paused or full partition is not fetched. So treat it as
-        // recovered as soon as its fetcher is connected to the broker.
+        // Treat the partition as recovered as soon as its fetcher is connected to the broker. Normally only a
+        // successful fetch ends a stall, but a paused or full partition is not fetched.
         if (this.#isServed(partition)) this.remove(partition);
       }
       const { wantedSinceMs, error, isLogged } = stall;

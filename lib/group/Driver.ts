@@ -19,7 +19,10 @@ export interface DriverParts extends Omit<GroupMembershipOptions, 'consumption'>
   readonly replaceDriver: (next: Driver) => void;
 }
 
-/** The result of a rebalance attempt. `unfinished` means that a later attempt will emit `rebalance:finished`. */
+/**
+ * The result of a rebalance attempt. `unfinished` means that the attempt has ended without an error, but a later
+ * attempt must complete the rebalance. The event `rebalance:finished` is not emitted until then.
+ */
 export type AttemptResult = 'changed' | 'unchanged' | 'unfinished';
 
 /**
@@ -48,8 +51,8 @@ export interface Driver extends Pick<
   /** Called with the planned backoff after a failed attempt. Returns the backoff to use, which may be shorter. */
   pauseFor?(ms: number): Promise<number>;
   /**
-   * Called when a rebalance is requested, for example by the application. If an earlier rebalance attempt is still
-   * waiting for partitions, the driver can then end it early, so that the requested rebalance can start.
+   * Called when a rebalance is requested, for example by the application. The driver may cut short an earlier attempt
+   * that is still waiting for partitions, so that the requested rebalance can start.
    */
   triggered?(): void;
   /**

@@ -38,10 +38,7 @@ export class HealthCheck {
   #assigned: readonly TopicPartition[] = [];
   #rebalances = 0;
   #isRebalancing = false;
-  /**
-   * The partitions that are assigned to other members of a ZooKeeper group, but that no live member has registered
-   * itself as the owner of.
-   */
+  /** The partitions that other members of a ZooKeeper group should own, but that have no live owner in ZooKeeper. */
   #unowned: readonly TopicPartition[] = [];
   #hasUnusedZookeeper = false;
 

@@ -67,11 +67,11 @@ export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generato
 }
 
 /**
- * Detects stuck streams. It yields a symptom for every stream that has messages to process and is not paused, even if
- * the stream is working normally.
+ * Yields the symptoms from which the health check detects stuck streams.
  *
- * The health check reports a symptom only if it lasts for some time with the same `subject`. Here, the `subject`
- * changes whenever the application makes progress, so only a stuck stream is reported.
+ * Every stream that has messages to process and is not paused gets a symptom, even a healthy stream. The symptom's
+ * `subject` changes whenever the application makes progress, which restarts the symptom's duration. So only the symptom
+ * of a stuck stream lasts long enough to be reported.
  */
 export function* streamSymptoms(
   streams: Iterable<ConnectorStream>,

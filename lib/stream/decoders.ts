@@ -221,7 +221,8 @@ export class MessageDecoder<K, V> {
   readonly awaits: boolean;
   /**
    * A variant of this decoder that leaves keys and values as bytes, to be decoded later. Undecoded messages are needed
-   * for retries, for `onFailure`, and for handing messages to the next loop.
+   * for retries and for `onFailure`. They are also needed to put unprocessed messages back when the application stops
+   * reading the stream.
    */
   readonly raw: MessageDecoder<Buffer, Buffer>;
   readonly #given: StreamOptions<K, V>;

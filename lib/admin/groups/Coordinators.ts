@@ -146,8 +146,7 @@ export function groupError(
     text += `: the client needs ${PERMISSIONS[request] ?? 'Describe'} permission for the group`;
   }
   // Tell the user which topic permission is missing. Reading a group's assignments and offsets requires Describe
-  // permission for its topics. OffsetDelete is excluded, because it requires Read permission. Its caller adds the right
-  // advice.
+  // permission. OffsetDelete requires Read permission instead, so the code that sends OffsetDelete adds its own advice.
   if (brokerCode === TOPIC_AUTHORIZATION_FAILED && request !== 'OffsetDelete')
     text += ': the client needs Describe permission for every topic that the group reads';
   return new ConnectorError('BROKER_ERROR', text, { broker, brokerCode });

@@ -12,9 +12,9 @@ import type { GroupRecord } from './readGroups';
  */
 export function phaseOf({ zookeeper, kafka, hasNodes }: GroupRecord): MigrationPhase | null {
   if (zookeeper?.migration != null) return zookeeper.migration.state.phase;
-  // The group has no migration znode, so use the phase from Kafka's offset metadata. Ignore that phase if the group has
-  // other znodes. Finishing a migration deletes them all, so members must have returned to ZooKeeper since then, and
-  // the phase is outdated.
+  // The group has no migration znode, so use the phase from Kafka's offset metadata. That phase is outdated if the
+  // group has any other znodes. A finished migration leaves no znodes, so their presence means that members have
+  // returned to ZooKeeper.
   return hasNodes === true ? null : (kafka?.mark ?? null);
 }
 
@@ -32,9 +32,9 @@ export function validStoreOf(record: GroupRecord): Store | null {
   if (migration == null) return phaseOf(record) === null ? null : 'kafka';
   const { phase, store, nodeVersion } = migration.state;
   if (phase !== 'zookeeper') return store;
-  // If all live members are configured with the same offset store, return that store. The migration znode also names a
-  // store, but the members' settings may have changed since it was written. Use the znode as a fallback only if it has
-  // been updated at least once. A new znode reflects only the setting of the one member that created it.
+  // Prefer the offset store in the live members' settings, if they all agree. The store named in the migration znode
+  // may be outdated, so it is only a fallback. Ignore a znode that has never been updated, because it reflects only the
+  // setting of the member that created it.
   const [declared, other] = new Set(migration.members.flatMap(({ readiness }) => readiness?.store ?? []));
   if (declared !== undefined && other === undefined) return declared;
   return nodeVersion > 0 ? store : null;
@@ -62,9 +62,9 @@ export function notMigrating({ zookeeper }: GroupRecord): string[] {
 export function onlyAtCoordinator(record: GroupRecord): GroupInKafka['members'] {
   const members = record.kafka?.members ?? [];
   const migrating = record.zookeeper?.migration?.members.filter(({ readiness }) => readiness !== null) ?? [];
-  // During a rebalance, it is unknown which members of the coordinator group have `group.membership=migrating`. Only
-  // their subscription data shows that, and the coordinator does not report it then. Assume that all of them have the
-  // setting if a switch between ZooKeeper and the coordinator is in progress.
+  // During a rebalance, the coordinator does not report subscriptions, so we cannot tell which members have
+  // `group.membership=migrating`. If a switch between ZooKeeper and the coordinator is in progress, assume that all
+  // members are migrating.
   if (coordinatedGroupOf(record).members === null)
     return migrating.length > 0 && isUnderWay(phaseOf(record)) ? [] : members;
   return members.filter((one) => !migrating.some(({ consumerId }) => consumerId === one.consumerId));

@@ -177,8 +177,8 @@ function obstaclesOf({ metadata }: ClusterAccess, record: GroupRecord, phase: Mi
   if (versions != null && !canMigrate(versions)) return [lasting('the brokers are older than Kafka 0.10.2')];
 
   const members = registeredIn(record);
-  // Having no members in ZooKeeper may be temporary if the group has been told to switch before. Its members may be
-  // moving back from the coordinator group, and be about to register in ZooKeeper again.
+  // A group without members in ZooKeeper may be moving back from the coordinator, so its members may register soon.
+  // That requires an earlier request to switch, which would have raised the migration znode's version above 0.
   const mayRegister = (record.zookeeper?.migration?.state.nodeVersion ?? 0) > 0;
   const none = { text: 'the group has no members in ZooKeeper', isTransient: mayRegister };
   return [

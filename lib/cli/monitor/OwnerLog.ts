@@ -4,7 +4,7 @@ import { keyOf, without } from '../../common/partitionNames';
 import { HISTORY_MS } from './Curve';
 import type { Move, OwnerChange } from './views';
 
-/** The size limits for one change and for all changes of a group, in characters of JSON. */
+/** The size limits for one entry of a group's `OwnerLog` and for the whole log, in characters of JSON. */
 const CHANGE_CHARS = 4_000;
 const LOG_CHARS = 20_000;
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 
-/** A file of the page, with its Content-Type. */
+/** A static file of the monitor's web page, with its Content-Type. */
 export interface Asset {
   readonly type: string;
   readonly body: string;

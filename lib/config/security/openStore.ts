@@ -30,8 +30,8 @@ export function openStore(input: SecurityInput, file: StoreFile): JavaStore | un
 }
 
 /**
- * Returns the passwords to try: the exact text, and the text without surrounding spaces, which is what the Java clients
- * use.
+ * Returns the passwords to try: first the exact text, and then the trimmed text, because the Java clients trim
+ * passwords.
  */
 export function passwordVariants(password: string | undefined): string[] {
   return password === undefined ? [] : [...new Set([password, javaTrim(password)])];

@@ -40,7 +40,8 @@ export class OwnReadiness {
   }
 
   /**
-   * Publishes this member's readiness. Must be called before each registration, with the session that will register.
+   * Publishes in ZooKeeper whether this member is ready to switch to the coordinator. Must be called each time before
+   * the member registers in ZooKeeper, and `nodes` must use the same session as the registration.
    */
   async announceIn(nodes: MigrationNodes): Promise<void> {
     const readiness = this.#readiness;
@@ -51,8 +52,8 @@ export class OwnReadiness {
   }
 
   /**
-   * Repeats the readiness check while the group has not moved to the coordinator, until the context's signal is
-   * aborted. Never rejects.
+   * Periodically checks whether this member could use the coordinator. The check is skipped while the group consumes
+   * through the coordinator. Runs until the context's signal is aborted, and never rejects.
    */
   async run(phase: () => MigrationPhase | null): Promise<void> {
     const { signal } = this.#context;
@@ -83,8 +84,8 @@ export class OwnReadiness {
 
   /**
    * Rejects unless this member can use the coordinator. The check includes connecting to one of `bootstrap.servers`. A
-   * wrong address there does no harm while the brokers are found through ZooKeeper. Without this check, it would go
-   * unnoticed until the member restarts after the migration.
+   * mistake in that setting would otherwise stay hidden until the member restarts after the migration, because until
+   * then the member finds the brokers through ZooKeeper.
    */
   async #assertServed(): Promise<void> {
     if (!this.#hasBootstrapped) await this.#cluster.assertBootstrap(this.#context.signal);

@@ -24,7 +24,7 @@ interface Current {
   readonly turn: Turn;
   /** Resolves with true once the membership has joined, or with false if joining failed. */
   readonly joined: Promise<boolean>;
-  /** Resolves after the first rebalance since the migration last allowed this membership to consume. */
+  /** Resolves when the rebalance that starts consumption has ended. It is replaced each time consumption starts. */
   started: Promise<unknown>;
 }
 
@@ -54,8 +54,8 @@ export class Side {
   }
 
   /**
-   * When the migration allows this membership to consume, the membership rebalances. This promise resolves when that
-   * rebalance has finished or failed. Never rejects.
+   * Resolves when the rebalance that starts consumption in this group has finished or failed. That rebalance is
+   * requested when the migration allows the connector to consume here. Never rejects.
    */
   get started(): Promise<unknown> | undefined {
     return this.#current?.started;

@@ -32,8 +32,8 @@ export function markedPhase(offsets: readonly { readonly metadata?: string }[]):
 }
 
 /**
- * Adds the consumer id to the JSON in a member's subscription user data, which identifies it as a migrating member.
- * Other members ignore the field.
+ * Marks a member as migrating, by adding its consumer id to the JSON in its subscription user data (`report`). Members
+ * that are not migrating ignore the added field.
  */
 export function withConsumerId(report: Buffer, consumerId: string): Buffer {
   return Buffer.from(JSON.stringify({ ...fieldsOf(report), migrating: consumerId }));

@@ -60,8 +60,8 @@ export interface Plan {
    */
   readonly unread: readonly AssignedPartition[];
   /**
-   * The assignment of all members, for the topics that were evaluated. Internal topics that nobody consumes are left
-   * out.
+   * The assignment of all members. With the `range` assignor, it covers only this member's topics. Internal topics that
+   * nobody consumes are left out.
    */
   readonly assignment: Assignment;
   /** The topics, partitions and subscribers from which the assignment was computed. */
@@ -91,7 +91,9 @@ export class GroupMember {
   readonly cluster: Cluster;
   readonly ownership: PartitionOwnership;
   readonly offsets: SessionOffsets;
-  /** The topics subscribed to by name that did not exist at the last call of `plan`. */
+  /**
+   * The subscribed topics that did not exist at the last call of `plan`. Not updated if the member uses a topic filter.
+   */
   absentTopics: readonly string[] = [];
   readonly #context: Context;
   readonly #options: GroupMemberOptions;

@@ -14,7 +14,10 @@ import type { GroupMember, Plan } from './GroupMember';
 /** How far the clocks of producers are allowed to lag behind ZooKeeper's clock. */
 const CLOCK_MARGIN_MS = 300_000;
 
-/** The oldest known registrations that subscribe to a topic: this member's (`own`), and any member's (`first`). */
+/**
+ * When members first registered in ZooKeeper as subscribers of a topic, as far as is known. `own` is this member's
+ * earliest registration, and `first` is the earliest in the whole group.
+ */
 interface Readers {
   readonly own: Creation;
   readonly first: Creation;
@@ -24,15 +27,15 @@ interface Readers {
  * Finds out whether a partition was added after the group began to consume its topic. One instance serves all of a
  * member's ZooKeeper sessions.
  *
- * The group began when its oldest known subscriber to the topic registered, or when it first committed an offset for
- * the topic, whichever is earlier. A partition was added later if its znode has a higher creation zxid than that event.
+ * Consumption begins with the earlier of two events: the oldest known subscriber registers, or the group first commits
+ * an offset for the topic. The zxid of the earlier event is compared with the creation zxid of the partition's znode.
  * In KRaft mode, partitions have no znodes, so timestamps are compared instead.
  */
 export class NodeAges {
   readonly #context: Context;
   readonly #consumerId: string;
   readonly #paths: GroupPaths;
-  /** The oldest known registrations for each topic. */
+  /** For each topic, when its earliest known subscribers registered in ZooKeeper. */
   #readers: ReadonlyMap<string, Readers> = new Map();
 
   constructor(context: Context, consumerId: string) {
@@ -62,10 +65,10 @@ export class NodeAges {
       const stored = await this.#firstCommit(topic, first, member);
       const since = earlierOf(first, stored ?? first);
       const hasCommitted = isBefore(stored, own) || isBefore(anyOffsets, own);
-      // `readSinceMs` is the time from which messages count as new to the group. If it is based on the group's first
-      // commit, subtract a margin for producers whose clocks lag. If it is based on the first member's registration,
-      // subtract nothing. A margin there would make the second member of a new group consume messages from before the
-      // group existed.
+      // Messages count as new to the group if their timestamp is `readSinceMs` or later. If that time comes from the
+      // group's first commit, subtract a margin for producers whose clocks lag. If it comes from the first member's
+      // registration, use no margin. A margin would make later members of a new group consume messages that are older
+      // than the group.
       const readSinceMs = since.createdMs - (since === first ? 0 : CLOCK_MARGIN_MS);
       for (const key of asked.map(keyOf)) {
         const made = createdBy?.get(key);
@@ -79,8 +82,8 @@ export class NodeAges {
   }
 
   /**
-   * Forgets the known registrations. Called when the cluster was replaced, because they say nothing about the new
-   * topics.
+   * Forgets when the topics' subscribers registered. Called when the cluster has been replaced, because those times do
+   * not apply to the new cluster's topics.
    */
   forget(): void {
     this.#readers = new Map();

@@ -37,7 +37,8 @@ const MAX_BLOCK_BYTES = 128 * 1024;
 const MAX_WINDOW_BYTES = 128 * 1024 * 1024;
 
 /**
- * Locates and validates the zstd frames in `bytes`. Skippable frames are left out. Throws if there are any other bytes.
+ * Locates and validates the zstd frames in `bytes`. Skippable frames are left out of the result. Throws if the input
+ * contains anything but frames.
  */
 export function zstdFramesOf(bytes: Buffer): ZstdFrame[] {
   const frames: ZstdFrame[] = [];

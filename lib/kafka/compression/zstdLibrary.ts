@@ -11,9 +11,9 @@ interface ZstdExports extends Pick<WasmInstance, 'malloc' | 'free'> {
 const start = wasmStarter((require) => wasmIn(require.resolve(NAME)));
 
 /**
- * The decoder of libzstd, in WebAssembly. Only the WebAssembly code is taken from the package. The package's JavaScript
- * wrapper is unsuitable: it starts asynchronously through `fetch`, reports no errors, and has a single instance whose
- * memory never shrinks.
+ * The decoder of libzstd, as WebAssembly code from the `zstddec` package. The package's own JavaScript wrapper is not
+ * used, because it starts asynchronously through `fetch`, reports no errors, and has a single instance whose memory
+ * never shrinks.
  */
 export const zstdLibrary = new WasmDecoder(NAME, 'zstd', (require) => {
   const onGrowth = (): void => {

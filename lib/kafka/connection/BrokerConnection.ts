@@ -123,9 +123,9 @@ export class BrokerConnection {
         const isKerberosOf09 = isKerberos && !strict && requests.isHungUp;
         if (security.sasl && !isKerberosOf09)
           throw isLegacy(broker) ? saslUnsupported(requests.address, error) : error;
-        // Report the error if the broker is known to support ApiVersions, or if it has closed a TLS connection. Without
-        // SASL, a connection that closes on ApiVersions normally indicates Kafka 0.8. That cannot be the explanation on
-        // a TLS connection, because 0.8 does not support TLS.
+        // Throw if the failure cannot be explained by an old broker. One case is a broker that is known to support
+        // ApiVersions. The other is a closed TLS connection: closing on ApiVersions is typical of Kafka 0.8, but 0.8
+        // does not support TLS.
         if (strict || (security.protocol === 'SSL' && requests.isHungUp)) throw error;
       }
     }
@@ -172,7 +172,10 @@ export class BrokerConnection {
     }
   }
 
-  /** Authenticates if SASL is configured, and then raises the response size limit so that all requests can be sent. */
+  /**
+   * Authenticates if SASL is configured. Then raises the response size limit from its small initial value to
+   * `maxFrameBytes`.
+   */
   async #logInIfRequired(options: BrokerConnectionOptions): Promise<void> {
     const { timeoutMs, maxFrameBytes, security: { sasl } = PLAINTEXT } = options;
     const requests = this.#requests;

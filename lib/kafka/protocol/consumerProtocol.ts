@@ -119,8 +119,8 @@ function partitionsIn(
 }
 
 /**
- * Sorts partitions and groups them by topic. The order must be stable, because the coordinator compares subscriptions
- * byte by byte, and would treat a different order as a change.
+ * Sorts partitions and groups them by topic. The order must be deterministic, because the coordinator compares
+ * subscriptions byte by byte, and would treat a different order as a change.
  */
 function sortedByTopic(partitions: readonly TopicPartition[]): TopicGroup<number>[] {
   const sorted = partitions.toSorted(

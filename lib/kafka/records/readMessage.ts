@@ -4,7 +4,7 @@ import { APPEND_TIME_BIT, ATTRIBUTES_AT, CODEC_BITS, MAGIC_AT, readInt64 } from 
 import { MessageReadError } from './MessageReadError';
 import type { SetBytes } from './SetBytes';
 
-/* The position in an entry of the first field after the attributes: the timestamp, or the key length in format 0. */
+/* Where a message's attributes end, counted from its offset field. The timestamp follows (in format 0, the key). */
 const BODY_AT = 18;
 const TIMESTAMP_BYTES = 8;
 

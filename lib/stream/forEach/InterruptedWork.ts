@@ -9,7 +9,7 @@ import { oldestTasksOf, type TaskPlace } from './SlowTasks';
  * these callbacks must still count towards the options `order` and `concurrency`.
  */
 export class InterruptedWork {
-  /** The number of calls from earlier loops that are still running. */
+  /** The number of callbacks that are still running although their `forEach` has returned. */
   count = 0;
   #partitions: readonly PartitionWork[] = [];
   readonly #onEnd: () => void;
@@ -27,7 +27,7 @@ export class InterruptedWork {
     return this.count > 0 && this.#partitions.some(({ partition }) => keyOf(partition) === keyOf(at));
   }
 
-  /** Starts to track the calls that are still running when a loop ends. */
+  /** Starts to track the callbacks that are still running for these partitions. Called when a `forEach` loop ends. */
   add(partitions: Iterable<PartitionWork>): void {
     this.#partitions = [...this.#partitions, ...partitions].filter(({ running }) => running.length > 0);
     this.count = this.#partitions.reduce((sum, { running }) => sum + running.length, 0);

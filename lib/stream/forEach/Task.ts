@@ -59,8 +59,9 @@ export class Task {
   /** The position of this task in its partition's array of running tasks. */
   slot = 0;
   /**
-   * The loop may run several tasks of one partition back to back before it serves other partitions. This is the value
-   * of Date.now() when that series began. `callNumber` is the number of this task within the series.
+   * `startedMs` is the value of Date.now() when this task's series began, and `callNumber` is the task's position in
+   * the series. A series consists of the tasks of one partition that `forEach` runs back to back, before it serves
+   * other partitions.
    */
   startedMs = 0;
   callNumber = 1;

@@ -12,8 +12,8 @@ const FETCHED = 1 / 4;
  */
 const BATCHES = 1 / 8;
 /**
- * The rest of `queued.max.bytes` is a common pool. It is used for decompressed record batches, for fetched data that
- * exceeds a partition's share, and for reusable response buffers.
+ * The fraction of `queued.max.bytes` that forms a common pool. The pool is used for decompressed record batches, for
+ * fetched data that exceeds a partition's share, and for reusable response buffers.
  */
 const POOL = 1 - FETCHED - BATCHES;
 
@@ -87,11 +87,11 @@ export class MemoryBudget {
   }
 
   /**
-   * Returns how many bytes this fetcher's next fetch may borrow from the common memory pool.
+   * Returns a limit on what this fetcher's next fetch may borrow from the common memory pool, so that other fetchers
+   * get a fair chance. Without the limit, one fetcher could borrow the whole pool again and again.
    *
-   * If other fetchers have a backlog, the result is half of the available memory. That keeps the pool fair: a fetcher
-   * that could borrow everything would also be the first to borrow it again after returning it. If no other fetcher has
-   * a backlog, the result is Infinity, and only `loanBytes` limits the fetch.
+   * If another fetcher has a backlog, the limit is half of the memory that can be borrowed now. Otherwise it is
+   * Infinity, and the fetch may borrow all of that memory.
    */
   loanBytesFor(fetcher: object): number {
     const others = this.#borrowers.size - Number(this.#borrowers.has(fetcher));

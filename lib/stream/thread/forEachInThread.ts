@@ -9,8 +9,9 @@ import { assertLoopOptions } from '../streamOptions';
 import { ThreadLoop } from './ThreadLoop';
 
 /**
- * Like `stream.forEach` with a concurrency of 1, but the work runs in a worker thread. It may compute for minutes without
- * delaying heartbeats, and several streams use several cores. The thread ends with the loop.
+ * Like `stream.forEach` with a concurrency of 1, but the message handler runs in a worker thread. The handler may
+ * compute for minutes without delaying heartbeats. Each call has its own thread, so several streams can use several
+ * cores. The thread exits when the call ends.
  *
  * ```ts
  * await forEachInThread(stream, new URL('./work.mjs', import.meta.url), { retries: 3 });
@@ -19,8 +20,8 @@ import { ThreadLoop } from './ThreadLoop';
  * export default function (message, { signal, attempt }) {}
  * ```
  *
- * @param stream - a stream without decoders. The work gets Buffers, and decodes them itself
- * @param module - the path or file URL of a module whose default export is the work
+ * @param stream - a stream without decoders. The handler gets Buffers, and decodes them itself
+ * @param module - the path or file URL of a module whose default export is the message handler
  * @throws ConnectorError CONFIG_INVALID for wrong arguments, or a module that cannot be loaded; and what `forEach` throws
  */
 export async function forEachInThread(

@@ -206,8 +206,8 @@ export class SocketConnection implements ClientConnection, FaultyConnection {
 
   #clientHasEnded(): void {
     // The client has closed its end of the connection. If the server is busy or has too many unsent responses, close
-    // now and drop the queued requests, like a real server. In all other cases, any queued requests are waiting only
-    // because of an injected network fault. Deliver those requests first, and then close.
+    // now and drop the queued requests, like a real server. Otherwise, only an injected network fault can be holding
+    // requests in the queue, so deliver the requests before closing.
     if (this.#mustWait && !this.#isInBlackHole) this.end();
     else this.#requests.push(0, 0, () => this.end());
   }

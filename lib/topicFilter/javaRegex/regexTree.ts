@@ -24,8 +24,8 @@ export interface CharsNode {
 }
 
 /**
- * Matches the start or end of the name, a word boundary, or a non-boundary. `text` means the same in Java and
- * JavaScript.
+ * Matches the start or end of the topic name, a word boundary, or a non-boundary. Each value of `text` has the same
+ * meaning in Java and JavaScript regexes.
  */
 export interface AnchorNode {
   readonly kind: 'anchor';
@@ -75,8 +75,8 @@ export function mayBeEmpty(node: RegexNode): boolean {
 }
 
 /**
- * Returns true if the node contains an anchor or a look-around. Whether such a node can match an empty string depends
- * on the position in the name.
+ * Returns true if the node contains an anchor or a look-around. Such a node may match an empty string at some positions
+ * in a topic name, but not at others.
  */
 export function looksAround(node: RegexNode): boolean {
   switch (node.kind) {

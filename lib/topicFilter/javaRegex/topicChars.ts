@@ -50,7 +50,10 @@ const UPPER = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const LOWER = 'abcdefghijklmnopqrstuvwxyz';
 const DIGITS = '0123456789';
 
-/** The characters of topic names in each Unicode general category. In a regex, the name may have the prefix "Is". */
+/**
+ * For each Unicode general category, the characters that are allowed in topic names. A regex may write a category with
+ * the prefix "Is", as in `\p{IsLu}`.
+ */
 const CATEGORIES: Readonly<Record<string, TopicChars>> = {
   L: UPPER + LOWER,
   LC: UPPER + LOWER,

@@ -1,6 +1,6 @@
 /**
- * If this member gives up on a JoinGroup request and sends another, the first may still reach the coordinator. This is
- * how long that is assumed to be possible after the second request has been answered.
+ * The longest delay with which an abandoned JoinGroup request is expected to reach the coordinator. The delay is
+ * measured from the moment when a later JoinGroup gets its response.
  */
 const MAX_DELAY_MS = 120_000;
 

@@ -37,8 +37,9 @@ export class InheritedAssignment {
   }
 
   /**
-   * Checks whether the previous process with this instance id subscribed to different topics. The inherited assignment
-   * alone would not show that a topic is missing. Call this before joining, which overwrites the old subscription.
+   * Checks whether the previous process with this `group.instance.id` subscribed to different topics. The assignment
+   * inherited from that process cannot show this, because a member need not get partitions of every subscribed topic.
+   * Call this method before joining, because the join overwrites the old subscription.
    */
   async compareWithPredecessor(topics: readonly string[]): Promise<void> {
     const { config, signal } = this.#context;
@@ -62,8 +63,8 @@ export class InheritedAssignment {
    * Returns true if this static member must join again, because it has inherited an assignment that was made for
    * different topics.
    *
-   * The result is true at most once per member id. This prevents endless rejoining when the group leader runs kafkajs.
-   * Such a leader assigns all topics to all members, so every assignment looks outdated.
+   * The result is true at most once per member id, to prevent endless rejoining. If the group leader runs kafkajs, it
+   * assigns all topics to all members, so every assignment looks outdated.
    */
   refuse(
     assigned: { readonly memberId: string; readonly partitions: readonly TopicPartition[] },

@@ -15,7 +15,7 @@ export const GROUP_KEYS: SortKeys<GroupRow> = {
   group: ({ group }) => group,
   lag: ({ lag }) => lag,
   age: ({ lagSeconds }) => lagSeconds,
-  // The "outlook" column sorts by the row's index, because the server sends the groups in the worst condition first.
+  // Sorting by "outlook" keeps the original row order, because the server sends the groups sorted from worst to best.
   outlook: (_, index) => index,
   members: ({ members }) => members,
   state: (group) => group.state,
