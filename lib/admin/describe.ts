@@ -165,9 +165,8 @@ export async function describeAll(
   return {
     records: [...shown.keys()],
     describe: (record) => readingOf(record, shown.get(record) ?? [], logs),
-    // Report a store (ZooKeeper or Kafka) as incompletely listed if it failed to return the data of a group that was
-    // filtered out. Without that data, some of the group's topics are unknown, so the topic filter may have excluded
-    // the group wrongly.
+    // The topic filter may have wrongly excluded a group whose data could not be read from ZooKeeper or Kafka. So if an
+    // excluded group has such an unread store, report the list as incomplete for that store.
     unlisted: [...new Set([...unlisted, ...records.flatMap((one) => (shown.has(one) ? [] : one.unread))])],
     errors: messagesOf([...errors, ...records.flatMap((one) => errorsOf(one, shown.get(one) ?? [], logs))]),
   };
@@ -258,8 +257,8 @@ function isOutOfRange(position: Position | undefined, { starts, ends }: LogBound
 }
 
 /**
- * Returns the offset of the first unread message: the committed offset, or the log start if retention has deleted that
- * message. Returns null if there is no unread message, or if that is unknown.
+ * Returns the offset of the first unread message. This is normally the committed offset, or the log start offset if
+ * that is higher. Returns null if no message is unread, or if the necessary offsets could not be read.
  */
 function firstUnread(at: Position, { starts, ends }: LogBounds): NextOffset | null {
   const { topic, partition, offset } = at;
@@ -311,8 +310,8 @@ function totalsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): G
     state: stateOf(record, entries),
     members: membersOf(record).length,
     lag: known.length === 0 ? null : known.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
-    // Partitions without unread messages have an age of 0. If the age is unknown for all other partitions, report null,
-    // because 0 would suggest that the whole group is up to date.
+    // If the largest known age is 0 but some partitions have an unknown age, report null. A value of 0 would suggest
+    // that the whole group is up to date.
     lagSeconds: oldest > 0 || hasAllAges ? oldest : null,
     trend: null,
     verdict: null,

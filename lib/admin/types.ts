@@ -85,7 +85,7 @@ export interface GroupSummary {
   readonly countedPartitions: number;
   /** True if `lag` includes all of the group's partitions. */
   readonly isLagComplete: boolean;
-  /** True if `lagSeconds` covers all partitions. If it is false, the real value may be larger. */
+  /** True if `lagSeconds` covers all partitions. Otherwise, the real lag in seconds may be larger. */
   readonly isLagSecondsComplete: boolean;
   /**
    * The number of partitions whose committed offset is outside the log, usually because retention has deleted unread
@@ -252,7 +252,7 @@ export interface OffsetChange extends TopicPartition {
   readonly currentOffset: number | null;
   /** The new offset: `requestedOffset`, clamped to the start and end of the log. */
   readonly newOffset: number;
-  /** The offset that was requested. It differs from `newOffset` if it is outside the log. */
+  /** The requested offset, which may lie outside the log. `newOffset` is this value clamped to the log. */
   readonly requestedOffset: number;
   /** The number of unread messages after the change. */
   readonly newLag: number;

@@ -16,8 +16,8 @@ const MAX_BROKERS_TO_TRY = 3;
 /** The connect timeout. A broker that has not responded within it counts as unreachable. */
 const LIMIT_MS = 5_000;
 /**
- * The connect timeout when only bootstrap servers are known. It is longer because a timeout then fails the start, and a
- * DNS look-up alone takes 5 s if the first name server is down.
+ * The connect timeout when only bootstrap servers are known. It is generous because the connector fails to start if the
+ * timeout expires. A DNS look-up alone takes 5 s if the first name server is down.
  */
 const BOOTSTRAP_LIMIT_MS = 10_000;
 
@@ -25,9 +25,10 @@ type Pool = Pick<BrokerPool, 'take' | 'giveBack'>;
 
 /**
  * Checks at startup that this client can use the brokers. Rejects with BROKER_ERROR if the problem is permanent, such
- * as a missing listener or a refused login. Unreachable brokers that are registered in ZooKeeper are tolerated, because
- * they may come back. If none is registered, one of `bootstrap.servers` must be reachable, because there is no other
- * source for the partitions.
+ * as a missing listener or a refused login.
+ *
+ * Brokers that are registered in ZooKeeper may be unreachable, because they may come back. If no broker is registered,
+ * one of `bootstrap.servers` must be reachable, because nothing else can list the partitions.
  */
 export async function assertServed(cluster: Cluster, { config, logger, signal }: Context): Promise<void> {
   let brokers: readonly BrokerEndpoint[];
@@ -39,7 +40,7 @@ export async function assertServed(cluster: Cluster, { config, logger, signal }:
     return;
   }
   const { areRegistered } = cluster.brokers;
-  // Skip the connection test for registered brokers with PLAINTEXT, because there is no login that could fail.
+  // Skip the connection test if the brokers are registered in ZooKeeper and use PLAINTEXT. No login can fail then.
   if (areRegistered && config['security.protocol'] === 'PLAINTEXT') return;
   if (brokers.some((broker) => cluster.pool.isConnected(broker))) return;
   const failures = await connectionErrors(
@@ -50,8 +51,8 @@ export async function assertServed(cluster: Cluster, { config, logger, signal }:
   );
   const refusal = failures.find(({ code }) => code === 'BROKER_ERROR');
   if (areRegistered && refusal !== undefined) throw refusal;
-  // Unreachable brokers are not an error for a member that has had metadata before. It keeps waiting for its cluster,
-  // or detects later that the cluster was replaced.
+  // Tolerate unreachable brokers if this client has received metadata from them before. The client then waits for the
+  // cluster to come back, or detects later that the cluster was replaced.
   if (areRegistered || failures.length === 0 || (cluster.brokers.advertised.length > 0 && !refusal)) return;
   const where = usesZookeeper(config) ? `no broker is registered in ${BROKER_IDS_PATH}, and ` : '';
   const isForeign = usesZookeeper(config) && failures.some((one) => one instanceof ForeignBroker);

@@ -5,9 +5,10 @@ export interface Lease {
   /** The `Date.now()` time at which the lease expires. No message may be delivered after this time. */
   readonly endsAtMs: number;
   /**
-   * True if the lease is still running according to both the wall clock and the monotonic clock. Comparing `Date.now()`
-   * with `endsAtMs` is not enough, because the wall clock may be set back. Code that relies on that comparison must
-   * also check this property once per iteration of the event loop.
+   * True if the lease has not expired according to both the wall clock and the monotonic clock.
+   *
+   * A caller may instead compare `Date.now()` with `endsAtMs`. But the wall clock can be set back, so such a caller
+   * must still check this property once per iteration of the event loop.
    */
   readonly isValid: boolean;
   /** Calls `callback` when the lease is next renewed, which may never happen. */

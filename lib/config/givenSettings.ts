@@ -74,9 +74,11 @@ function kindIn(properties: ReadonlyMap<string, unknown>): MemberKind | undefine
 }
 
 /**
- * True if the setting is needed but not set. Only then is the setting's librdkafka alias accepted, because a property
- * with that name may be meant for another client. For example, `metadata.broker.list` is librdkafka's name for
- * `bootstrap.servers`. But in the properties file of a ZooKeeper group, it configures the Scala producer.
+ * Returns true if a setting is required but not set.
+ *
+ * A librdkafka alias is accepted only for such a missing setting, because the alias may be meant for another client.
+ * For example, `metadata.broker.list` is librdkafka's name for `bootstrap.servers`, but it is also a setting of the
+ * Scala producer.
  */
 function isMissing(name: string, setting: Setting, given: ReadonlyMap<string, unknown>): boolean {
   if (given.has(name)) return false;

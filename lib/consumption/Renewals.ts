@@ -23,8 +23,8 @@ const WARN_AT_FAILURES = 3;
  */
 const MAX_HOLD_MS = 1_000;
 /**
- * The backoff between failed attempts to renew an offset. It grows because each attempt may delay the partition's
- * messages.
+ * The backoff after a failed attempt to rewrite a committed offset so that it does not expire. The backoff grows
+ * because each attempt may delay the partition's messages.
  */
 const ATTEMPT_BACKOFF = { firstMs: 500, maxMs: 60_000 };
 /**
@@ -65,8 +65,8 @@ export class Renewals {
   readonly #streams: Pick<Streams, 'activityOf'>;
   readonly #seen = new WeakMap<PartitionTopicInfo, Seen>();
   /**
-   * The partitions whose committed offsets are being renewed right now. Delivery is normally suspended for them, but
-   * resumes early if the renewal is slow.
+   * The partitions whose committed offsets are being written again right now, so that they do not expire. Delivery is
+   * suspended for these partitions, but resumes early if the requests are slow.
    */
   readonly #renewing = new Set<PartitionTopicInfo>();
   #failures = 0;
@@ -84,8 +84,8 @@ export class Renewals {
   }
 
   /**
-   * Renews the offsets of partitions that have been idle since the last call, and offsets that have not changed for a
-   * long time. Never rejects.
+   * Writes committed offsets again, so that Kafka does not expire them. An offset is written if its partition has been
+   * idle since the last call, or if the offset has not changed for a long time. Never rejects.
    */
   async renewQuiet(): Promise<void> {
     // Step 1: read the committed offsets, and find those that must be written again so that they do not expire.
@@ -109,8 +109,8 @@ export class Renewals {
   }
 
   /**
-   * Renews the offsets of these partitions immediately. Skips partitions whose messages are being processed. Never
-   * rejects.
+   * Immediately writes the committed offsets of these partitions again, so that Kafka does not expire them. Skips
+   * partitions whose messages are being processed. Never rejects.
    */
   async renewNow(partitions: readonly PartitionTopicInfo[] = this.#partitions.owned): Promise<void> {
     if (this.#isOnlooker) return;
@@ -121,7 +121,10 @@ export class Renewals {
     else await this.#exchange(idle, isDue);
   }
 
-  /** Resolves when no renewal of these partitions is in flight, or after `MAX_HOLD_MS` at the latest. */
+  /**
+   * Waits until the committed offsets of these partitions are no longer being renewed (written again, so that they do
+   * not expire). Waits for at most `MAX_HOLD_MS`.
+   */
   async untilEnded(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     if (!partitions.some((partition) => this.#renewing.has(partition))) return;
     await new Deadline(MAX_HOLD_MS).run(() => this.#commits.finished()).catch(() => undefined);
@@ -154,7 +157,10 @@ export class Renewals {
     return (reader.deliveredOffset ?? 0) > reader.pastGap(nextOffset);
   }
 
-  /** Records the committed offset that a periodic check has read. Returns true if the offset should be renewed now. */
+  /**
+   * Records the committed offset that a periodic check has read. Returns true if the offset should now be written
+   * again, so that it does not expire.
+   */
   #review(partition: PartitionTopicInfo, found: FoundOffset, isOnlooker: boolean): boolean {
     const { reader } = partition;
     const { deliveredOffset } = reader;
@@ -166,9 +172,8 @@ export class Renewals {
     const isIdle = this.#isIdle(partition);
     const isQuiet = isIdle && seen.deliveredOffset === deliveredOffset;
     seen.deliveredOffset = deliveredOffset;
-    // When the deadline `patience` passes, the offset is written again even if the partition is busy. Restart that
-    // deadline if the application is still processing the first uncommitted message, because the application will
-    // probably commit a new offset soon.
+    // Postpone rewriting the offset while the application is processing the first uncommitted message, because a new
+    // commit will probably follow soon. (`patience` is the deadline for rewriting the offset of a busy partition.)
     if (!isIdle && (reader.processedOffset ?? 0) <= reader.pastGap(found.nextOffset))
       seen.patience = seen.patience.restarted();
     if (seen.pause?.isOver === false) return false;
@@ -202,8 +207,8 @@ export class Renewals {
   }
 
   /**
-   * Suspends delivery, waits for the messages that are being processed, and renews the offsets. Returns the partitions
-   * whose offsets were written.
+   * Writes committed offsets again, so that they do not expire. First it suspends delivery, and waits for the
+   * application to finish its current messages. Returns the partitions whose offsets were written.
    */
   async #renewHeld(
     wanted: readonly PartitionTopicInfo[],
@@ -231,9 +236,8 @@ export class Renewals {
       restartLimit();
       const hasSucceeded = await this.#exchange(partitions, (partition, found) => {
         if (!partition.isHeld || !isDue(partition, found)) return false;
-        // Delivery may stay suspended for only `MAX_HOLD_MS`. Restart that timer before the offsets are written. The
-        // write cannot be cancelled once it is sent, so it should get the full time, even if reading the offsets was
-        // slow.
+        // Restart the timer that resumes delivery after `MAX_HOLD_MS`. A write cannot be cancelled once it is sent, so
+        // it should get the full time, even if reading the offsets was slow.
         if (written.size === 0) restartLimit();
         written.add(partition);
         return true;

@@ -16,8 +16,8 @@ export interface LeaderFinderSettings {
   /** Receives the partitions whose leaders cannot be found, so that they are reported as stalled. */
   readonly stalled: StalledPartitions;
   /**
-   * The partitions that are assigned to fetchers. A partition's value is replaced with a new object each time the
-   * partition is assigned. So if the value changes during a leader look-up, the partition was reassigned in that time.
+   * The partitions that are assigned to fetchers. Each assignment stores a new object as the map value. Comparing these
+   * objects shows whether a partition was reassigned during a leader look-up.
    */
   readonly assignments: ReadonlyMap<PartitionTopicInfo, object>;
   /** Called when the leader of a partition has been found. */

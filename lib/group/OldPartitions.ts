@@ -29,19 +29,19 @@ const UNDESCRIBED = Number.MAX_SAFE_INTEGER;
 const MAX_LOOK_UP_MS = 5_000;
 
 /**
- * Records which partitions already existed when the group began to consume each topic. A partition that was added later
- * must be consumed from its beginning: members notice it only after its first messages, which `auto.offset.reset` would
- * skip.
+ * Records which partitions already existed when the group began to consume each topic. Any partition that was added
+ * later must be consumed from its beginning. Producers may write to such a partition before the members notice it, and
+ * `auto.offset.reset` would skip those messages.
  *
- * The record starts with the partitions that exist when this member starts. The group's commits and other members'
- * reports may then show that the group began earlier, with fewer partitions. One instance lasts for the life of the
- * connector, across sessions, drivers and migration phases.
+ * At first, the record holds the partitions that exist when this member starts. It is corrected if committed offsets or
+ * other members show that the group began earlier, when a topic had fewer partitions. One instance lasts for the life
+ * of the connector, across sessions, drivers and migration phases.
  */
 export class OldPartitions {
   /**
-   * True if this member has to record each topic's partition count at startup, so that partitions added later can be
-   * recognised. There are two possible reasons. This member's `auto.offset.reset` could skip the first messages of an
-   * added partition, or other members may rely on this member's counts.
+   * True if this member must record each topic's partition count at startup, to recognise partitions that are added
+   * later. The counts are needed if `auto.offset.reset` could skip the first messages of an added partition. They are
+   * also needed if other members may rely on them.
    */
   readonly isNeeded: boolean;
   readonly #config: ResolvedConfig;
@@ -54,9 +54,9 @@ export class OldPartitions {
   /** The topics whose partition counts `checkCommits` has not checked yet. */
   readonly #unchecked = new Set<string>();
   /**
-   * The partitions for which it is unknown whether they existed when the group began to consume their topic, by
-   * {@link keyOf}. Their leaders did not respond to the timestamp look-up that decides this. They count as newly added
-   * for now. Each entry has a function that repeats the look-up.
+   * The partitions of unknown age, by {@link keyOf}. A timestamp look-up should have shown whether each one existed
+   * when the group began to consume its topic, but the partition's leader did not respond. These partitions count as
+   * newly added for now. Each entry has a function that repeats the look-up.
    */
   readonly #secondLooks = new Map<string, TopicPartition & Pick<StartEvidence, 'provesOld'>>();
   #hasCommitted = false;
@@ -64,9 +64,9 @@ export class OldPartitions {
 
   constructor(config: ResolvedConfig, cluster: Cluster) {
     const { 'auto.offset.reset': reset, 'group.membership': membership } = config;
-    // With `auto.offset.reset=none`, this member needs no partition counts for itself. In a coordinator group, it
-    // records them for the other members. This member commits no offset for a newly added partition. If a member with
-    // `auto.offset.reset=largest` takes that partition over, the counts tell it to start at the beginning.
+    // With `auto.offset.reset=none`, this member does not need to know which partitions were added later. But in a
+    // coordinator group, it keeps track of that for the other members. A member with `auto.offset.reset=largest` may
+    // take over an added partition that has no committed offset, and must then start at its beginning.
     const mayReport = membership !== 'zookeeper' && membership !== 'none';
     this.isNeeded = reset === 'none' ? mayReport : reset !== 'smallest';
     this.#config = config;
@@ -74,8 +74,8 @@ export class OldPartitions {
   }
 
   /**
-   * True once this member has received an assignment. From then on, the partition counts that it has recorded take
-   * priority over those that newly started members report.
+   * True once this member has received an assignment. From then on, newly started members cannot override this member's
+   * record of how many partitions each topic originally had, except to lower a count.
    */
   get hasClaimed(): boolean {
     return this.#hasClaimed;
@@ -87,11 +87,11 @@ export class OldPartitions {
   }
 
   /**
-   * Records how many partitions the topics have now. Must be called each time before partitions are assigned to this
+   * Records how many partitions the topics have now. Must be called before each assignment of partitions to this
    * member.
    *
-   * The first call records all topics. Later calls add only the topics in `named`, which the member subscribes to by
-   * name. They also retry the topics that the brokers could not describe before.
+   * The first call records all of `topics`. Later calls add only the topics that the member subscribes to by name
+   * (`named`). Later calls also retry any topic whose metadata was unavailable before.
    */
   async record(
     { topics, named }: { readonly topics: Iterable<string>; readonly named: Iterable<string> },
@@ -136,13 +136,13 @@ export class OldPartitions {
   }
 
   /**
-   * Uses the group's committed offsets to work out how many partitions each topic had when the group consumed it. A
-   * topic is omitted from the result if its offsets cannot be read yet.
+   * Estimates from the committed offsets how many partitions each topic had when the group last consumed it. A topic is
+   * omitted from the result if its offsets cannot be read yet.
    *
-   * If only some partitions of a topic have a committed offset, the rest were probably added later. That is not
-   * certain, because kafkajs, librdkafka and applications that commit manually leave idle partitions without an offset.
-   * So the method also checks message timestamps. If a partition has messages from before the group's last commit, it
-   * counts as pre-existing, and so do all partitions with lower ids.
+   * If only some partitions of a topic have a committed offset, the rest were probably added later. But kafkajs,
+   * librdkafka and applications that commit manually also leave idle partitions without an offset. So the method checks
+   * message timestamps too. If a partition has messages from before the group's last commit, it counts as pre-existing,
+   * and so do all partitions with lower ids.
    */
   async beforeCommits(
     counts: PartitionCounts,
@@ -204,8 +204,8 @@ export class OldPartitions {
   }
 
   /**
-   * Returns the recorded partition counts of these topics, or an empty map if nothing is recorded. A recreated topic
-   * has the count 0, because all its partitions are new.
+   * Returns how many partitions each of these topics had when the group began to consume it. A recreated topic has the
+   * count 0, because all its partitions are new. Returns an empty map if nothing has been recorded yet.
    */
   countsOf(topics: readonly string[]): PartitionCounts {
     const counts = this.#counts;
@@ -215,16 +215,17 @@ export class OldPartitions {
   }
 
   /**
-   * Lowers the topic's recorded partition count to `count`. Call this when there is proof that the group was already
-   * consuming the topic when it had only that many partitions.
+   * Lowers the recorded number of partitions that the topic originally had. Call this when there is proof that the
+   * group was already consuming the topic while the topic had only `count` partitions.
    */
   lower(topic: string, count: number): void {
     if (count < (this.#counts?.get(topic) ?? 0)) this.#counts?.set(topic, count);
   }
 
   /**
-   * Merges the partition counts that other members have reported into this member's own. Before this member's first
-   * assignment, the reported counts replace its own. After that, they can only lower them.
+   * Takes over what other members have reported about the original number of partitions of each topic. Before this
+   * member's first assignment, a reported count replaces the recorded count. Afterwards, a reported count is used only
+   * if it is lower.
    */
   adopt(counts: PartitionCounts): void {
     for (const [topic, count] of counts) {
@@ -280,7 +281,7 @@ export class OldPartitions {
 
 /**
  * Returns true if the offset store could not say whether the partition has a committed offset. Returns false for an
- * invalid offset, and for an offset in an open transaction: neither can be used, but both exist.
+ * invalid offset, or for an offset in an open transaction. Those offsets cannot be used, but they are known to exist.
  */
 function isUnknown(stored: unknown): boolean {
   return (

@@ -22,7 +22,7 @@ interface Search {
   /** The value of `metadata.max.age.ms`. */
   readonly maxAgeMs: number;
   /**
-   * True if the offsets may have been copied from ZooKeeper, and so lack leader epochs; see
+   * True if the committed offsets may have been copied from ZooKeeper. Such copies have no leader epoch. See
    * `OffsetStore.mayHaveCopies`.
    */
   readonly mayHaveCopies: boolean;
@@ -33,12 +33,12 @@ interface Search {
 }
 
 /**
- * Returns the partitions that certainly have messages from before the group's last commit. Brokers do not report the
- * time of a commit, so the timestamps of the committed messages serve as a lower bound. A partition is omitted if its
- * look-up times out.
+ * Returns the partitions that certainly have messages from before the group's last commit. Brokers do not report when a
+ * commit was made. But a commit is never older than the messages that it covers, so their timestamps are used instead.
+ * A partition is omitted if its look-up times out.
  *
  * @param partitions - partitions of one topic that have no committed offset
- * @param committed - the partitions of that topic that have one
+ * @param committed - the partitions of the same topic that have a committed offset
  */
 export async function olderThanCommits(
   partitions: readonly TopicPartition[],
@@ -67,8 +67,9 @@ export async function olderThanCommits(
 }
 
 /**
- * Returns a function that repeats `olderThanCommits` for one partition later. Fetchers wait for the result, so
- * concurrent calls are batched into one search, which uses the first caller's signal.
+ * Returns a function that checks again whether a partition has messages from before the group's last commit (see
+ * `olderThanCommits`). Concurrent calls share one search, because fetchers are waiting for the result. That search uses
+ * the first caller's signal.
  */
 export function secondLook(
   committed: readonly CommittedPartition[],
@@ -87,9 +88,9 @@ export function secondLook(
  * Returns true if the committed offset has no leader epoch, although the brokers support leader epochs. This suggests
  * that kafkajs committed the offset.
  *
- * The client matters because kafkajs commits no offsets for idle partitions, so even an old partition may have none.
- * Other clients may commit an offset for every partition that they know of. With those clients, a partition without an
- * offset may have been added shortly before the client stopped.
+ * The caller uses this to interpret partitions that have no offset. kafkajs commits nothing for idle partitions, so a
+ * missing offset says nothing about a partition's age. Other clients may commit every partition that they know of, so a
+ * missing offset suggests a recently added partition.
  */
 function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
   const leader = cluster.metadata.leaderOf(at);

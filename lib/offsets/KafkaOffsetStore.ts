@@ -93,7 +93,10 @@ export interface KafkaOffsetStoreOptions {
 type Wanted = Omit<NewPosition, 'nextOffset'>;
 
 interface Written extends NewPosition {
-  /** For a renewal, the metadata that was read with the offset and is written back. */
+  /**
+   * The metadata to commit. Set when a committed offset is written again to keep it from expiring, so that the offset
+   * keeps its metadata.
+   */
   readonly metadata?: string | undefined;
 }
 
@@ -134,8 +137,8 @@ export class KafkaOffsetStore implements OffsetStore {
   readonly #coordinator: GroupCoordinator;
   readonly #closing = new AbortController();
   /**
-   * The keys of partitions for which retries have not helped: the coordinator still reported them as unknown when a
-   * request ran out of attempts. Later requests do not retry that error for these partitions.
+   * The keys of partitions that the coordinator kept reporting as unknown until a request ran out of retries. If a
+   * later request gets the same error for one of these partitions, it is not retried.
    */
   readonly #unknown = new Set<string>();
   /**

@@ -13,8 +13,8 @@ export interface SessionOffsets {
   readonly store: OffsetStore;
   readonly inZookeeper: OffsetStore;
   /**
-   * Records in ZooKeeper that a topic was recreated. Brokers in KRaft mode leave no trace of that in ZooKeeper
-   * themselves.
+   * Records in ZooKeeper that a topic was recreated. This is needed because brokers in KRaft mode do not write to
+   * ZooKeeper.
    */
   readonly topicRecreated: (topic: string) => void;
 }

@@ -96,9 +96,10 @@ export class EventLoopTurn {
   }
 
   /**
-   * Called when the delivering stream has no more microtasks to run. Lets the next waiting stream deliver, after a
-   * delay of one `process.nextTick`. The delay is for streams that are read through `toReadable`: a Node `Readable`
-   * passes its message to the application one tick later.
+   * Lets the next waiting stream deliver. Called when the current stream has no more microtasks to run.
+   *
+   * The switch is delayed by one `process.nextTick`, in case the current stream is read through `toReadable`. A Node
+   * `Readable` needs that tick to pass its message to the application.
    */
   readonly #onHolderWaits = (): void => {
     if (this.#waiting.length > 0) afterMicrotasks(this.#passOn);

@@ -38,9 +38,9 @@ export class MessageReadable extends Readable {
   }
 
   /**
-   * Supports `readable` listeners that call `read()` only once per event. Such a call empties the buffer without
-   * requesting another message. This stream fills its buffer only on request, so Node would never emit `readable`
-   * again. This override detects that situation, and emits the event once more.
+   * Emits `readable` once more if a listener has emptied the buffer without requesting another message. That happens
+   * when a listener calls `read()` only once per event. This stream never reads ahead, so without the extra event, the
+   * listener would never be called again.
    */
   override emit(event: string | symbol, ...args: unknown[]): boolean {
     const isHeard = super.emit(event, ...args);

@@ -146,8 +146,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
 
   async commitOffsets(...given: readonly unknown[]): Promise<void> {
     assertNoOffsets(given);
-    // Mark the current message as processed, so that the commit includes it. A rebalance ignores this mark, and still
-    // waits until the application has really finished with the message.
+    // Mark the current message as processed, so that the commit includes it. A rebalance will still wait until the
+    // application has really finished with the message.
     this.inProgress?.partition.reader.markProcessed();
     await this.settings.commit(this);
   }
@@ -253,9 +253,9 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   }
 
   /**
-   * The message that the body of a `for await` loop is processing. For a batch, this is its last message. The value is
-   * null once the application has left the loop. That keeps the message from being committed, since its processing may
-   * have failed.
+   * The message that the body of a `for await` loop is processing, or the last message of the batch being processed.
+   * Null once the application has left the loop. Processing may have failed in that case, so the message must not be
+   * committed.
    */
   get inProgress(): { readonly partition: PartitionTopicInfo; readonly offset: number } | null {
     const partition = this.#loop === null ? null : this.#inProgress;

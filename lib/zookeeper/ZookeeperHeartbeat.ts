@@ -41,16 +41,17 @@ export interface HeartbeatOptions {
  * Sends heartbeats to confirm with the ensemble's leader that the session is alive. If a heartbeat gets no response,
  * the connection is dropped, because a dead socket may look open forever.
  *
- * A response renews the lease, which is the period in which the session cannot expire. The new lease starts at the send
- * time of an earlier heartbeat, not of the one that was just answered. The reason is as follows:
+ * A response renews the lease, which is the period in which the session cannot expire. The new lease does not start at
+ * the heartbeat that was just answered. It starts at an earlier heartbeat, sent at least a quarter of the session
+ * timeout before. The reason is that the client may be connected to a follower:
  *
- * 1. If the client is connected to a follower, its requests do not restart the session timeout on the leader. The
- *    timeout restarts only when the follower reports the session as active, which it does twice per `tickTime`.
- * 2. The follower may lose its link to the leader before it has reported the latest heartbeat.
- * 3. So the lease starts at a heartbeat that is older than the latest by at least a quarter of the session timeout.
- *    That is at least half a tick, because servers grant no timeout below two ticks.
- * 4. The follower has therefore sent a report between the two heartbeats. It sends reports and requests in order, so
- *    the leader received that report before it answered the latest heartbeat.
+ * 1. A request to a follower does not restart the session timeout on the leader. The timeout restarts only when the
+ *    follower reports the session as active. The latest heartbeat may never be reported, because the follower may lose
+ *    its link to the leader.
+ * 2. The follower reports every half `tickTime`. Session timeouts are at least two ticks, so the two heartbeats are at
+ *    least half a tick apart. The follower has therefore sent a report between them.
+ * 3. The follower forwards reports and requests in order. So the leader received that report before it answered the
+ *    latest heartbeat.
  *
  * A blocked event loop delays both timers and responses. So if the timer for the next heartbeat is likely to be late,
  * that heartbeat is sent immediately. As a result, the application can repeatedly block the event loop for up to a
@@ -100,9 +101,8 @@ export class ZookeeperHeartbeat {
     const { client, logger } = this.#options;
     const sent = thisMoment();
     const intervalMs = client.timeoutMs / BEATS_PER_TIMEOUT;
-    // If this heartbeat is sent ahead of schedule, send the next one at the originally scheduled time, not a full
-    // interval later. The early heartbeat cannot replace the scheduled one: it may follow the previous heartbeat too
-    // closely to extend the time for which the session is known to be alive.
+    // If this heartbeat is sent early, keep the originally scheduled heartbeat as the next one. An early heartbeat may
+    // be too close to the previous one to extend the period in which the session is known to be alive.
     const nextMs = sent.ms < dueMs ? dueMs : sent.ms + intervalMs;
     void this.#send(new Deadline(intervalMs)).then((hasResponse) => {
       if (hasResponse) this.#isKindKnown = true;

@@ -27,9 +27,9 @@ import { ZookeeperHeartbeat } from './ZookeeperHeartbeat';
 export type { SessionOptions, WatchOption, Znode, ZnodeKind, ZnodeStat } from './sessionTypes';
 
 /**
- * The lower limit for the time in which the client tries every ZooKeeper server once. That time is normally derived
- * from the requested session timeout. A shorter requested timeout is disregarded, because servers would grant a longer
- * one anyway.
+ * The client divides the requested session timeout among its attempts to connect to each ZooKeeper server. If the
+ * requested timeout is below this minimum, the minimum is divided instead. Servers would not grant such a short timeout
+ * anyway.
  */
 const MIN_ROUND_MS = 1_000;
 
@@ -37,8 +37,8 @@ const MIN_ROUND_MS = 1_000;
 const CLOSE_TIMEOUT_MS = 2_000;
 
 /**
- * If `open` fails after the server has already created the session, that session is closed again. This is the time
- * limit for closing it, which comes on top of the timeout of `open`.
+ * The time limit for closing a session that the server has created although `open` failed. This time is in addition to
+ * the timeout of `open`.
  */
 const ABANDON_TIMEOUT_MS = 500;
 
@@ -58,9 +58,9 @@ export class ZookeeperSession {
   /** The period in which the session cannot have expired. Check it before any action that requires a live session. */
   readonly lease = new SessionLease({
     over: () => this.#loseIfLeaseOver(),
-    // The wall clock has jumped, so the session may have expired. Reconnect to find out. If a server accepts the
-    // session on a new connection, the session cannot expire for a full timeout from that moment. Sending a heartbeat
-    // would not be enough: its response proves only that the session timeout was restarted at an earlier heartbeat.
+    // The wall clock has jumped, so the session may have expired. Reconnect to find out. A successful reconnect proves
+    // that the session timeout has just been restarted. A heartbeat response would prove that only for the time of an
+    // earlier heartbeat.
     clockJumped: () => {
       this.#options.logger.info(
         'the clock has changed: asking ZooKeeper whether the session is still alive',
@@ -419,9 +419,9 @@ export class ZookeeperSession {
   }
 
   /**
-   * Drops the connection if the session may have expired by the wall clock but not by the monotonic clock.
-   * (`lease.check` does that through the `clockJumped` callback.) Then yields to the event loop, so that the disconnect
-   * can take effect.
+   * Drops the connection after a jump of the wall clock, because the session may have expired. `lease.check` detects
+   * the jump, and its `clockJumped` callback disconnects. The method then yields to the event loop, so that the
+   * disconnect can take effect.
    */
   async #untilDropped(): Promise<void> {
     this.lease.check();

@@ -22,9 +22,9 @@ export interface ConnectString {
 const DEFAULT_PORT = 2181;
 
 /**
- * Parses a connect string such as `host1:port1,[::1]:port2/chroot`. node-zookeeper-client has its own parser, but that
- * parser keeps spaces in host names, fails on a trailing slash, and reads `h1/a,h2/a` as the chroot `/a,h2/a`. So the
- * package is given only strings that this function has validated.
+ * Parses a connect string such as `host1:port1,[::1]:port2/chroot`. Only strings that pass this function are given to
+ * node-zookeeper-client, because that library's parser is unreliable. It keeps spaces in host names, fails on a
+ * trailing slash, and reads `h1/a,h2/a` as the chroot `/a,h2/a`.
  */
 export function parseConnectString(text: string): ConnectString {
   const trimmed = text.trim();

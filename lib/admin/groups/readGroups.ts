@@ -82,8 +82,8 @@ export async function readGroup(access: ClusterAccess, group: string): Promise<G
   const coordinators = coordinatorsOf(access);
   const names = { groups: [group], withNodes: [group] };
   const record = (await read(access, coordinators, names, { isOverview: false, readsOwners: true }))(group);
-  // The brokers may seem not to know the group only because the client lacks permission to describe it. Check for that,
-  // but only if the group's offsets are expected to be in Kafka.
+  // If the group was not found in Kafka, the client may just lack permission to describe it. Check for a missing
+  // permission, but only if the group's offsets are expected to be in Kafka.
   const needsBrokers = (access.storage ?? (record.hasNodes === true ? 'zookeeper' : 'kafka')) === 'kafka';
   if (coordinators === null || record.kafka !== null || record.errors.length > 0 || !needsBrokers)
     return record;

@@ -50,9 +50,9 @@ export async function removeOffsetNodes(
  * Deletes the group's `owners/TOPIC` and `offsets/TOPIC` znodes if they are empty. Call it after deleting a topic's
  * last offsets from Kafka.
  *
- * A leftover `owners/TOPIC` znode would make members with `auto.offset.reset=largest` start at old messages instead of
- * at the end of the log. They assume that the group has been reading the topic since the znode was created, so they
- * would replay all messages since then.
+ * Members take a leftover `owners/TOPIC` znode as a sign that the group has been reading the topic since that znode was
+ * created. With `auto.offset.reset=largest`, they would then replay all messages since that time, instead of starting
+ * at the end of the log.
  */
 export async function removeTracesOfOffsets(
   { zookeeper, logger }: ClusterAccess,

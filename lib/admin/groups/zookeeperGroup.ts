@@ -112,9 +112,9 @@ export async function readZookeeperGroup(
     partitionsBelow(zookeeper, paths.offsets, committedTopics),
   ]);
   const live = new Set(registrations.filter(({ isLive }) => isLive).map(({ consumerId }) => consumerId));
-  // Decide whether the migration's partition locks, which are owner znodes, are valid or stale. They count as valid as
-  // soon as a switch to the coordinator has been requested, even if the phase is still `zookeeper`. The phase was read
-  // a moment ago, and the members may have started the switch and created locks since then.
+  // A migration locks partitions by creating owner znodes. Treat such locks as valid, not stale, as soon as a switch to
+  // the coordinator has been requested. This applies even if the phase is still `zookeeper`, because the members may
+  // have started the switch since the phase was read.
   const needsLocks =
     migration !== null && (migration.state.phase !== 'zookeeper' || migration.state.goal !== 'zookeeper');
   const [subscribed, owners, offsets] = await Promise.all([

@@ -69,9 +69,9 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   if (state.phase !== 'finished') {
     if (isEmpty) {
       if (!(await holdState(nodes, state))) return 'the last member to leave ZooKeeper';
-      // Commit the offsets to Kafka before the migration znode is set to `finished`. That way, the group can still
-      // switch back to ZooKeeper if the commit fails. Write the phase `coordinator` into the offset metadata, not yet
-      // `finished`, because a concurrent `migrate back` command could still prevent the migration from finishing.
+      // Commit the offsets to Kafka before setting the migration znode to `finished`. If the commit fails, the group
+      // can then still switch back to ZooKeeper. The offset metadata says `coordinator` rather than `finished`, because
+      // a concurrent `migrate back` command could still stop the migration from finishing.
       await markOffsets(access, nodes, record, MARKS.coordinator);
     }
     if (!(await nodes.update(state, { phase: 'finished', calledOff: null }))) return 'another command';
@@ -82,9 +82,9 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
     return 'the members to leave ZooKeeper';
   if (isEmpty) await markOffsets(access, nodes, record, MARKS.finished);
   else if (kafka?.mark !== 'finished') {
-    // The phase `finished` must be stored in the metadata of the offsets in Kafka, because the znodes that hold it are
-    // about to be deleted. Wait until members with `group.membership=migrating` have committed that metadata. If the
-    // group has no such member, just log a warning. Other members never write the phase, and their commits erase it.
+    // The group's znodes are about to be deleted, so the offset metadata in Kafka must record that the migration is
+    // finished. Wait for the members to commit that metadata. Only members with `group.membership=migrating` do so, and
+    // commits by other members erase it. If there is no such member, or the wait times out, log a warning.
     if (!marking.isOver && snapshot.status.members.some(({ isMigrating }) => isMigrating))
       return 'the members to mark their offsets';
     access.logger.warn(

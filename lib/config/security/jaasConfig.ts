@@ -49,9 +49,9 @@ export function brokerEntry(input: SecurityInput, mechanism: keyof typeof MODULE
 }
 
 /**
- * Suggests a value of `sasl.mechanism` that fits the login module of the JAAS entry. It is called when the module and
- * the mechanism do not match. Returns undefined if the user has set `sasl.mechanism` explicitly, because the mechanism
- * is the likely mistake only if it was left at its default.
+ * Suggests a value for `sasl.mechanism` when the JAAS entry's login module does not match the current mechanism.
+ * Returns undefined if the user has set `sasl.mechanism` explicitly, because the mistake is then more likely in the
+ * JAAS entry.
  */
 function expectedInstead(input: SecurityInput, entry: JaasEntry | undefined): string | undefined {
   const fitting = Object.entries(MODULES).filter(([, module]) => module === entry?.module);

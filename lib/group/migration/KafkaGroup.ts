@@ -83,8 +83,8 @@ export function canMigrate(versions: BrokerVersions): boolean {
 
 /**
  * Returns true if Kafka will expire all of the group's offsets together (KIP-211). Kafka then deletes them one
- * retention period after the last member has left, even if offsets are committed in the meantime. The only way to
- * prevent this is to delete the group.
+ * retention period after the last member has left, even if offsets are committed in the meantime. To keep the offsets,
+ * one has to delete the group and commit them again.
  *
  * Returns false for a group with `group.protocol=consumer`. There, each offset's retention counts from its own commit.
  */

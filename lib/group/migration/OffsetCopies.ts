@@ -233,7 +233,8 @@ export class OffsetCopies {
   ): Promise<void> {
     const { kafka } = this.#options;
     this.#assertSteward();
-    // Tolerate unknown partitions that no longer exist, because brokers sometimes keep the offsets of a deleted topic.
+    // The coordinator refuses commits for partitions that no longer exist. Tolerate that, because the offsets to copy
+    // may include leftovers from a deleted topic, which brokers sometimes keep.
     const deleted = without(await kafka.commit(positions, generation), existing);
     const stored = byKey(await kafka.offsets());
     const wrong = without(positions, deleted).filter(

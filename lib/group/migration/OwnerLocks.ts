@@ -7,9 +7,9 @@ import { NO_SESSION } from '../zookeeper/ConsumerRegistry';
 import { LOCK_OWNER } from '../zookeeper/PartitionOwnership';
 
 /**
- * The name of a child znode that keeps a partition's lock from being deleted by accident. A lock is a persistent owner
- * znode. When a Scala consumer resumes after a long pause, it deletes its former owner znodes by path, and could hit a
- * lock. ZooKeeper refuses to delete a znode that has a child.
+ * The name of the child znode that protects a partition's lock. A migration locks a partition by creating a persistent
+ * owner znode. A Scala consumer that resumes after a long pause deletes its former owner znodes by path, and could
+ * delete a lock by accident. The child prevents this, because ZooKeeper does not delete znodes that have children.
  */
 const CHILD = 'locked';
 const SPARE = 16;

@@ -29,7 +29,7 @@ import { blocked, readsThrough, type MigrationState } from './phases';
  *   a pause fails     [returning] → coordinator; any other → [unlocking] → a phase that can use the valid offsets
  *
  * Members commit to ZooKeeper during `joining`, because a new coordinator group takes seconds to form, and brokers refuse
- * commits without a generation as soon as it has members. So a group that stores its offsets in Kafka needs more steps:
+ * commits without a generation once that group has members. So a group that keeps its offsets in Kafka needs more steps:
  *
  *   switch            zookeeper → [preparing] → [unlocking] → joining → …
  *   back              coordinator → [returning] → [restoring] → [unlocking] → zookeeper
@@ -43,8 +43,9 @@ import { blocked, readsThrough, type MigrationState } from './phases';
  * 2. A member that consumes through the coordinator has joined there, and has since seen the phase `coordinator` or a
  *    mark. Only such members, and commands that act as the steward, write marks. So once the coordinator's group is empty
  *    in `returning` and the marks are erased, nobody consumes through the coordinator until the next switch.
- * 3. `store` changes only during a pause, after all offsets were copied from the valid store. Copying does not modify the
- *    valid store, so any steward can repeat or abandon any step.
+ * 3. The state's field `store` names the store with the authoritative offsets. It changes only during a pause, after all
+ *    offsets were copied from that store. Copying does not modify the source, so any steward can repeat or abandon any
+ *    step.
  * 4. The locks exist from before `coordinator` until after `returning`. So the group never consumes through ZooKeeper and
  *    through the coordinator at the same time.
  * 5. A member reads the state after it has become the steward, and changes the state only if nobody else has changed it
@@ -52,16 +53,17 @@ import { blocked, readsThrough, type MigrationState } from './phases';
  * 6. The coordinator's group is deleted only while `store` is ZooKeeper and all partitions are locked.
  */
 
-/** The polling backoff while the whole group is paused. */
+/** The backoff between checks of whether a migration step can proceed, while no member of the group is consuming. */
 const PAUSED_POLL = { firstMs: 5, maxMs: 100 };
-/** The polling backoff while the group is consuming. */
+/** The backoff between checks of whether a migration step can proceed, while the group is still consuming. */
 const POLL = { firstMs: 100, maxMs: 1_000 };
-/** The backoff before the group is paused again after a pause has failed. */
+/** Some migration phases pause the whole group. If such a phase fails, this is the backoff before the next attempt. */
 const AFTER_FAILURE = { firstMs: 1_000, maxMs: 30_000 };
 /** How often ZooKeeper's copy of the offsets is updated, and new partitions are locked. */
 const UPKEEP_MS = 5_000;
 /**
- * The time allowed for the requests during a pause of the group, in addition to the time for the application's work.
+ * Extra time for requests while a migration has paused the group. It is added to the time that the application gets to
+ * finish its current messages.
  */
 const MARGIN_MS = 3_000;
 const WARN_AFTER_MS = 15_000;
@@ -74,8 +76,8 @@ export interface StewardOptions extends OffsetCopiesOptions {
 }
 
 /**
- * The result of a migration step: a change of the state, a text that says what the step is waiting for, or null if the
- * group has reached its goal.
+ * The result of a migration step. An object holds changes to the migration state. A string says what the step is
+ * waiting for. Null means that the group has reached its goal.
  */
 type Outcome = Partial<MigrationState> | string | null;
 
@@ -88,13 +90,13 @@ export class Steward {
   readonly #copies: OffsetCopies;
   #visit: Visit | null = null;
   /**
-   * The number of consecutive pauses of the group that have failed. `#notBeforeMs` is the earliest time for the next
-   * one.
+   * How many times in a row the migration has paused the group and then failed. `#notBeforeMs` is the earliest time for
+   * the next attempt.
    */
   #failures = 0;
   #notBeforeMs: MonotonicMs = 0;
   #lastFailure = '';
-  /** The text that was last written to the `steward` znode. */
+  /** The last status text that was written to the `steward` znode. It says what the migration is waiting for. */
   #told = '';
 
   constructor(options: StewardOptions) {
@@ -104,8 +106,8 @@ export class Steward {
   }
 
   /**
-   * Performs one migration step. Returns the time in ms until the next step, unless the state changes earlier. Rejects
-   * if a ZooKeeper request fails.
+   * Performs one migration step. Returns how many ms the caller should wait before the next step. A change of the
+   * migration state should end that wait early. Rejects if a ZooKeeper request fails.
    */
   async step(state: RecordedState): Promise<number> {
     const { nodes, signal } = this.#options;
@@ -241,8 +243,9 @@ export class Steward {
   }
 
   /**
-   * Decides what to do after a failed step. A paused group resumes consuming, and the step is retried later. A
-   * permanent error cancels the migration instead, because an operator has to act first.
+   * Decides what to do after a migration step has failed. Normally the step is retried later, and if it had paused the
+   * group, the members resume consuming until then. A permanent error cancels the migration instead, because an
+   * operator has to act first.
    */
   #afterFailure({ phase, goal }: MigrationState, visit: Visit, error: ConnectorError): Outcome {
     visit.hasFailed = true;
@@ -252,9 +255,8 @@ export class Steward {
     if (isPermanent && goal !== side && phase !== 'unlocking')
       return { phase: before ?? phase, goal: side, calledOff: error.message };
     const text = `this to pass: ${error.message}`;
-    // Retry in the current phase if there is no phase to fall back to. The phase `returning` is also retried until it
-    // times out. Falling back from it means consuming through the coordinator again, which does not help if the
-    // coordinator is down.
+    // Stay in the current phase and retry if there is no phase to fall back to. Also stay in `returning` until that
+    // phase times out. Its fallback is to consume through the coordinator again, and the coordinator may be down.
     if (before === undefined || (phase === 'returning' && !this.#isOverdue(visit))) return text;
     this.#options.logger.warn(`the phase "${phase}" of the migration has failed, and will be tried again`, {
       error,
@@ -265,8 +267,8 @@ export class Steward {
   }
 
   /**
-   * Enters a phase in which no member consumes. Lists the partitions first, so that a likely error occurs before the
-   * group is paused.
+   * Enters a phase in which no member consumes. That phase needs the list of partitions, so this method reads the list
+   * first. A failed read then does not pause the group for nothing.
    */
   async #pause(phase: MigrationPhase): Promise<Outcome> {
     if (performance.now() < this.#notBeforeMs) return this.#lastFailure;
@@ -291,16 +293,17 @@ export class Steward {
   }
 
   /**
-   * Returns true if the group has been paused for too long. The timeout grows with each failure, because other members
-   * may be configured to give their applications more time.
+   * Returns true if the migration has paused the group for too long. The limit grows with each failed attempt, because
+   * other members may have a longer `rebalance.drain.timeout.ms` than this one.
    */
   #isOverdue({ phase, sinceMs }: Visit): boolean {
     const { config } = this.#options;
-    // Allow the drain timeout twice: once for the messages in progress, and once for the rebalance listener.
+    // Allow the drain timeout twice, because a member first waits for its current messages to be processed, and then
+    // for its rebalance listener.
     const workMs = 2 * config['rebalance.drain.timeout.ms'] + MARGIN_MS;
-    // The phase `returning` waits for all members to leave the coordinator. Allow enough time for a dead member's
-    // session to expire. Giving up earlier would gain little, because resuming consumption through the coordinator
-    // would also be slow.
+    // In the phase `returning`, all members must leave the coordinator's group, so allow time for a dead member's
+    // session to expire. Giving up earlier would gain little: resuming consumption through the coordinator would be
+    // slow too.
     const limitMs =
       phase === 'returning' ? workMs + 2 * config['session.timeout.ms'] : workMs * (1 + this.#failures);
     return performance.now() - sinceMs > limitMs;
@@ -389,17 +392,20 @@ interface Visit extends Pick<MigrationState, 'phase' | 'goal'> {
   /** True if the partitions must stay locked, and the group paused, even after a failure. */
   keepsLocks?: boolean;
   /**
-   * The cached partitions of the group. `isListedAgain` is set once they were listed again after all members had
-   * stopped.
+   * The cached list of the group's partitions. The list is read a second time once all members have stopped consuming,
+   * and `isListedAgain` is then set.
    */
   partitions?: readonly TopicPartition[];
   isListedAgain?: true;
-  /** When `#keepUp` next locks partitions and copies offsets. `hasOldMembers` is what its previous run found. */
+  /**
+   * When `#keepUp` is next due to lock new partitions and copy offsets. `hasOldMembers` is true if its last run found
+   * members without `group.membership=migrating`.
+   */
   upkeepMs?: number;
   hasOldMembers?: boolean;
 }
 
-/** For each migration phase that pauses the group, the phase to fall back to if it fails. */
+/** Maps each migration phase that pauses the group to the phase that follows a failure. */
 const BEFORE_PAUSE: Partial<Record<MigrationPhase, MigrationPhase>> = {
   preparing: 'unlocking',
   switching: 'unlocking',

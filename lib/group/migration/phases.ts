@@ -11,11 +11,14 @@ export interface MigrationState {
   readonly phase: MigrationPhase;
   /** Where the group should end up. Commands only change this field, and the members then carry out the migration. */
   readonly goal: GroupSide;
-  /** The store that currently has the valid offsets. */
+  /** Where the group's authoritative offsets currently are. Offsets in any other store may be out of date. */
   readonly store: Store;
-  /** The store that the members' settings select while the group is in ZooKeeper. */
+  /** Where the members are configured to store their offsets while they form a ZooKeeper group. */
   readonly home: Store;
-  /** Why the last switch or return was cancelled. Null if it was not, or once a new goal is set. */
+  /**
+   * Why the last switch between ZooKeeper and the coordinator was cancelled. Null if it was not cancelled, or if a new
+   * goal has been set since.
+   */
   readonly calledOff: string | null;
 }
 

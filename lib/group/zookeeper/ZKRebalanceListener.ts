@@ -31,7 +31,8 @@ export interface ZookeeperHooks {
 interface Attempt {
   readonly member: GroupMember;
   /**
-   * The plan whose partitions keep running during the rebalance. Null for an eager member, which stops all partitions.
+   * The new assignment of a cooperative member. Partitions in this assignment keep running during the rebalance. Null
+   * if all partitions must stop, as they do for an eager member.
    */
   readonly kept: Plan | null;
   /** Aborted, with an error as the reason, if the session or an owner znode is lost or the cluster is replaced. */
@@ -137,8 +138,8 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Returns the backoff after a failed attempt: `ms`, or a much shorter time if a conflicting owner znode is already
-   * deleted.
+   * Returns how long to wait after a failed rebalance attempt. This is normally `ms`. It is much shorter if another
+   * member's owner znode blocked the attempt, and that znode has been deleted since.
    */
   async pauseFor(ms: number): Promise<number> {
     try {
@@ -174,8 +175,8 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Reads the group's state and begins an attempt. Returns `unchanged` or `unfinished` instead if there is nothing to
-   * do.
+   * Reads the group's state and begins a rebalance attempt. Returns `unchanged` instead if the current assignment is up
+   * to date, or `unfinished` if a migration does not allow this member to claim partitions now.
    */
   async #begin(): Promise<Attempt | 'unchanged' | 'unfinished'> {
     const member = await this.#currentMember();
@@ -201,8 +202,8 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Step 3: computes the assignment. If any partition was stopped, it reads ZooKeeper again, because steps 1 and 2 may
-   * have taken a while.
+   * Step 3 of a rebalance: computes the assignment. If any partition was stopped, the group's state is read from
+   * ZooKeeper again, because it may have changed while the partitions were being stopped and released.
    */
   #assign({ member, kept }: Attempt, { partitions }: StoppedPartitions): Promise<Plan> {
     const fresh = partitions.size === 0 ? kept : null;
@@ -210,8 +211,8 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Step 4: creates the owner znodes. An eager member creates all or none, and a cooperative member those that are
-   * free.
+   * Step 4 of a rebalance: creates the owner znodes of the assigned partitions. An eager member claims all of them or
+   * none. A cooperative member claims each partition that has no other owner.
    */
   #writeOwnerNodes({ member: { ownership } }: Attempt, { mine, unread }: Plan): Promise<ClaimResult> {
     const assigned = [...mine, ...unread];
@@ -245,7 +246,7 @@ export class ZKRebalanceListener implements Driver {
     if (!hasStarted) throw signal.reason;
   }
 
-  /** Deletes this member's owner nodes, except those of the partitions that it keeps. */
+  /** Deletes this member's owner znodes for the partitions that it is giving up. */
   #deleteUnusedNodes({ member, kept }: Attempt): Promise<void> {
     const { handover } = this.#parts;
     return member.ownership.release(handover.isAhead, [...handover.owned, ...(kept?.unread ?? [])]);
@@ -282,9 +283,9 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Returns true if this member can keep its current partitions for now. It can if `plan` assigns exactly these
-   * partitions to it. If `plan` differs, the member may delay the change for a while (see `PostponedMove`), but only if
-   * every partition of its topics has an owner.
+   * Returns true if this member can keep its current partitions for now. That is the case if `plan` assigns it the same
+   * partitions. It is also the case while a change is being postponed (see `PostponedMove`), provided that every
+   * partition of this member's topics has an owner.
    */
   async #mayKeep(member: GroupMember, plan: Plan): Promise<boolean> {
     if (!this.#parts.handover.isReading(plan.mine)) return this.#move.postpone() && member.areAllOwned(plan);
@@ -345,7 +346,10 @@ class PostponedMove {
     return this.#state !== 'due';
   }
 
-  /** Resets the delay. Called when the assignment has changed back, or the member has followed it. */
+  /**
+   * Cancels the delay, because no change of the assignment is waiting any more. Either the change was undone, or this
+   * member is applying it, or the member is leaving.
+   */
   cancel(): void {
     if (typeof this.#state === 'object') this.#state.abort();
     this.#state = 'none';

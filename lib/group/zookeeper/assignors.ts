@@ -30,8 +30,9 @@ export function assignorOf(config: ResolvedConfig): Assignor {
 }
 
 /**
- * Returns why JVM members from 0.8.2 to 0.10.1 would refuse to assign these topics with `roundrobin`, or null if they
- * would not. They require that all topics have the same threads, and 0.8.2 also requires at least one topic.
+ * Returns the reason why JVM members from 0.8.2 to 0.10.1 would refuse to assign these topics with `roundrobin`, or
+ * null if there is none. Those releases require that the same consumer threads subscribe to every topic. Release 0.8.2
+ * also requires at least one topic.
  */
 export function refusedByOldMembers(topics: readonly TopicToAssign[]): string | null {
   // Sort the topics, so that the message stays the same while members come and go, and is logged only once.

@@ -7,9 +7,8 @@ import { MessageReadError } from './MessageReadError';
 /** The memory accounting for the decompressed batch that a cursor is reading. */
 export interface SetMemory {
   /**
-   * Returns the maximum number of decompressed bytes that the cursor may keep of the batch that it has just
-   * decompressed. The cursor's previous decompressed bytes are not subtracted from this limit, because they are about
-   * to be released.
+   * Returns how many bytes the cursor may keep from the batch that it has just decompressed. The cursor's previous
+   * batch does not count against this limit, because that batch is about to be released.
    */
   allowedBytes(): number;
   keep(bytes: number, setBytes: number): void;

@@ -79,16 +79,15 @@ function endOfRun(checksum: Checksum, { bytes, view }: SetBytes, from: number): 
  * function only once for all of them, because for a small entry, the call takes longer than the computation.
  *
  * A CRC has a 32-bit state that starts as all ones. Each step XORs the next four input bytes into the state, and the
- * result is the final state inverted. The function copies the entries, and edits the copy so that the CRC restarts at
- * each entry:
+ * result is the final state inverted. So after a valid entry, the state is the inverse of the entry's stored checksum.
+ * The function copies the entries, and makes two edits to each, so that the CRC restarts there:
  *
- * 1. After a valid entry, the state is the inverse of that entry's stored checksum.
- * 2. The header of the next entry is overwritten with this expected state, followed by zeros. XORing the state with
- *    itself resets it to zero.
- * 3. The four bytes after that header are inverted, which has the same effect as starting with a state of all ones.
+ * 1. It overwrites the entry's header with the state expected after the previous entry, followed by zeros. If the
+ *    previous entry was valid, the state is XORed with itself and becomes zero.
+ * 2. It inverts the four bytes after the header. That has the same effect as starting with a state of all ones.
  *
- * So if all entries are valid, the result equals the checksum of the last entry. After a corrupt entry, step 2 does not
- * reset the state, and the result differs.
+ * If all entries are valid, the result therefore equals the checksum of the last entry. After a corrupt entry, the
+ * state does not become zero, and the result differs.
  */
 function areAllValid({ crcAt, of }: Checksum, { bytes, view }: SetBytes, from: number, to: number): boolean {
   const sizeBytes = bytes.copy(scratch.bytes, 0, from, to);

@@ -75,11 +75,11 @@ export function checkedLastOffset(source: SetBytes, at: number, end: number, fro
 }
 
 /**
- * Estimates the last offset of a corrupt batch. The value in the batch header may be too high, so two limits apply.
- * First, the batch must end before the next batch starts. Second, it must not span more offsets than it has records.
+ * Estimates the last offset of a corrupt batch. The value in the batch header may be too high, so it is capped twice:
+ * below the first offset of the next batch, and at the offset that the record count implies.
  *
- * The second limit is ignored if the read position `from` is already beyond it. That shows that compaction has removed
- * records from the batch, so the batch really spans more offsets than it has records.
+ * The second cap is skipped if it is below the read position `from`. In that case, compaction must have removed
+ * records, so the batch really spans more offsets than it has records.
  */
 function lastOffsetOfDamaged(source: SetBytes, at: number, end: number, from: number): number {
   const { view } = source;

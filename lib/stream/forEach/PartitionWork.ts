@@ -134,9 +134,9 @@ export class PartitionWork {
   }
 
   /**
-   * When the partition is being stopped, a waiting task may still start if its index is below this limit. That admits
-   * the tasks that a later task has overtaken, because finishing them lets more offsets be committed. The limit is
-   * never above a failed or interrupted task, because no offset after such a task can be committed.
+   * While the partition is being stopped, a waiting task may start only if its index is below this limit. A task is
+   * worth starting if a later task has already started, because the later offset cannot be committed without it. A task
+   * after a failed or interrupted one is not worth starting, because its offset cannot be committed anyway.
    */
   get #overtakenBelow(): number {
     return Math.min(this.#startedIndex, this.#unfinishedIndex);
@@ -152,18 +152,18 @@ export class PartitionWork {
   }
 
   /**
-   * Returns true if this started task may still call the application's callback. The result is false for a stale task.
-   * If the partition is being stopped, the result is true only under two conditions: a later task has already started,
-   * and no earlier task has failed or been interrupted.
+   * Returns true if this started task may still call the application's callback. A stale task may not. While the
+   * partition is being stopped, a task may do so only if that lets more offsets be committed. This requires that a
+   * later task has already started, and that no earlier task has failed or been interrupted.
    */
   wants({ isVoid, index }: Task): boolean {
     return !isVoid && (this.#isOpen || index < this.#overtakenBelow);
   }
 
   /**
-   * Records that the `forEachBatch` callback is receiving a batch that ends before `nextOffset`. This is needed only to
-   * warn an application that commits a part of a batch and then returns. With `autoMark`, the whole batch then counts
-   * as processed, which the application may not expect.
+   * Records that the `forEachBatch` callback is receiving a batch that ends before `nextOffset`. The record is used
+   * only for a warning: with `autoMark`, the whole batch counts as processed when the callback returns, even if the
+   * application has committed only a part of it.
    */
   handOver(nextOffset: number): void {
     if (this.#schedule.autoMark) this.#partition.reader.markWorkEnd(nextOffset);
@@ -216,8 +216,8 @@ export class PartitionWork {
   }
 
   /**
-   * Finishes a task and starts its successor in one step, which is faster than `end` and `startNext`. Requires that
-   * `mayContinueAfter` is true. Returns undefined if no next message is available.
+   * Finishes a task and starts the next one in a single step, which is faster than calling `end` and `startNext`. Call
+   * it only if `mayContinueAfter(task)` is true. Returns the started task, or undefined if no message is available.
    */
   continueAfter(task: Task): Task | undefined {
     if (this.#keys !== null) {
@@ -301,7 +301,8 @@ export class PartitionWork {
     this.followSeek();
     const { reader } = this.#partition;
     reader.markWorkEnd(null);
-    // If a rebalance has stopped the partition, the messages need not be returned, because they will be fetched again.
+    // Put the unfinished messages back into the reader. Skip this if a rebalance has stopped the partition, because the
+    // messages will then be fetched again.
     if (this.#isOpen) reader.unread(this.#unfinished().flatMap(({ messages }) => messages));
   }
 
@@ -337,9 +338,9 @@ export class PartitionWork {
   #extend(task: Task): void {
     const { reader, queue, isDeliveryPaused } = this.#partition;
     const { maxMessages } = this.#schedule;
-    // `safeSize` returns a lower size limit if batches have blocked the event loop for too long. Do not apply that
-    // limit if the callback marked no message as processed in its last call. The callback may need a larger batch to
-    // make any progress.
+    // Batches are normally made smaller (`safeSize`) if they have blocked the event loop for too long. Skip that if the
+    // callback's last call marked no message as processed, because the callback may need a larger batch to make
+    // progress.
     const size =
       task.callsWithoutMark > 0 ? maxMessages : this.#source.loop.safeSize(this.#partition, maxMessages);
     const count = size - task.messages.length;
@@ -384,8 +385,8 @@ export class PartitionWork {
       if (this.#newest === null) this.#oldest = task;
       else this.#newest.next = task;
       this.#newest = task;
-      // If this is the oldest unfinished task, advance the partition's position to the task's offset. The position may
-      // be lower, because an earlier `forEach` call may have finished the messages in between out of order.
+      // If all earlier tasks are finished, advance the partition's position to this task's offset. There can be a gap
+      // before this task, because a previous `forEach` loop may have finished some messages out of order.
       if (task === this.#oldest) partition.reader.markProcessed(task.offset);
       if (this.#keys === null || this.#keys.acquire(task)) return task;
     }

@@ -37,8 +37,8 @@ type Notice =
 export class PartitionReader {
   readonly #partition: PartitionTopicInfo;
   /**
-   * Undecoded messages that have been extracted from fetched data, but not taken by a loop. They are delivered first,
-   * then the rest of `#chunk`, then `#waiting`.
+   * Undecoded messages that have been extracted from fetched data, but not yet taken by a loop. The order of delivery
+   * is `#buffer`, then the rest of `#chunk`, then `#waiting`.
    */
   #buffer: Message[] = [];
   #chunk: Chunk | null = null;
@@ -98,8 +98,8 @@ export class PartitionReader {
   }
 
   /**
-   * The topic identity and leader epochs of the log that the delivered and processed offsets refer to. Commits take
-   * their leader epoch and topic from it.
+   * Identifies the log that the application's position refers to: the topic's identity and the log's leader epochs. A
+   * commit uses it to find the topic and the leader epoch that belong to the offset.
    */
   get history(): LogHistory {
     return this.#history;
@@ -336,9 +336,9 @@ export class PartitionReader {
   #advance(decoder: MessageDecoder<unknown, unknown>): MessageCursor | null {
     const chunk = this.#chunk;
     if (chunk === null) return null;
-    // Stop if the end offset of the `until` option has been reached. The exception is a chunk (fetch result) with no
-    // messages left, which must still be closed. Otherwise the loop would never see an error that is queued behind the
-    // chunk, such as one about a log that has become shorter.
+    // Stop once the loop has reached the end offset of its `until` option. But first close the current chunk (fetch
+    // result) if it has no messages left. An open chunk would hide an error that is queued behind it, for example about
+    // a truncated log.
     if (this.#partition.isBeyondEnd(this.#readOffset) && this.#readOffset < chunk.nextOffset) return null;
     const { cursor } = chunk;
     try {

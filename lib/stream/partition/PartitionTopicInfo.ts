@@ -62,9 +62,8 @@ const IGNORED_IN: Readonly<Partial<Record<PartitionState, readonly PartitionStat
   // Ignore a request for `draining` if the partition is already in that state or a later one. Such requests are normal,
   // because a shutdown or rebalance may make this request for every partition that the member knows.
   draining: ['draining', 'stopped', 'releasing', 'lost', 'released'],
-  // Ignore a request for `stopped` if the partition is already stopped or given up. Such requests are normal. A
-  // rebalance or shutdown first waits for the application, and then makes this request without checking each
-  // partition's current state.
+  // Ignore a transition to `stopped` if the partition is already in that state, or in `releasing` or `released`. This
+  // is normal, because a rebalance or shutdown stops its partitions without checking their current states.
   stopped: ['stopped', 'releasing', 'released'],
 };
 
@@ -90,7 +89,7 @@ export class PartitionTopicInfo implements TopicPartition {
 
   #state: PartitionState = 'claimed';
   #claims = 0;
-  /** The result of the rebalance listener call that the partition is waiting for. */
+  /** The rebalance listener call that this partition is waiting for. It resolves with true if the listener succeeds. */
   #listener: Promise<boolean> | undefined;
   #isPaused = false;
   #isHeld = false;
@@ -146,7 +145,10 @@ export class PartitionTopicInfo implements TopicPartition {
     return this.#claims;
   }
 
-  /** What is known about the age of the partition. It decides where reading starts if no offset is committed. */
+  /**
+   * What is known about whether the partition was added after the group began to read its topic. This decides where
+   * reading starts if no offset is committed.
+   */
   get evidence(): StartEvidence {
     return this.#evidence;
   }
@@ -166,9 +168,9 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#state = next;
     if (this.isDraining) this.reader.discard();
     else if (!this.isRunning) {
-      // The partition is not being read. Apply any pending offset reset, and make the next fetch start after the last
-      // delivered message. This is not done in the state `draining`, because the application is then still finishing
-      // messages, which can move the position.
+      // Reading has stopped, so apply any pending offset reset, and make the next fetch start after the last delivered
+      // message. Skip this in the state `draining`, because the position can still move while the application finishes
+      // its messages.
       this.#applyRewind();
       this.#fetchAgain();
     }
@@ -247,16 +249,16 @@ export class PartitionTopicInfo implements TopicPartition {
     const position = this.reader.deliveredOffset;
     if (this.#state !== 'reading' || this.#endOffset === END_UNKNOWN) return false;
     if (position === null || !this.isBeyondEnd(position)) return false;
-    // A position beyond the end offset may be out of range, and about to be reset. Such a position counts as the end
-    // only after a fetch has shown that it exists in the log. A position exactly at the end offset always counts.
+    // The position has reached the offset at which the loop should stop (the `until` option). A position past that
+    // offset may be out of range, and about to be reset. So it counts only once a fetch has shown that it is valid.
     return (
       position === this.#endOffset || position <= this.highWatermark || position < (this.fetch.offset ?? 0)
     );
   }
 
   /**
-   * Returns true if this offset is at or after the end offset of the current loop. Always false while an offset reset
-   * to an earlier offset is pending.
+   * Returns true if the current loop must stop before this offset because of its `until` option. Always false while a
+   * reset to an earlier offset is pending.
    */
   isBeyondEnd(offset: number): boolean {
     return offset >= this.#endOffset && this.#rewindTo === null;
@@ -269,9 +271,9 @@ export class PartitionTopicInfo implements TopicPartition {
 
   setHeld(isHeld: boolean): void {
     this.#isHeld = isHeld;
-    // Wake the stream and its fetchers only if the partition has something to deliver. Delivery is briefly suspended
-    // whenever a committed offset is rewritten to keep it from expiring. That happens periodically for thousands of
-    // mostly idle partitions, and should not wake the fetchers each time.
+    // Wake the stream and its fetchers only if the partition has something to deliver. This avoids many useless
+    // wake-ups, because delivery is suspended and resumed periodically for thousands of mostly idle partitions. (That
+    // happens when their committed offsets are rewritten to keep them from expiring.)
     if (!this.reader.isEmpty) this.queue.changed(this);
   }
 
@@ -444,9 +446,9 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Moves the position back at once if the log was truncated below it. Normally the position moves back only after the
-   * application has read the messages that were fetched before the truncation. But the partition's final commit must
-   * already have the corrected position, because the next owner may be unable to detect the truncation.
+   * Moves the position back immediately if the log was truncated to an earlier offset. Normally that move waits until
+   * the application has read the messages fetched before the truncation. It cannot wait when the partition is stopped:
+   * the final commit needs the corrected position, because the next owner may be unable to detect the truncation.
    */
   #applyRewind(): void {
     const { deliveredOffset, processedOffset } = this.reader;

@@ -70,7 +70,8 @@ export class PartitionReports {
    * it as newly added.
    */
   inherit(assigned: ReadonlyMap<string, readonly number[]>): void {
-    // Skip topics with no assigned partitions. They may be old topics that the group did not subscribe to.
+    // Skip topics with no assigned partitions. Such a topic need not be new: the group may just not have subscribed to
+    // it before.
     const counts = new Map(
       [...assigned].flatMap(([topic, { length }]) => (length > 0 ? [[topic, length]] : [])),
     );
@@ -79,21 +80,21 @@ export class PartitionReports {
   }
 
   /**
-   * Merges partition counts from the leader's user data, or from the reports of all members, into this member's own.
+   * Updates this member's record of how many partitions each topic originally had. `reports` holds either the counts
+   * that the group leader has sent, or the counts of all members.
    */
   adopt(reports: readonly Buffer[]): void {
     const { known, hasJoinedBefore } = mergeReports(reports.flatMap((bytes) => decodeReport(bytes) ?? []));
-    // If a member has had an assignment before, its partition counts prove which partitions were added later. Trust
-    // such counts as proof only until this member's first assignment. After that, the leader may merely be sending this
-    // member's own counts back to it.
+    // Counts from a member that has had an assignment before are proof of which partitions were added later. But accept
+    // that proof only before our own first assignment. Afterwards, the leader may just be echoing our own counts.
     if (hasJoinedBefore && !this.#old.hasClaimed) this.#old.confirm(known);
     this.#old.adopt(new Map([...known].filter(([topic]) => this.#topics.has(topic))));
   }
 
   /**
-   * Merges the partition counts that all members have reported. If no member has checked a topic's count against the
-   * group's committed offsets, this method does so. That can happen with earlier releases of this library: on their
-   * first join, they leave the check to the group leader.
+   * Merges the members' reports of how many partitions each topic originally had. It also checks each count against the
+   * group's committed offsets, unless a member has already done that. Earlier releases of this library skip the check
+   * on their first join, and leave it to the group leader.
    */
   async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
     const merged = mergeReports(reports);

@@ -60,7 +60,10 @@ export interface JoinedGeneration {
   readonly assignment: Buffer;
   /** True if the group uses `cooperative-sticky`, which may need a second rebalance round. */
   readonly mayNeedSecondRound: boolean;
-  /** True if another member is the leader, and may have withheld partitions until a second round. */
+  /**
+   * True if this member's assignment may be incomplete. With `cooperative-sticky`, the group leader withholds moving
+   * partitions until a second rebalance round. Always false if this member is the leader.
+   */
   readonly mayBePartial: boolean;
   /**
    * True if the group leader may have ignored the partition counts in this member's subscription. That is possible if
@@ -154,7 +157,8 @@ export function isOfInstance(memberId: string, instanceId: string | null): boole
 }
 
 /**
- * Returns the information for assigning partitions, or null if another member is the leader or the brokers assign.
+ * Returns what the group leader needs to assign partitions. Returns null if this member has nothing to assign, for
+ * example because another member is the leader.
  *
  * A static leader that has restarted is still the leader, but has forgotten what it assigned. It reads the assignments
  * from the coordinator, so that it can detect partitions that were added while it was down.
@@ -178,8 +182,8 @@ async function groupToLead(
   if (response === undefined) return { ...joined, inherited: [], signal };
   // Another rebalance has already begun, so there is nothing to assign. The SyncGroup response will make us rejoin.
   if (response.state !== 'Stable') return null;
-  // The leader's member id looks as if it were derived from our instance id. But if the group still lists that id, it
-  // belongs to another member, so we are not the leader.
+  // The leader's member id seems to contain our instance id, so it could be our own id from before a restart. But if
+  // the group still has a member with that id, the leader is really another member.
   if (leaderId !== memberId && response.members.some((member) => member.memberId === leaderId)) return null;
   return {
     protocolName,

@@ -28,7 +28,10 @@ export interface Offer {
   readonly generation: number;
   /** This member's previous assignment, even if it has released those partitions. */
   readonly last: Claims;
-  /** The subscription version to encode. `InheritedAssignment` toggles it to force a rebalance. */
+  /**
+   * The version number to write into the subscription. A member changes it to force a rebalance, because the
+   * coordinator reacts to any change of the subscription's bytes. See `InheritedAssignment`.
+   */
   readonly version: 0 | 1;
 }
 
@@ -50,7 +53,10 @@ export function readOffer(name: string, bytes: Buffer): Pick<Offer, 'topics' | '
   return { topics, report, owned, generation: generation >= 0 ? generation : generationIn(userData) };
 }
 
-/** Returns the partition report in a subscription, or an empty buffer if it has none or cannot be decoded. */
+/**
+ * Extracts a member's encoded partition counts (see `PartitionReports`) from its subscription. Returns an empty buffer
+ * if the subscription has no counts or cannot be decoded.
+ */
 export function reportIn(name: string, subscription: Buffer): Buffer {
   try {
     return readOffer(name, subscription).report;

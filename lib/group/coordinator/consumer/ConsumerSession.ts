@@ -40,8 +40,8 @@ const RETRY_BACKOFF = { firstMs: 50, maxMs: 1_000 };
  */
 const FIRST_REBALANCE_MS = 7_000;
 /**
- * How long a join is retried after temporary errors before it fails. This is enough for two waits of
- * `FIRST_REBALANCE_MS`.
+ * How long a join is retried after temporary errors. This is long enough to wait twice for a new group's first
+ * rebalance (`FIRST_REBALANCE_MS`).
  */
 const RETRY_LIMIT_MS = 15_000;
 /**
@@ -176,9 +176,9 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * Joins the group with no partitions, so the caller must have stopped all previous ones. Rejects with a
-   * `ProtocolRefusal` if the brokers refuse KIP-848, with BROKER_ERROR if the error is permanent, or with
-   * BROKER_UNREACHABLE if a retry may succeed.
+   * Joins the group as a member that owns no partitions. The caller must first stop any partitions from an earlier
+   * session. Rejects with a `ProtocolRefusal` if the brokers refuse KIP-848, with BROKER_ERROR if the error is
+   * permanent, or with BROKER_UNREACHABLE if a retry may succeed.
    */
   async join(topics: readonly string[]): Promise<void> {
     const { logger, signal } = this.#context;
@@ -193,7 +193,8 @@ export class ConsumerSession implements CommittingMember {
       },
       {
         pauseMs: (last, retries) => {
-          // Compute the limit on each retry, because the session timeout is known only after the first attempt.
+          // Retry for one session timeout plus a margin. Compute this limit on each retry, because the session timeout
+          // is known only after the first attempt.
           const isLate = performance.now() - startedMs > this.#timeout.ms + MARGIN_MS;
           if (ruleFor(last.response).joining !== 'leave first' || isLate) return null;
           if (retries === 1) {
@@ -262,8 +263,8 @@ export class ConsumerSession implements CommittingMember {
 
   /**
    * Returns true if `identity` (a member id and epoch) belongs to the current session. If so, a commit that was first
-   * sent with that identity can be retried safely. Its partitions cannot have gone to another member, because this
-   * member releases a partition only after its pending commits have finished.
+   * sent with that identity can be retried safely. The commit's partitions cannot have moved to another member, because
+   * this member releases a partition only after all commits for it have finished.
    */
   hasOwnedSince(identity: GenerationIdentity): boolean {
     return this.#member?.identities.has(identity) === true;
@@ -323,8 +324,8 @@ export class ConsumerSession implements CommittingMember {
     const { logger } = this.#context;
     const { signal } = member.ending;
     /**
-     * When this member first sent a heartbeat that reported all revoked partitions as released. Null if it has sent
-     * none. The value is reset each time the coordinator accepts a heartbeat.
+     * The send time of the earliest heartbeat that reported all revoked partitions as released. Only heartbeats since
+     * the last accepted one count. Null if there is no such heartbeat.
      */
     let releasedMs: number | null = null;
     for (let retries = 0; ;) {
@@ -382,9 +383,9 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * Extends the lease, the time until which the coordinator cannot have removed this member. The lease ends at the
-   * earlier of two times. One is `sentAt` plus the session timeout. The other is the end of the rebalance timeout,
-   * within which the member must release revoked partitions. Heartbeats do not extend the rebalance timeout.
+   * Extends the lease, which is the period in which the coordinator cannot remove this member. The lease normally ends
+   * one session timeout after `sentAt`. It ends earlier if this member could miss the rebalance timeout for releasing
+   * revoked partitions. Heartbeats do not extend that timeout.
    */
   #extendLease({ settledMs }: MemberState, sentAt: Moment): void {
     const releaseByMs = settledMs + rebalanceTimeoutOf(this.#context.config);

@@ -52,9 +52,8 @@ export function acceptSet(entries: readonly Buffer[], acceptance: Acceptance): B
     const placed = placedSet(first, acceptance);
     if (placed !== null) return [placed];
     if (isSince(generation, '3.9') && format === 2) {
-      // The offsets in this compressed batch do not start at 0, so the batch would have to be re-encoded. A real broker
-      // skips the keys and values when it decodes a batch for validation, so its attempt to re-encode the batch fails.
-      // Return the same error as that broker.
+      // Fail as a real broker does. The offsets in this compressed batch do not start at 0, so the batch would have to
+      // be re-encoded. A real broker cannot re-encode it, because it skipped the keys and values during validation.
       throw new AppendRefusal('UNKNOWN_SERVER_ERROR', 'a compressed batch whose offsets do not start at 0');
     }
   }

@@ -21,8 +21,8 @@ export class Figures {
   groups: Events['groups'] | null = null;
   group: Events['group'] | null = null;
   /**
-   * The summary of the selected group, taken from the cached list of groups. The page shows it as a last resort. It is
-   * null unless the group's details are available neither from the server nor from the cache.
+   * The selected group's row from the cached list of groups. The page shows this summary when neither the server nor
+   * the cache can provide the group's details. Null at all other times.
    */
   outline: GroupRow | null = null;
   /** The name of the group being shown, or null for the list of groups. */

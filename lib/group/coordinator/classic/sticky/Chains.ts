@@ -3,14 +3,14 @@ import type { MemberBits } from './pools';
 
 /**
  * Balances the members' loads (their numbers of partitions) by moving partitions along chains. In a chain, each member
- * passes one partition to the next. Only the first member (the giver) and the last (the taker) end up with a different
- * load. A member "reaches" itself, and every member to which a chain leads from it.
+ * passes one partition to the next. So only the first member (the giver) and the last (the taker) change their load.
  *
- * Each member has a "floor": a lower bound on the loads of the members that it reaches. Floors let most searches be
- * skipped.
+ * Member A "reaches" member B if a chain leads from A to B, or if A is B. Each member has a "floor", which is a lower
+ * bound on the loads of all members that it reaches. Floors let most searches be skipped.
  *
- * Floors stay valid after a move. Any chain that the move creates starts at a member that already reached the taker. It
- * ends at a member that the giver reached, and none of those has a smaller load than the taker had.
+ * A move can create new chains, but the floors stay valid. Suppose that a move lets A reach B for the first time. Then
+ * A reached the taker before the move, and the giver reached B. The taker had the lowest load that the giver could
+ * reach. So B's load is at least the taker's old load, which is at least A's floor.
  */
 export class Chains {
   readonly #holders: readonly Holder[];
@@ -25,9 +25,9 @@ export class Chains {
   }
 
   /**
-   * Tries to move one partition from `giver` to the least loaded member that it can pass one to, directly or through
-   * other members. `giver.floor` is a lower bound on that member's load. If a member with exactly that load is found,
-   * the partition moves along the shortest chain. Otherwise nothing moves, and the bound is raised.
+   * Tries to move one partition from `giver` to a member with exactly `giver.floor` partitions, directly or through
+   * other members. `giver.floor` is a lower bound on the partition counts of all possible receivers. The move uses the
+   * shortest chain of members. If no receiver has that count, nothing moves, and `giver.floor` is raised.
    */
   giveOrRaiseFloor(giver: Holder): void {
     let taker = this.#search(giver);
@@ -40,9 +40,9 @@ export class Chains {
   }
 
   /**
-   * Searches breadth-first for a member to which `giver` can pass a partition, and whose load equals `giver.floor` (the
-   * lower bound on the loads of such members). If there is none, raises the `floor` of all visited members, and returns
-   * undefined.
+   * Searches breadth-first for a member that can take a partition from `giver`, directly or through other members. That
+   * member must have exactly `giver.floor` partitions; no candidate can have fewer. If the search fails, it raises the
+   * `floor` of all visited members, and returns undefined.
    */
   #search(giver: Holder): Holder | undefined {
     const seen = this.#seen.fill(0);
@@ -64,8 +64,8 @@ export class Chains {
             if (next === undefined) continue;
             next.from = holding;
             if (next.load === goal) return next;
-            // `next.floor` is a lower bound on the loads of all members that `next` can pass a partition to. If it is
-            // above the load that we are looking for, there is no need to search beyond `next`.
+            // Do not search beyond `next` if every member reachable from there has more than `goal` partitions.
+            // `next.floor` is a lower bound on the partition counts of those members.
             if (next.floor <= goal && next !== giver) reached.push(next);
             floor = Math.min(floor, next.floor <= goal ? next.load : next.floor);
           }

@@ -21,7 +21,10 @@ export interface Holding {
 
 /** A group member during balancing. It tracks only how many partitions the member has, not which ones. */
 export class Holder {
-  /** The member's partition counts, for each pool in which it has or previously owned partitions. */
+  /**
+   * How many partitions the member has from each pool (a set of topics with the same subscribers). A pool is included
+   * if the member has partitions from it now, or had some before the balancing.
+   */
   readonly holdings = new Map<Pool, Holding>();
   /** The member's total number of partitions. */
   load = 0;
@@ -45,9 +48,8 @@ export class Holder {
     const holding = this.holdings.get(pool) ?? { pool, holder: this, owned: 0, count: 0 };
     holding.count += count;
     this.load += count;
-    // Move this pool (a set of topics with the same subscribers) to the end of the map. The balancing goes through the
-    // map in order when it looks for a partition to take from this member. Moving the pool makes it take partitions
-    // from all pools in rotation.
+    // Move this pool (a set of topics with the same subscribers) to the end of the map. Partitions are taken from this
+    // member in the order of the map, so its pools then take turns in giving up a partition.
     this.holdings.delete(pool);
     if (holding.count > 0 || holding.owned > 0) this.holdings.set(pool, holding);
   }

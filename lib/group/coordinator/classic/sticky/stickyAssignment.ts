@@ -56,8 +56,8 @@ export async function stickyAssignment(
 }
 
 /**
- * Returns the existing partitions by topic, sorted. Each has its current owner, if that member still subscribes to the
- * topic.
+ * Returns the sorted partitions of each topic, together with their current owners. A partition counts as unowned if its
+ * owner no longer subscribes to the topic.
  */
 async function placementsOf(
   members: readonly ClaimingMember[],
@@ -82,14 +82,14 @@ async function placementsOf(
 /**
  * Decides how many partitions each member gets from each pool (a set of topics with the same subscribers).
  *
- * A plan is optimal if it minimises the sum of the squared loads, where a load is a member's number of partitions.
- * Equivalently, no member can pass a partition to a member with at least two fewer, either directly or along a chain of
- * members (see `Chains`). Proof: a better plan would differ by a set of chains, and one of them would have to lower the
- * sum. `takeFromHeaviest` continues until no such chain is left.
+ * The result is optimal: it minimises the sum of the squares of the members' partition counts. To get there,
+ * `takeFromHeaviest` moves partitions to members that have at least two fewer, directly or along a chain of members
+ * (see `Chains`). Once no such move is left, the result is optimal. A better result would differ by a set of chains,
+ * and one of those chains would be such a move.
  *
- * If some optimal plan takes no partition from its owner, `placeFree` finds such a plan, and `takeFromHeaviest` does
- * nothing. So no partition moves if the group is unchanged. None moves in the second round of a cooperative rebalance
- * either, because the first round's plan is still optimal and takes nothing more away.
+ * Owners keep all their partitions whenever an optimal result allows that, because `placeFree` finds such a result
+ * first. So no partition moves if the group is unchanged. None moves in the second round of a cooperative rebalance
+ * either, because the result of the first round is still optimal.
  */
 async function balance(holders: readonly Holder[], pools: readonly Pool[], slice: WorkSlice): Promise<void> {
   await placeFree(holders, pools, slice);

@@ -80,10 +80,10 @@ function fillQuotas(shares: readonly Share<Subscriber>[], all: readonly string[]
 }
 
 /**
- * Distributes partitions when the members' subscriptions differ. For each partition, it finds the topic's subscriber
- * with the fewest partitions. The partition goes to that subscriber if it is unassigned, or if its owner has at least
- * two partitions more. This repeats until nothing moves. The loop must end, because each move makes the counts more
- * even.
+ * Distributes partitions when the members' subscriptions differ. Each partition is offered to the least loaded
+ * subscriber of its topic. That subscriber takes the partition if the partition has no owner, or if the owner has at
+ * least two partitions more. This repeats until nothing moves. The loop must end, because each move makes the counts
+ * more even.
  */
 function balance(shares: readonly Share<Subscriber>[], topics: readonly SubscribedTopic[]): void {
   const places = topics.flatMap((topic) => {
