@@ -5,8 +5,8 @@ import { judge, type Judgement, type PartitionState } from './judge';
 import type { GroupDescription, PartitionDescription } from './types';
 
 /**
- * The period over which the lag trend is measured. The lag always grows between two commits, so the period must include
- * several. This is twice the default commit interval of a ZooKeeper group.
+ * The period over which the lag trend is measured. It must span several commits, because the lag always grows between
+ * one commit and the next. The value is twice the default commit interval of a ZooKeeper group.
  */
 const WINDOW_MS = 120_000;
 /**

@@ -140,12 +140,12 @@ function offsetsOf(record: GroupRecord): DeletedOffset[] {
 }
 
 /**
- * Deletes the offsets in `plan`, first from Kafka and then from ZooKeeper. There are two reasons for this order. If the
- * coordinator refuses the deletion, ZooKeeper is still unchanged. And a running migration cannot copy an offset from
- * Kafka to ZooKeeper after it was deleted from ZooKeeper.
+ * Deletes the offsets in `plan`, first from Kafka and then from ZooKeeper. With this order, ZooKeeper is still
+ * unchanged if the coordinator refuses the deletion. With the opposite order, a running migration could copy a deleted
+ * offset from Kafka back to ZooKeeper.
  *
- * Afterwards, it checks again that no member subscribes to the topics, because ZooKeeper does not stop a member from
- * subscribing during the deletion.
+ * Afterwards, the function checks again that no member subscribes to the topics, because ZooKeeper does not stop a
+ * member from subscribing during the deletion.
  */
 async function carryOut(
   access: ClusterAccess,

@@ -196,10 +196,12 @@ function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Lin
 }
 
 /**
- * Decides whether to accept a row of `kafka-consumer-groups.sh` output that has more or fewer cells than the header.
- * Such rows are common, because the last columns may contain spaces or run together, and that does not affect the
- * offset. But if a row has too few cells, one of its numbers may be missing. That row is accepted only if `end - offset
- * = lag` holds, or if it shows that there is no committed offset.
+ * Decides whether to accept a row of `kafka-consumer-groups.sh` output whose number of cells differs from the header's.
+ * Such rows are common, because the last columns may contain spaces or run together.
+ *
+ * Extra cells are harmless, because they come after the offset. With too few cells, a number may be missing. So a short
+ * row is accepted only if its lag equals its end offset minus its committed offset, or if it shows that there is no
+ * committed offset.
  */
 function isRowOfTool(titles: readonly string[], cells: readonly string[]): boolean {
   const [offset, end, lag] = ['CURRENT-OFFSET', 'LOG-END-OFFSET', 'LAG'].map(

@@ -69,8 +69,8 @@ export async function logRanges(
 }
 
 /**
- * Resolves the target of a reset. Returns a function that gives the requested offset for a partition, which may be
- * outside the log.
+ * Returns a function that gives the offset to which a partition should be reset. The offset is not checked, so it may
+ * be outside the partition's log.
  */
 export async function targetOffsets(
   access: ClusterAccess,

@@ -13,7 +13,7 @@ export const OPTION_SETTINGS = [...ADDRESSES, ['offsets-storage', 'offsets.stora
 /**
  * Patterns and replacements that turn `zookeeper.connect` in an error message into `zookeeper.connect (--zookeeper)`,
  * and do the same for `bootstrap.servers`. A pattern matches the setting only as a separate word, not inside a quoted
- * name or a path. It also matches an option that already follows the setting, so that the option is not added twice.
+ * name or a path. If the message already has the suffix `(--zookeeper)`, the suffix is not added again.
  */
 const MENTIONS = ADDRESSES.map(([option, setting]) => ({
   pattern: new RegExp(`(?<!\\S)${setting.replace('.', '\\.')}(?=[:;,.]?(?:\\s|$))(?: \\(--${option}\\))?`),

@@ -66,9 +66,12 @@ interface RequestLimits {
  * may fire slightly early, so a little time can be left even after a timeout.
  */
 const MIN_MS = 10;
-/** The time for a coordinator look-up is divided so that this many unresponsive brokers can be tried. */
+/** How many unresponsive brokers a coordinator look-up must be able to try within its time limit. */
 const BROKERS_PER_LOOK_UP = 3;
-/** The timeout for the checks that run while the coordinator delays a response, such as whether it is still alive. */
+/**
+ * The timeout for short extra requests while the main request to the coordinator is pending. One example is the check
+ * that the coordinator is still alive during a long JoinGroup.
+ */
 const CHECK_LIMIT_MS = 5_000;
 
 /**

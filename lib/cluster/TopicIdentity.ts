@@ -1,6 +1,6 @@
 import type { MonotonicMs } from '../common/delay';
 
-/** A committed offset, together with the leader epoch and the topic that it belongs to. */
+/** A committed offset, together with its leader epoch and the identity of its topic. */
 export interface StoredPosition {
   readonly nextOffset: number;
   /**
@@ -32,7 +32,8 @@ type Status = (typeof LIVING)[number] | 'gone';
 const LIVING = ['current', 'suspect', 'unchecked', 'disputed', 'deleted'] as const;
 
 /**
- * The status transitions. Each observation maps to the statuses in which it has an effect, and the resulting status.
+ * Maps each observation about a topic to a pair `[from, to]`. If the topic's status is in the list `from`, the
+ * observation changes the status to `to`.
  */
 const TRANSITIONS = {
   confirmed: [LIVING, 'current'],
@@ -92,7 +93,9 @@ export class TopicIdentity {
     return this.#status === 'disputed' || this.#status === 'unchecked';
   }
 
-  /** True if the brokers have confirmed the topic so recently that a commit needs no metadata request. */
+  /**
+   * True if the brokers have recently confirmed that the topic still exists. A commit then needs no metadata request.
+   */
   get isConfirmed(): boolean {
     return this.#status === 'current' && performance.now() - this.#confirmedMs < CONFIRMED_MS;
   }

@@ -6,9 +6,8 @@ import { untilAborted } from './signals';
  * A time limit that starts when the object is created. An optional signal can cancel the work earlier. The signal's
  * abort reason must be an Error.
  *
- * Time in which the event loop is blocked mostly does not count towards the limit, provided that a call of `run`,
- * `during`, `watch` or `retry` is in progress. These calls measure the time with a `ResponseTimer`. Outside these
- * calls, all elapsed time counts.
+ * Normally, all elapsed time counts towards the limit. During `run`, `during`, `watch` and `retry`, however, a long
+ * stall of the event loop uses up only a small part of the limit (see `ResponseTimer`).
  */
 export class Deadline {
   readonly limitMs: number;

@@ -37,7 +37,7 @@ export type MigrationPhase =
  * partition can be in both `removed` and `added`.
  */
 export interface MovedPartitions {
-  /** The partitions that this rebalance has started. */
+  /** The partitions that this member has started to read in this rebalance. */
   readonly added: readonly TopicPartition[];
   /** The partitions that were released or lost since the previous rebalance. */
   readonly removed: readonly TopicPartition[];
@@ -102,7 +102,7 @@ export interface ConnectorEvents {
     readonly attempt: number;
     /** The error that ended the attempt. */
     readonly error: ConnectorError;
-    /** The longest delay before the next attempt, in milliseconds. */
+    /** The delay before the next attempt, in milliseconds. A change in the group may end the delay early. */
     readonly retryInMs: number;
   };
   /** The member has released these partitions in an orderly way, during a rebalance or a shutdown. */
@@ -136,9 +136,9 @@ export interface ConnectorEvents {
     readonly why: 'none' | 'out-of-range';
   };
   /**
-   * The partition's log was truncated, for example by an unclean leader election. The messages from offset `to` up to
-   * offset `from` no longer exist, although this group has already read them. Reading continues at `to`, where the old
-   * and the new log diverge.
+   * The partition's log was truncated, for example by an unclean leader election. Some messages that this group has
+   * already read no longer exist. The position moves back from the offset `from` to the offset `to`, where the old and
+   * the new log diverge.
    */
   'partition:truncated': TopicPartition & {
     /** The position before the truncation was detected. */

@@ -183,9 +183,8 @@ export interface BatchContext extends WorkContext {
   /**
    * Immediately counts this message and all earlier messages of its batch as processed.
    *
-   * Once the handler has called this function, returning no longer counts the rest of the batch as processed. The
-   * handler must then also call it for the last message that it processes, because all later messages are delivered
-   * again.
+   * If the handler calls this function, it must also call it for the last message that it processes. When the handler
+   * returns, all messages after the last marked one are delivered again.
    *
    * The function has no effect after a seek, after the partition was lost, or after the handler has finished.
    *
@@ -219,10 +218,9 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    */
   order?: 'partition' | 'key' | 'none';
   /**
-   * Limits how far processing can run ahead of a slow message. The count starts after the oldest unfinished message of
-   * a partition. A later message counts if it is finished, or if it is waiting for an earlier message with the same
-   * key. When the count reaches this limit, the partition pauses. Default: 1,000. `forEachBatch` counts batches instead
-   * of messages, with a default of 100.
+   * Limits how far processing can run ahead of a partition's oldest unfinished message. The partition pauses when this
+   * many later messages are either finished or waiting for an earlier message with the same key. Default: 1,000.
+   * `forEachBatch` counts batches instead of messages, with a default of 100.
    */
   maxAhead?: number;
   /**
@@ -255,8 +253,8 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
 export interface ForEachBatchOptions<K = Buffer, V = Buffer>
   extends ForEachOptions<MessageBatch<K, V>, MessageBatch>, BatchOptions {
   /**
-   * If true, the whole batch counts as processed when the handler returns without having called `markProcessed`. If
-   * false, that batch is delivered again. Default: true.
+   * Decides what happens if the handler returns without having called `markProcessed`. If true, the whole batch counts
+   * as processed. If false, the batch is delivered again. Default: true.
    */
   autoMark?: boolean;
 }

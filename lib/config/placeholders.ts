@@ -27,8 +27,8 @@ export interface PlaceholderOutcome {
 export interface ReplacedProperties {
   readonly properties: ReadonlyMap<string, unknown>;
   /**
-   * The result of replacing the placeholders in each setting, keyed by the name that the user wrote. If a setting turns
-   * out to have no effect, the caller does not report its problem or warning.
+   * The result of replacing the placeholders in each setting, keyed by the name that the user wrote. Problems are
+   * returned instead of thrown, so that the caller can ignore them for settings that are not used.
    */
   readonly outcomes: ReadonlyMap<string, PlaceholderOutcome>;
 }

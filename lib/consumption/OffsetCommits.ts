@@ -64,8 +64,9 @@ export function wantedOf(
 /**
  * Creates a commit request for each partition whose committed offset has disappeared from the store.
  *
- * The value `jumps: -1` makes a request count as older than any seek. The restored offset then does not become a lower
- * bound for later commits. That matters after a backward seek, whose lower offset must still be committed.
+ * Normally, a commit prevents later commits of lower offsets. A restored offset must not do that, because a backward
+ * seek may still have a lower offset to commit. So each request gets the seek count `jumps: -1`, which marks the
+ * request as older than any seek.
  */
 export function wantedRestores(partitions: readonly PartitionTopicInfo[]): WantedCommit[] {
   const wanted = wantedOf(partitions, ({ commits }) => (commits.isMissing ? commits.storedOffset : null));
@@ -82,7 +83,7 @@ interface CommitTarget {
 interface Batch extends CommitTarget {
   readonly wanted: Map<PartitionTopicInfo, WantedCommit>;
   retryOnFailure: boolean;
-  /** True if the commit that was in flight before this batch has failed. */
+  /** True if the previous write to the offset store failed while this batch was waiting for its turn. */
   followsFailure?: true;
   outcomes?: Promise<Outcomes>;
 }
@@ -104,9 +105,8 @@ export class OffsetCommits {
   /** Runs one commit at a time, so that an earlier commit can never overwrite a later one. */
   readonly #queue = new PQueue({ concurrency: 1 });
   /**
-   * The next write. All commit requests that arrive during the current write are merged into it. Separate writes could
-   * pile up in the queue. The final commit before a partition is given up could then time out while it waits behind
-   * them.
+   * The next write. All commit requests that arrive during the current write are merged into this one. Without merging,
+   * writes could pile up, and the final commit for a partition could time out while it waits behind them.
    */
   #waiting: Batch | null = null;
 

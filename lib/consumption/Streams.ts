@@ -94,10 +94,10 @@ export class Streams implements Iterable<ConnectorStream> {
   }
 
   /**
-   * Waits up to `rebalance.drain.timeout.ms` for the application to finish its current messages of the selected
-   * partitions. Then aborts any `forEach` work that is still running on them.
+   * Waits up to `rebalance.drain.timeout.ms` for the application to finish the messages that it is processing from the
+   * selected partitions. Then aborts any `forEach` work that is still running on those partitions.
    *
-   * @param spentMs - the part of that timeout that has already passed
+   * @param spentMs - the part of the timeout that has already passed
    */
   async drain(isStopped: Selection, spentMs: number): Promise<void> {
     const streams = [...this];

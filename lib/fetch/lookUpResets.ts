@@ -76,8 +76,8 @@ async function findStart(
 }
 
 /**
- * Returns true if the partition has messages from before the group began to read its topic. Returns undefined if that
- * time is unknown.
+ * Returns true if the partition has messages that were written before the group first read the topic. Returns undefined
+ * if it is unknown when the group first read the topic.
  */
 async function findOlderMessages(
   partition: PartitionTopicInfo,

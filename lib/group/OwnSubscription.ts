@@ -10,8 +10,8 @@ export class OwnSubscription {
   /** The current subscription. Each change replaces the object, so changes can be detected by identity. */
   current: Subscription;
   /**
-   * The value of the option `partitions`, or null to consume all partitions. With a subscription by topic names, it
-   * restricts only the topics that it mentions.
+   * The partitions that the application has selected with the option `partitions`, or null to consume all partitions.
+   * If a topic is subscribed to by name and has no entry in this list, all its partitions are consumed.
    */
   selected: readonly TopicPartition[] | null;
 

@@ -33,9 +33,9 @@ export class RebalanceCallbacks {
    */
   readonly #caller = new AsyncLocalStorage<true>();
   /**
-   * True while the rebalance waits for the application's rebalance listener. The AsyncLocalStorage `#caller` cannot
-   * show this by itself. From Node 24 on, a listener that is still running keeps seeing the stored value after
-   * `disable()` has been called.
+   * True while the rebalance waits for the application's rebalance listener. Checking the AsyncLocalStorage `#caller`
+   * is not enough: from Node 24 on, a listener that outlasts the wait still sees its value in `#caller`, even after
+   * `disable()`.
    */
   #isWaiting = false;
   /** The running calls of `beforeStartingFetchers` with their start times, oldest first. */

@@ -25,7 +25,7 @@ export type FailureReason =
   | 'unavailable'
   /** The coordinator has responded with a permanent error that concerns only this partition. */
   | 'partition refused'
-  /** A permanent error concerns the whole request, such as an expired session or a missing permission for the group. */
+  /** The whole request has failed with a permanent error, such as an expired session or a missing group permission. */
   | 'request refused';
 
 /**

@@ -8,8 +8,8 @@ import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
  */
 const CHUNKS_PER_PARTITION = 2;
 /**
- * A partition that has been fetched less often than the others of its stream may exceed the queue's limit in order to
- * catch up. This is the maximum number of extra chunks (fetch results) that it gets.
+ * The maximum number of extra chunks (fetch results) that a partition may get although the queue is full. Extra chunks
+ * let a partition catch up if it has been fetched less often than the stream's other partitions.
  */
 const MAX_MISSED_CHUNKS = 4;
 /**
@@ -43,14 +43,15 @@ interface Entry {
   chunks: number;
   isQueued: boolean;
   /**
-   * How many chunks (fetch results) the partition has received. A partition with a lower count than the others may be
-   * fetched more often until it has caught up. To limit that, a count that lags far behind is raised to the stream's
-   * highest count minus `MAX_MISSED_CHUNKS`.
+   * Counts the chunks (fetch results) that the partition has received. While its count is below that of another
+   * partition, the partition may be fetched although the queue is full. A count that is far behind is raised to the
+   * highest count minus `MAX_MISSED_CHUNKS`, so that catching up does not take long.
    */
   received: number;
   /**
-   * True if the application has read all fetched data of this partition although the broker has more messages. Stays
-   * true until the partition has received as many chunks (fetch results) as every other partition of the stream.
+   * True while the partition is catching up after it ran out of data. Set when the application has read all of the
+   * partition's fetched data although the broker has more. Cleared when the partition's chunk count, `received`, equals
+   * the highest count in the stream.
    */
   isStarved: boolean;
   /** The last time at which the partition received data while `isStarved` was true. */
@@ -116,9 +117,9 @@ export class BlockingQueue {
   // --- called by the fetchers --------------------------------------------------------------------------------------
 
   /**
-   * True if the stream's shared queue limit is not holding back any fetch. That is the case if the queue is empty, or
-   * if each partition has its own limit. A partition that runs out of data at such a time is limited by the network, so
-   * larger fetches may help it.
+   * True if the queue's shared limit is not holding back any fetch: either the queue is empty, or each partition has
+   * its own limit. If a partition runs out of data while this is true, the network is the bottleneck, and larger
+   * fetches may help.
    */
   get isDry(): boolean {
     return this.#limitsEach || this.#chunks === 0;
@@ -246,9 +247,9 @@ export class BlockingQueue {
     if (this.#chunks < this.#settings.maxChunks || this.#readAhead?.isDue === true) return true;
     const entry = this.#entries.get(partition);
     if (entry === undefined || entry.received === this.#mostReceived) return false;
-    // This partition has been fetched less often than the others, so it may have one chunk (fetch result) waiting
-    // although the queue is full. If the stream reads quickly, the partition may have several. A fast stream would
-    // finish a single chunk long before the next fetch returns.
+    // The queue is full, but this partition has been fetched less often than the others. Let it catch up by allowing it
+    // one waiting chunk (fetch result). Allow several if the stream reads quickly, because such a stream would finish a
+    // single chunk long before the next fetch returns.
     return entry.chunks < (this.#readAhead?.isFast === true ? MAX_MISSED_CHUNKS : 1);
   }
 
@@ -291,8 +292,8 @@ class ReadAhead {
   }
 
   /**
-   * Updates the measured speed. Called when the stream has finished one chunk and starts the next, which has `bytes`
-   * bytes.
+   * Measures how fast the stream has read its previous chunk (fetch result), and decides whether to fetch ahead. Called
+   * when the stream starts to read a new chunk of `bytes` bytes.
    */
   opened(bytes: number, waitingBytes: () => number): void {
     const nowMs = performance.now();

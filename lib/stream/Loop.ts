@@ -90,8 +90,8 @@ export abstract class Loop<K, V> {
   /** True while this stream must wait before it delivers, so that I/O, timers or other streams can run first. */
   protected waitsForTurn = false;
   /**
-   * True if the loop has had to wait for messages since its last delivery. A newly arrived message can then be
-   * delivered without yielding to the event loop first.
+   * True if the loop has had to wait for messages since its last delivery. The event loop has run during that wait, so
+   * the next message can be delivered without yielding first.
    */
   protected wasIdle = false;
   /** The value of Date.now() during the last call of `mayDeliver`. */
@@ -133,7 +133,8 @@ export abstract class Loop<K, V> {
   abstract get isWaiting(): boolean;
 
   /**
-   * The oldest unfinished processing or decoding of each partition. The health check uses this to report stuck work.
+   * For each partition, the oldest message that is still being decoded or processed. The health check uses this to
+   * report stuck work.
    */
   abstract get oldestTasks(): TaskPlace[];
 

@@ -42,7 +42,10 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
    * partition, and skips most checks. Reset to null whenever the loop is woken or switches partitions.
    */
   #following: PartitionTopicInfo | null = null;
-  /** The time measurement for the batch that the application is processing. Undefined if batches are not timed. */
+  /**
+   * Tracks how long the application blocks the event loop while it processes the current batch. Undefined if batches
+   * are not timed.
+   */
   #timed: TimedBatch | undefined;
 
   constructor(source: LoopSource<K, V>, items: 'messages' | 'batches', options: LoopOptions & BatchOptions) {

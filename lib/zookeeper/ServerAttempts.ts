@@ -83,8 +83,8 @@ export class ServerAttempts {
   /** A server that is known to be available. If this is set, the next attempt goes to that server without a pause. */
   #serving: Server | undefined;
   /**
-   * The number of connection attempts since the last stable connection. It determines when all addresses have been
-   * tried, which is when the client pauses before trying again.
+   * The number of connection attempts since the last connection that lasted for a while. The client uses this count to
+   * pause each time it has tried all addresses.
    */
   #count = 0;
   /** The timer that starts the next attempt after the pause. */

@@ -121,9 +121,10 @@ async function readAt(
 }
 
 /**
- * Chooses the topics to name in an OffsetFetch request. Brokers before 0.10.2 return offsets only for the named topics.
- * When a single group is read, the result is `'all'`, meaning every topic in the cluster. That would be too expensive
- * when all groups are listed. The result is then `known`, the topics that the group is known to use.
+ * Chooses the topics to name in an OffsetFetch request, because brokers before 0.10.2 return offsets only for named
+ * topics. If the caller selects no topic and reads a single group, the result is `'all'`: every topic in the cluster.
+ * That would be too expensive for an overview of all groups, so an overview names only the topics that each group is
+ * known to use.
  */
 function likelyTopics({ isOverview, topic }: Scope, known: readonly string[]): readonly string[] | 'all' {
   if (topic !== undefined) return [topic];

@@ -13,7 +13,7 @@ import type { Finding, GroupSummary, MemberDescription, PartitionDescription } f
  * groups named `.` or `..`, because browsers remove those path segments.
  */
 export const GROUP_PARAMETER = 'group';
-/** The path of the server-sent events. It also takes `GROUP_PARAMETER`, to select the view. */
+/** The URL path of the server-sent events. Add the query parameter `GROUP_PARAMETER` to follow a single group. */
 export const EVENTS_PATH = '/events';
 /** The longest interval between two `status` events. A much longer silence means that the connection is dead. */
 export const STATUS_INTERVAL_MS = 5_000;

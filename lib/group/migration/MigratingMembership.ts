@@ -28,7 +28,7 @@ import { Side } from './Side';
 
 /** The longest time that a call from the application waits while the migration has paused the whole group. */
 const PAUSE_LIMIT_MS = 30_000;
-/** How long a shutdown waits for the last update of ZooKeeper's copy of the offsets. */
+/** How long a shutdown waits for the group's offsets to be copied from Kafka to ZooKeeper one last time. */
 const LAST_COPY_MS = 2_000;
 
 /**
@@ -51,8 +51,8 @@ export class MigratingMembership implements GroupMembership {
   /** Signals a change of the phase or of either membership. Each change aborts this controller and replaces it. */
   #changes = new AbortController();
   /**
-   * The error from a failed attempt to join the group (ZooKeeper or coordinator) through which this member should be
-   * consuming. `join` throws this error.
+   * The error that `join` throws if this member has failed to join its group. It is set only for the membership
+   * (ZooKeeper or coordinator) that should be consuming in the current migration phase.
    */
   #refusal: ConnectorError | null = null;
 
@@ -135,7 +135,8 @@ export class MigratingMembership implements GroupMembership {
   }
 
   /**
-   * Resolves when the current rebalance has ended. A pause of the group for the migration counts as one long rebalance.
+   * Resolves when the current rebalance has ended. If the migration has paused the group, it also waits for the end of
+   * the pause.
    */
   get rebalanceSettled(): Promise<void> {
     return this.#afterPause().then(async (reader) => {
@@ -203,8 +204,8 @@ export class MigratingMembership implements GroupMembership {
   }
 
   /**
-   * Moves both memberships one step towards their roles in the current phase. One starts consuming only after the other
-   * has released all its partitions.
+   * Starts, stops or switches the ZooKeeper membership and the coordinator membership, as the current migration phase
+   * requires. One membership starts consuming only after the other has released all its partitions.
    */
   #follow(): void {
     if (this.#closing.signal.aborted) return;
@@ -214,9 +215,9 @@ export class MigratingMembership implements GroupMembership {
       const role = phase === null ? undefined : ROLES[phase][name];
       side.follow(role === 'reads' && (this.#holder ?? side) !== side ? 'waits' : role);
     }
-    // While consuming through the coordinator, forget the cached topic znodes. In that phase, broker metadata reveals
-    // when a topic is recreated. If the old znode stayed cached, the next read of ZooKeeper would report the same
-    // recreation a second time.
+    // Forget the cached topic znodes while consuming through the coordinator. In that phase, the member detects a
+    // recreated topic from broker metadata. With an outdated znode in the cache, the next read of ZooKeeper would
+    // report the same recreation a second time.
     if (this.#holder === this.#sides.coordinator) this.#options.cluster.metadata.forgetNodes();
     this.#changes.abort();
     this.#changes = new AbortController();
@@ -229,8 +230,8 @@ export class MigratingMembership implements GroupMembership {
   }
 
   /**
-   * Waits until one of the two memberships is consuming and has rebalanced, and returns it. Returns null on timeout,
-   * when the member closes, or when `isPointless` returns true.
+   * Waits until this member is consuming and has rebalanced, and returns the membership (ZooKeeper or coordinator) that
+   * it consumes through. Returns null on timeout, when the member closes, or when `isPointless` returns true.
    */
   async #afterPause(isPointless = (): boolean => false): Promise<GroupMembership | null> {
     const deadline = new Deadline(PAUSE_LIMIT_MS);
@@ -280,9 +281,9 @@ export class MigratingMembership implements GroupMembership {
   #atCoordinator(): ClassicHooks {
     const watch = this.#watch;
     /**
-     * This member's member id at the time when it last verified that the group has moved to the coordinator. While the
-     * id stays the same, the member has not left the coordinator, and need not verify again. That is safe because a
-     * group moves back to ZooKeeper only after all members have left the coordinator.
+     * The member id at the last successful check that the group has moved to the coordinator. The check is repeated
+     * only when the id changes. An unchanged id means that this member has never left the coordinator, and a group
+     * cannot move back to ZooKeeper until all members have left.
      */
     let confirmedId: string | null = null;
     return {

@@ -94,8 +94,8 @@ export class MigrationNodes {
   }
 
   /**
-   * Applies `change` unless the znode has been modified since `state` was read. In that case it returns false, and the
-   * caller must read the state again.
+   * Applies `change` to the migration state. Returns false, and writes nothing, if the znode has been modified since
+   * `state` was read. The caller must then read the state again.
    */
   async update(state: RecordedState, change: Partial<MigrationState>): Promise<boolean> {
     const data = encodeState({ ...state, ...change });

@@ -38,9 +38,9 @@ export interface PhaseWatchOptions
 }
 
 /**
- * Tracks the group's migration phase. It reads the phase from ZooKeeper in a separate session. Without ZooKeeper, it
- * infers the phase from the migration marks in Kafka's offset metadata. If no other member is performing the
- * migration's steps, it also runs the `Steward`.
+ * Tracks the group's migration phase. It reads the phase from ZooKeeper in a separate session. If ZooKeeper is
+ * unreachable, it infers the phase from the metadata of the offsets in Kafka. It also runs the `Steward`, which
+ * performs the migration's steps, unless another member already does so.
  */
 export class PhaseWatch {
   /** The current phase, or null while it is unknown. */
@@ -100,8 +100,9 @@ export class PhaseWatch {
   }
 
   /**
-   * Cancels the group's switch to the coordinator, if one is in progress. A failure to cancel is only logged. The
-   * problem that made the caller cancel will occur again, and the caller will then repeat this call.
+   * Cancels the group's switch to the coordinator, if one is in progress. If cancelling fails, the error is only
+   * logged. That is enough, because the caller will run into the same problem again, and will then call this method
+   * again.
    */
   async callOff(why: string): Promise<void> {
     const { nodes } = this;

@@ -25,8 +25,8 @@ import { markedPhase } from './marks';
 import { missingOffsets } from './missingOffsets';
 
 /**
- * How long a rebalance waits for the offsets in Kafka, which show whether the group has migrated. After this time, the
- * rebalance continues. Only the partitions that have no offset in the member's own store keep waiting.
+ * How long a rebalance waits for the group's offsets in Kafka, which show whether the group has migrated. After this
+ * time, the rebalance continues, but does not start the partitions that have no offset in the member's own store.
  */
 const WAIT_MS = 2_000;
 const LOOK_LIMIT_MS = 10_000;
@@ -93,7 +93,8 @@ export class RolledBackOffsets implements OffsetStore {
       for (const at of missing) positions.set(keyOf(at), error);
     } else if (inKafka === null) this.#warnOfUnmarked(missing);
     else {
-      // Kafka's offsets also show which partitions were added after the group began to consume the topic.
+      // Use Kafka's offsets to find out which partitions were added after the group began to consume the topic. Such
+      // partitions have no committed offset.
       await oldPartitions.checkCommits({ read: () => Promise.resolve(inKafka), mayHaveCopies: true }, signal);
       const copies = missing.flatMap(({ topic, partition }) => {
         const stored = inKafka.get(keyOf({ topic, partition }));

@@ -18,9 +18,9 @@ interface Caller extends OffsetCopiesOptions {
   /** True if the caller has seen a migration state in this ZooKeeper before. */
   readonly hasSeenState?: boolean;
   /**
-   * True if the caller is the command `migrate finish`. If the offset metadata in Kafka shows that the group has
-   * migrated, the migration then counts as finished. This applies even if members have consumed through ZooKeeper again
-   * since then.
+   * True if the caller is the command `migrate finish`. For that command, the migration counts as finished if the
+   * offset metadata in Kafka says that the group has migrated, even if members have later consumed through ZooKeeper
+   * again.
    */
   readonly isFinishing?: boolean;
 }
@@ -52,13 +52,14 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
   try {
     [offsets, described] = await Promise.all([kafka.offsets(), kafka.describe()]);
   } catch (error) {
-    // The coordinator could not be queried. Unless the caller knows that the group has migrated, assume in two cases
-    // that the group is in ZooKeeper. The first is that the brokers refuse this client permanently, so it cannot have
-    // migrated. The second is that the group has data in ZooKeeper, because such a group must be able to start without
-    // a working coordinator.
+    // The coordinator could not be queried. Unless the caller has already consumed through the coordinator, assume that
+    // the group is still in ZooKeeper if either of these holds:
+    // - The brokers refuse this client permanently. The group cannot have migrated in that case.
+    // - The group has data in ZooKeeper. Such a group must be able to start without a working coordinator.
     const isRefused = ConnectorError.is(error) && kindOfFailure(error) === 'permanent';
     if (!hasMoved && (isRefused || isInZookeeper)) return 'zookeeper';
-    // The only bootstrap server may have just started. Fetch its metadata, so that the retry can ask the other brokers.
+    // If no brokers are known yet, fetch the list of brokers, so that the retry can ask a different one. The bootstrap
+    // server may have failed to find the coordinator only because it has just started.
     if (cluster.brokers.advertised.length === 0)
       await cluster.refresh('all', { signal }).catch(() => undefined);
     throw error;

@@ -12,10 +12,10 @@ import { decodeRegistration, encodeRegistration } from './registration';
 const ID_RETRY_MS = 200;
 
 /**
- * ZooKeeper may expire an old session later than its timeout. This is the minimum extra time that a member waits for
- * that. If the session timeout is longer than this value, the extra time is one session timeout.
+ * The minimum extra time, beyond the session timeout, that a member waits for ZooKeeper to expire an old session. The
+ * actual extra time is this value or one more session timeout, whichever is longer.
  *
- * The delay has two causes. ZooKeeper expires sessions only once per tick (3 s unless `tickTime` is set). And a
+ * ZooKeeper can be late for two reasons. It expires sessions only once per tick (3 s unless `tickTime` is set). And a
  * follower may report a session's activity to the leader up to half a tick late.
  */
 const MIN_DELAY_MS = 5_000;
@@ -46,9 +46,9 @@ export class ConsumerRegistry {
   }
 
   /**
-   * Registers this member. The znode is created with its data in one request, because an empty registration would fail
-   * every member's rebalance. After a crash, the previous session's znode remains until ZooKeeper expires that session,
-   * so this method waits for that.
+   * Registers this member. If a crashed process has left a registration with the same id, this method first waits until
+   * ZooKeeper has expired that process's session. The znode is created with its data in one request, because an empty
+   * registration would fail every member's rebalance.
    */
   async register(subscription: Subscription, signal: AbortSignal): Promise<void> {
     const path = this.#paths.id(this.#consumerId);

@@ -2,8 +2,8 @@
 /* eslint-disable @typescript-eslint/no-non-null-assertion */
 
 /**
- * A short copy, of up to this many bytes, is done in 4-byte words. It may write this full number of bytes even if the
- * caller asked for fewer. It never writes beyond the end of the buffer.
+ * The maximum length for the fast path that copies in 4-byte words. The fast path may write this many bytes even if
+ * fewer were requested, so it is not used near the end of a buffer.
  */
 const WORDS_BYTES = 16;
 /** The size from which a native copy is faster than a JavaScript loop. */

@@ -19,8 +19,8 @@ const MIN_CHUNK_BYTES = 1024;
 const MAX_CHUNK_BYTES = 1024 * 1024;
 
 /**
- * Compressed data below this size is decompressed with the WebAssembly library. Node's own zstd is faster only for
- * larger data, because it sets up a new stream and window for each call.
+ * Compressed data below this size is decompressed with the WebAssembly library. Node's own zstd is slower for small
+ * data, because it sets up a new stream and window for each call.
  */
 const LIBRARY_BELOW_BYTES = native === undefined ? Infinity : 32 * 1024;
 

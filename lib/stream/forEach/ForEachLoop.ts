@@ -175,10 +175,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   override isWorkingOn(which: Selection): boolean {
     if (this.isWoken) return true;
-    // The loop is working on a partition if one of its tasks is running. It is also working on it if a task has been
-    // overtaken: later tasks have started, but this one has not. Such a task must run before the partition is released.
-    // It may be waiting for a free `concurrency` slot, for the event loop, or for an interrupted callback with the same
-    // message key.
+    // A partition counts as busy if one of its tasks is running. It also counts as busy if its oldest task has not
+    // started yet although later tasks have (`hasOvertaken`). That oldest task must run before the partition is
+    // released. It may be waiting for a free `concurrency` slot, for the event loop, or for an interrupted callback
+    // with the same message key.
     const mayStart = this.waitsForTurn || this.#freeCount <= 0;
     return this.#select(which).some(
       ({ running, hasOvertaken }) =>
@@ -228,16 +228,16 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     if (this.#state !== 'running' || this.isWoken || !work.mayContinueAfter(task) || !this.mayDeliver())
       return undefined;
     const { startedMs, callNumber } = task;
-    // Check whether other work is waiting to run. With `order: 'key'`, always assume that it is. The partition's unread
-    // messages may have other keys, and could then run concurrently.
+    // Check whether other work is waiting to run. With `order: 'key'`, always assume so, because the partition's unread
+    // messages may have other keys and could run concurrently.
     const othersWait = this.#ready.length > 0 || this.#plan.order === 'key';
     if (othersWait && (callNumber >= MAX_RUN_CALLS || startedMs !== this.checkedMs)) return undefined;
     const makesRoom = this.#plan.order === 'key' && work.isFull;
     const next = work.continueAfter(task);
     if (next === undefined) return undefined;
-    // The partition had too many waiting messages to read more. Now that a task has finished, there may be room again.
-    // Wake the loop, so that it can start messages with other keys. Otherwise they would have to wait until this key's
-    // next task has finished, which may take long.
+    // Reading from this partition had stopped because too many of its messages were waiting. The finished task may have
+    // made room, so wake the loop to start messages with other keys. Otherwise those messages would be delayed until
+    // the task `next` has finished, which may take long.
     if (makesRoom) {
       this.#enqueue(work);
       if (this.#freeCount > 0) this.resume();

@@ -76,8 +76,8 @@ export interface Plan<Item, Raw> extends Schedule {
    */
   readonly deliversBatches: boolean;
   /**
-   * True if an error applies only to the first unprocessed message of the batch. Otherwise it applies to all
-   * unprocessed messages.
+   * Decides which messages count as failed when the callback throws. If true, only the first unprocessed message of the
+   * task does. If false, all its unprocessed messages do.
    */
   readonly failsFirstOnly: boolean;
   readonly call: Call<Item>;

@@ -17,9 +17,9 @@ export class CommitState {
   #failure: unknown = null;
   #isManual = false;
   /**
-   * The offset to which the last seek or offset reset has moved the position, while that offset still needs a commit.
-   * It becomes null when a commit of this or a higher offset succeeds. If such a commit is retried on failure, the
-   * field becomes null as soon as the commit is requested.
+   * The target offset of the last seek or offset reset, or null if that offset no longer needs a commit. Cleared when a
+   * commit of this or a higher offset succeeds. A commit with automatic retries clears the field earlier, as soon as
+   * the commit is requested.
    */
   #jumpOffset: number | null = null;
   /**
@@ -62,9 +62,8 @@ export class CommitState {
   }
 
   /**
-   * True if a seek or offset reset has moved the position, and the new position still needs a commit. The flag is
-   * cleared when that commit succeeds. If the commit is one that is retried on failure, the flag is cleared as soon as
-   * the commit is requested.
+   * True if a seek or offset reset has moved the position, and the new position still needs a commit. Cleared when that
+   * commit succeeds. A commit with automatic retries clears the flag earlier, as soon as the commit is requested.
    *
    * Even a seek to the committed offset sets this flag, because a commit in flight may be about to replace that offset.
    */
@@ -76,14 +75,14 @@ export class CommitState {
   get isUnstored(): boolean {
     const { processedOffset } = this.#reader;
     if (processedOffset === null || this.#committedOffset !== null) return false;
-    // If offsets without messages follow the position, a commit stores the first offset after that gap. So check
-    // whether that offset needs a commit.
+    // The position may be at a gap in the log: a range of offsets without messages. A commit skips such a gap, so check
+    // the offset after the gap.
     return this.needs(this.#reader.pastGap(processedOffset));
   }
 
   /**
-   * True if the offset that was delivered to the application differs from the committed offset, or if the result of a
-   * commit is unknown.
+   * True if the committed offset may not match what the application has received: either it differs from the delivered
+   * position, or the result of a commit is unknown.
    */
   get isAhead(): boolean {
     return this.#reader.deliveredOffset !== this.#storedOffset || this.#unconfirmed.size > 0;
@@ -97,8 +96,9 @@ export class CommitState {
   }
 
   /**
-   * Returns true if this is the committed offset that this member last read or wrote, or one that it has tried to write
-   * since. Any other offset in the store must have been committed by someone else.
+   * Returns true if `offset` is the last offset that this member has read from the store or written to it. Also returns
+   * true if the member has tried to write `offset` since then. If the store holds any other offset, someone else has
+   * committed it.
    */
   mayHaveStored(offset: number | null): boolean {
     return offset === this.#storedOffset || (offset !== null && this.#unconfirmed.has(offset));

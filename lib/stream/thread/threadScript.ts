@@ -15,8 +15,8 @@ export function threadScript(): string {
 }
 
 /**
- * Returns the path of the worker thread's entry file, which is in the same directory as this file. The path is derived
- * from `__dirname`, so the package's build leaves this file out of its bundle.
+ * Returns the path of the worker thread's entry file, which is in the same directory as this module. The package's
+ * build does not bundle this module, because bundling would change `__dirname`.
  *
  * Throws if the entry file cannot be found. That happens, for example, if the application bundles this package as ESM,
  * where `__dirname` does not exist.

@@ -13,11 +13,10 @@ const ZSTD_SINCE = 7;
 /**
  * Splits the `records` field of a Produce request into messages or record batches.
  *
- * Throws an AppendRefusal if the data is malformed. From Produce version 3 on, the field must contain exactly one
- * record batch that is valid for that version. Otherwise, a RequestRefusal is thrown.
- *
- * With Kafka 1.1 and Produce version 3 or later, a RangeError is thrown in place of either error, which closes the
- * connection. A real 1.1 broker closes it too, because it finds these problems while it parses the request.
+ * @throws AppendRefusal if the data is malformed
+ * @throws RequestRefusal from Produce version 3 on, unless the field contains exactly one valid record batch
+ * @throws RangeError instead of either error, if the broker imitates Kafka 1.1 and the Produce version is 3 or later.
+ *   This error closes the connection, as a real 1.1 broker does when it cannot parse a request.
  */
 export function producedEntries(records: Buffer, generation: Generation, produceVersion: number): Buffer[] {
   if (produceVersion < ONE_BATCH_SINCE) return splitEntries(records);

@@ -34,8 +34,8 @@ export class LagChart {
   }
 
   /**
-   * Creates or resizes the plot. It cannot be created earlier, because the element has no size until it is in the
-   * document.
+   * Creates or resizes the plot. The constructor cannot create the plot, because the element has no size until it is in
+   * the document.
    */
   #fit(): void {
     const size = { width: this.element.clientWidth, height: this.element.clientHeight };

@@ -77,9 +77,11 @@ function release(owned: readonly Placement[], count: number, released: Map<strin
 }
 
 /**
- * Returns which of two members should get the next partition of a topic. A member with no `room` (partitions still to
- * receive) is never preferred. Otherwise the lower `(ofTopic + 1/2) / (ofTopic + room)` wins, and `a` wins a tie. This
- * formula divides each topic among the members in proportion to their `room`.
+ * Returns which of two members should get the next partition of a topic. The aim is to divide each topic among the
+ * members in proportion to their `room`, the number of partitions that each has yet to receive.
+ *
+ * A member with no room loses. Otherwise the member with the lower `(ofTopic + 1/2) / (ofTopic + room)` wins, where
+ * `ofTopic` is how many partitions of the topic the member already has. `a` wins a tie.
  */
 function preferredTaker(a: Taker, b: Taker): Taker {
   if (a.room === 0 || b.room === 0) return a.room === 0 ? b : a;

@@ -75,9 +75,9 @@ export class ConsumerMember {
     const surplus = new Set([...this.assigned].filter((key) => !this.target.has(key)));
     this.previousEpoch = this.epoch;
     if (ownsAny(surplus)) {
-      // The member owns partitions that are not in its target assignment, so it must give them up. If the state is
-      // still 'revoking' here, the member has just completed an earlier revocation, which advances its member epoch by
-      // one.
+      // The member owns partitions that are not in its target assignment, so it must give them up. The state 'revoking'
+      // at this point means that the member has just completed an earlier revocation. Completing a revocation advances
+      // the member epoch by one.
       if (this.state === 'revoking') this.epoch += 1;
       this.#enter('revoking', kept, surplus);
       return true;
