@@ -6,7 +6,10 @@ import type { Cluster } from './Cluster';
 import { coordinatorFailure, isFinal } from './coordinatorErrors';
 import type { AnyBrokerOptions } from './KnownBrokers';
 
-/** Asks brokers until one of them names the coordinator of the group. The first request creates the offsets topic. */
+/**
+ * Asks brokers until one of them names the coordinator of the group. As a side effect, the broker creates the topic
+ * `__consumer_offsets` if it does not exist yet.
+ */
 export async function findCoordinator(
   { pool, brokers }: Pick<Cluster, 'pool' | 'brokers'>,
   group: string,
@@ -42,9 +45,9 @@ export async function findCoordinator(
 
 /**
  * Creates the error for a Kafka 0.8 broker that has closed the connection in response to FindCoordinator. The broker
- * probably runs 0.8.1, which does not support that request. The client cannot check this in advance, because 0.8.1 and
- * 0.8.2 write identical registrations to ZooKeeper. The error does not suggest a TLS mismatch, the usual cause of a
- * disconnect, because 0.8 has no TLS.
+ * probably runs 0.8.1, which does not support that request. The client cannot check the version in advance, because
+ * 0.8.1 and 0.8.2 register identically in ZooKeeper. The error text omits the usual hint about TLS, because 0.8 has no
+ * TLS.
  */
 function tooOld(cause: ConnectorError): ConnectorError {
   const { broker } = cause.context;

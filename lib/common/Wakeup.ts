@@ -5,7 +5,7 @@
 export class Wakeup {
   /** True if `wake` has been called since the last `wait` returned. */
   #pending = false;
-  /** The function that resolves the pending `wait`, or null if the loop is not waiting. */
+  /** Resolves the promise of the `wait` call in progress. Null if no caller is waiting. */
   #resolve: (() => void) | null = null;
 
   /** Wakes the loop. This is an arrow function so that it can be passed as a callback. */

@@ -80,8 +80,8 @@ export function appliesTo(kind: MemberKind | undefined, { kinds }: Setting): boo
 export function settingsFor(kind: MemberKind | undefined, hasGroupId = true): SettingsByName {
   return new Map(
     Object.entries<Setting>(CONFIG_TABLE).map(([name, general]) => {
-      // With `group.membership=migrating`, settings are validated as for a ZooKeeper group. The only difference is that
-      // `bootstrap.servers` is required, as it is for a coordinator group.
+      // With `group.membership=migrating`, use the validation rules of a ZooKeeper group, except for
+      // `bootstrap.servers`. That setting is required, as it is in a coordinator group.
       const isLikeJava = hasJavaRules(kind) || (kind === 'migrating' && name === 'bootstrap.servers');
       const setting = { ...general, ...(isLikeJava && general.inCoordinatorGroups) };
       const withoutId = hasNoGroup(kind) && !hasGroupId ? DEFAULTS_WITHOUT_ID.get(name) : undefined;
@@ -102,7 +102,7 @@ export function usesZookeeper(config: ResolvedConfig): boolean {
 
 /**
  * True if the settings select cooperative rebalancing: during a rebalance, the member keeps reading the partitions that
- * stay assigned to it. A KIP-848 member is always cooperative, even if this function returns false.
+ * stay assigned to it. The result does not apply to KIP-848 members, which are always cooperative.
  */
 export function isCooperative(config: ResolvedConfig): boolean {
   if (['zookeeper', 'migrating'].includes(config['group.membership']))

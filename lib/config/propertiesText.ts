@@ -82,8 +82,8 @@ export function parsePropertiesText(text: string): PropertiesText {
 }
 
 /**
- * True if the parser drops a backslash that the user probably meant literally. This is assumed for a backslash that
- * starts no valid escape, such as `\d`. In a file path, it is also assumed for `\t`, `\n`, `\r` and `\f`.
+ * True if the text has a backslash that the user probably meant literally, but that the parser treats as an escape.
+ * Unknown escapes such as `\d` always count. In a file path, `\t`, `\n`, `\r` and `\f` count too.
  */
 function losesBackslash(name: string, rawText: string): boolean {
   const single = rawText.replaceAll('\\\\', '/');

@@ -16,8 +16,8 @@ interface ValidValue {
 export type ReadValue = ValidValue | { readonly problem: string };
 
 /**
- * A valid value, or the reason why the value is invalid. The error message always lists the valid values, so `why` is
- * undefined if no further explanation is needed.
+ * The result of validating a value: either the valid value, or a failure. `why` explains the failure. It is undefined
+ * if the list of valid values, which every error message includes, is explanation enough.
  */
 type Checked = ValidValue | { readonly why: string | undefined };
 
@@ -93,9 +93,9 @@ function checkList(setting: ListSetting, given: unknown): Checked {
   if (first === -1 || (setting.isSingle && words.length > 1)) {
     return { why: unsupported.map((word) => hintAbout(setting, word)).find((hint) => hint !== undefined) };
   }
-  // Unsupported items are dropped from the list. Warn about an item if we do not recognize its name, or if it comes
-  // before the first supported item, and so is the user's preference. Any other item is only a fallback and needs no
-  // warning.
+  // Drop unsupported items from the list, and collect those that deserve a warning. An item deserves one if its name is
+  // unknown, or if the user listed it before all supported items. The other items are only fallbacks, so they are
+  // dropped silently.
   const preferred = new Set(words.slice(0, first));
   const dropped = unsupported.filter((word) => preferred.has(word) || hintAbout(setting, word) === undefined);
   const value = [...new Set(choices)].filter((choice) => choice !== undefined);
@@ -138,8 +138,8 @@ function checkString(setting: StringSetting, given: unknown): Checked {
 }
 
 function problemText(setting: Setting, raw: unknown, why: string | undefined, mayBeSecret: boolean): string {
-  // Omit the explanation `why` if it may quote a password that was put into the wrong setting. Settings that are meant
-  // to hold secrets need no such check, because their validators never quote the value.
+  // Omit the explanation `why` if it may quote a password that was put into the wrong setting. In a setting that is
+  // meant for secrets, the explanation never quotes the value, and can always be shown.
   const revealsValue =
     mayBeSecret && setting.type === 'string' && !isSecret(setting, raw) && why?.includes('"');
   const reason = why === undefined || revealsValue ? '' : `: ${why}`;

@@ -29,20 +29,20 @@ export interface Claim {
 
 /**
  * Shows whether another member has owned a partition since this member last did. This member gets a token each time it
- * is assigned the partition. If the old and the new token agree in either field (null does not count), nobody else has
- * owned the partition in between.
+ * is assigned the partition, and compares it with the previous token. Nobody else has owned the partition if both
+ * tokens have the same `watched` symbol, or the same non-null `othersInTopic`.
  *
  * Comparing committed offsets would not be enough, because another owner may not have committed anything.
  */
 export interface OwnershipToken {
   /**
-   * Two consecutive tokens of a partition have the same symbol here if this member has observed that nobody else owned
-   * the partition in between. Otherwise their symbols differ.
+   * Identifies a period in which this member is known to have been the partition's only owner. The partition's next
+   * token gets a new symbol if another member may have owned the partition in between.
    */
   readonly watched: symbol;
   /**
    * An opaque value that changes whenever another member acquires any partition of the same topic. Null if this member
-   * cannot observe that.
+   * has no way to see when other members acquire partitions.
    */
   readonly othersInTopic: string | null;
 }

@@ -39,20 +39,20 @@ export function lookUpOffset<P extends TopicPartition>(
   if (typeof place !== 'number') return source.list(at, place);
   // Clamp the time to 0, because ListOffsets gives negative timestamps special meanings.
   return new TimeSearch(at, Math.max(0, place), source).run().catch((error: unknown) => {
-    // Return only errors that are specific to this partition, because the fetcher may stop reading the partition when
-    // it gets an error as the result. Rethrow all others: a connection error, for example, must not stop the partition.
+    // If the error concerns only this partition, return it as the result. The fetcher may then stop reading the
+    // partition. Throw all other errors, because a connection error, for example, must not stop the partition.
     if (ConnectorError.is(error) && error.context.topic !== undefined) return error;
     throw error;
   });
 }
 
 /**
- * Finds the offset for a timestamp. It first uses ListOffsets. If that request finds nothing, this class may fetch the
- * messages and search them itself.
+ * Finds the offset for a timestamp. The search first uses ListOffsets. If that request finds nothing, the search may
+ * fall back to fetching the messages and checking their timestamps.
  *
- * The fallback is needed because ListOffsets can miss a matching message, although it never returns a wrong offset. The
- * broker searches only the first log segment that seems new enough. It finds nothing if compaction has emptied that
- * segment, or if the segment's matching messages lie before the log start offset.
+ * The fallback is needed because ListOffsets can find nothing although a matching message exists. The broker searches
+ * only the first log segment that seems new enough. Compaction may have emptied that segment, or its matching messages
+ * may lie before the log start offset. When ListOffsets does find an offset, the offset is correct.
  */
 class TimeSearch<P extends TopicPartition> {
   readonly #at: P;
@@ -120,9 +120,9 @@ class TimeSearch<P extends TopicPartition> {
    * Uses a binary search to skip messages that are older than the wanted time. Every message before the returned offset
    * is older than that time.
    *
-   * Timestamps can be out of order, so finding one old message does not prove that all messages before it are old. The
-   * search therefore looks up the old message's timestamp with ListOffsets. The broker returns the first offset with at
-   * least that timestamp, and it is safe to skip to there.
+   * Timestamps can be out of order, so a message that is too old may still have newer messages before it. The search
+   * therefore does not skip to such a message directly. It passes the message's timestamp to ListOffsets, and skips to
+   * the offset in the response. All messages before that offset have even older timestamps.
    */
   async #skipOlder(start: number, end: number): Promise<number> {
     let [proven, low, high] = [start, start, end];
@@ -166,9 +166,9 @@ class TimeSearch<P extends TopicPartition> {
   async #find(query: MessageQuery): Promise<SearchEnd> {
     const found = await this.#source.find(this.#at, query);
     if (!ConnectorError.is(found) || found.context.nextOffset === undefined) return orThrow(found);
-    // The search has hit an unreadable message. Throw a new error that has no `nextOffset` field. That field normally
-    // tells the application where to seek in order to skip the bad message. Here such a seek would also skip earlier
-    // messages that the application has not read.
+    // The search has hit an unreadable message. Replace the error with one that has no `nextOffset` field, because
+    // applications seek to that offset to skip a bad message. The application has not read the messages that the search
+    // has passed over, and the seek would skip those too.
     throw this.#impossible(
       `message ${found.context.offset ?? query.from} cannot be read (${found.code})`,
       found,

@@ -185,7 +185,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
    * Returns the offsets that are left over from a deleted topic of the same name. Such an offset was last written
    * before the current topic's znode was created.
    *
-   * Copying the znodes to a new ensemble can produce the same order. To rule that out, two more conditions must hold:
+   * A valid offset can also look older than its topic, if the znodes were copied to a new ensemble. So an offset counts
+   * as left over only if two more conditions hold:
    *
    * - At least one topic has been deleted in this ZooKeeper ensemble.
    * - The offset was last written after `/brokers/topics` was created.

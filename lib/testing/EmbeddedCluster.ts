@@ -156,9 +156,9 @@ export class EmbeddedCluster implements AsyncDisposable {
    * Appends messages directly to the partition logs, without a Produce request. This works even if a partition has no
    * leader. Consumers with a pending fetch receive the messages.
    *
-   * If one message is rejected, none is written, with one exception. Messages in format 0 or 1 may exceed the size
-   * limit only after the log has recompressed them. Other partitions may already have been written by then, and the
-   * error message lists those partitions.
+   * If one message is rejected, normally none is written. The exception is a message in format 0 or 1 that becomes too
+   * large when the log recompresses it. Other partitions may already have been written by then, and the error message
+   * lists those partitions.
    *
    * @returns the partition and offset of each message
    * @throws TypeError for invalid arguments, RangeError for an unknown topic or partition, and for messages that are

@@ -55,9 +55,9 @@ export function filterText(raw: string): string {
       .replaceAll(',', '|')
       .replaceAll(' ', '')
       .replace(/^["']+/, '')
-      // Remove trailing quotes, exactly as the JVM client does. Its regex uses Java's `$`, which also matches before a
-      // final U+0085, U+2028 or U+2029. The look-ahead here imitates that. The look-behind prevents quadratic running
-      // time on a long sequence of quotes.
+      // Remove trailing quotes, exactly as the JVM client does. The look-ahead imitates `$` in Java regexes, which also
+      // matches before a final U+0085, U+2028 or U+2029. The look-behind prevents quadratic running time on a long
+      // sequence of quotes.
       .replace(/(?<!["'])["']+(?=[\u0085\u2028\u2029]?$)/, '')
   );
 }

@@ -19,7 +19,8 @@ import { isTls13Suite, parseCipherSuites, parseTlsVersions } from './tlsProtocol
 import { trustedCertificates } from './trustStore';
 
 /**
- * Builds the TLS settings from the stores. Returns undefined if a problem was reported, by this call or an earlier one.
+ * Builds the TLS settings from the key store and the trust store. Returns undefined if an invalid setting or store
+ * prevents that. The reason is then in `input.problems`.
  */
 export function tlsSettings(input: SecurityInput): TlsSettings | undefined {
   const stores = new StoreRenewal(input, loadStores);

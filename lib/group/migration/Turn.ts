@@ -64,8 +64,9 @@ export class MemberInTurn extends Member {
 }
 
 /**
- * A `Handover` that does nothing while its member is `waiting`, because the connector's partitions then belong to the
- * other membership.
+ * A `Handover` that neither starts nor revokes partitions while its member is `waiting`. A migrating connector has two
+ * members, one in the ZooKeeper group and one in the coordinator group. The waiting member must not touch the
+ * partitions that the other member is consuming.
  */
 class HandoverInTurn extends Handover {
   readonly #turn: Turn;

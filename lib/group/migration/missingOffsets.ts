@@ -4,8 +4,9 @@ import type { TopicPartition } from '../../common/types';
 import type { StoredPositions } from '../../offsets/OffsetStore';
 
 /**
- * Returns the partitions that have no offset in `positions`. During a migration, an offset that is missing in Kafka may
- * be taken from ZooKeeper, and vice versa. Recreated topics are left out, because such an offset would be stale.
+ * Returns the partitions that have no offset in `positions`. During a migration, the missing offsets may be taken from
+ * the other store (ZooKeeper or Kafka). Recreated topics are left out, because the other store would have the offsets
+ * of the deleted topic.
  */
 export function missingOffsets(
   partitions: readonly TopicPartition[],

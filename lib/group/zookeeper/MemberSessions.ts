@@ -19,7 +19,9 @@ export class MemberSessions {
   readonly #options: MemberSessionsOptions;
   /** The member in the current session. Null until it has registered, and again while a new session is being opened. */
   #member: GroupMember | null = null;
-  /** The most recently opened session. It may outlive `#member`, and is kept until a new session or `close` ends it. */
+  /**
+   * The most recently opened session. It is kept even while `#member` is null, so that `renew` or `close` can end it.
+   */
   #session: ZookeeperSession | null = null;
   /** The last session for which `session:lost` was emitted, so that the event is not emitted twice. */
   #lostSession: ZookeeperSession | null = null;

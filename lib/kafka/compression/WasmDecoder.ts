@@ -41,8 +41,8 @@ export interface WasmInstance {
   readonly malloc: (sizeBytes: number) => number;
   readonly free: (at: number) => void;
   /**
-   * Decompresses the input. Returns the size of the output, or a negative number if the input is corrupt. Throws if the
-   * failure has left the instance unusable.
+   * Decompresses the input. Returns the size of the output, or a negative number if the input is corrupt. If this
+   * function throws, the instance must not be used again.
    */
   readonly decode: (outputAt: number, roomBytes: number, inputAt: number, inputBytes: number) => number;
 }

@@ -207,8 +207,8 @@ class LoginAttempt {
 const MAX_SHOWN_CHARACTERS = 300;
 
 /**
- * Shows that a login was aborted while the client was waiting for the SASL mechanism, and not for the broker. It is
- * used as the `cause` of the login's error.
+ * The `cause` of a login error if the login was aborted while the SASL mechanism was still producing a token. It tells
+ * the caller that the broker may be healthy, because the client was not waiting for the broker.
  */
 export class MechanismInterrupted extends Error {
   override readonly name = 'MechanismInterrupted';

@@ -29,8 +29,8 @@ export interface AnyAddressOptions {
 export interface Route {
   readonly address?: string | undefined;
   /**
-   * True if the host has other IP addresses to try. The attempt must then succeed only after a valid Kafka response, so
-   * that a broken address is not chosen over a working one.
+   * True if the host has other IP addresses to try. In that case, the attempt must wait for a valid Kafka response
+   * before it reports success. This keeps a broken address from being chosen over a working one.
    */
   readonly hasAlternatives?: boolean;
   readonly signal?: AbortSignal;
@@ -59,7 +59,8 @@ export async function throughAnyAddress<T extends { close(): void }>(
       }
     });
 
-  loadSocketSource(); // Loading blocks the event loop, so it must happen before the timeout starts.
+  // Load the kafka-node module before the timeout starts, because loading it blocks the event loop.
+  loadSocketSource();
   const late = (): Error => new ConnectTimeout(timeoutMs);
   const known = await new Deadline(timeoutMs, signal)
     .run((ending) => addresses.of(broker, ending), late)
@@ -68,9 +69,8 @@ export async function throughAnyAddress<T extends { close(): void }>(
       const why = abortText(error, 'the look-up of its name has not finished', otherwise);
       throw connectFailure(broker, why, error);
     });
-  // The addresses in `known` may come from the cache while a DNS lookup is still running. If that lookup finds a new
-  // address, the broker may have moved, and an attempt at its old address could hang for the whole timeout. So abort
-  // the attempts in that case, and start again with the new addresses.
+  // Start again if a DNS lookup that is still running finds a new address. The addresses in `known` then came from the
+  // cache, and the broker may have moved. An attempt at its old address could hang for the whole timeout.
   const moved = new AbortController();
   const answer = addresses.awaitPendingLookUp(broker).then((found) => {
     if (found.some(({ address }) => known.every((old) => old.address !== address))) moved.abort();
@@ -85,9 +85,9 @@ export async function throughAnyAddress<T extends { close(): void }>(
 }
 
 /**
- * Connects to whichever IP address of a broker responds first. An address that fails as unreachable is retried for as
- * long as the attempt at another address is still pending. The retry is worthwhile because the broker may only have
- * been restarting, and the pending attempt may take the whole timeout to fail.
+ * Connects to whichever IP address of a broker responds first. While the first attempt at one address is still pending,
+ * the unreachable addresses are retried. The pending attempt may hang for the whole timeout, and the broker may
+ * meanwhile finish a restart and accept connections at another address.
  */
 function raceAddresses<T extends { close(): void }>(
   servers: readonly Server[],
@@ -115,8 +115,8 @@ function raceAddresses<T extends { close(): void }>(
     untilAnyAborted([lost, allFailed.signal], async (ending) => {
       for (let retries = 0; ; retries += 1) {
         await delay(backoff(retries, RETRY_BACKOFF), ending);
-        // Stop retrying. Throw a plain Error, because `firstToConnect` reports only ConnectorErrors. The caller then
-        // sees only why the first attempt at each address failed.
+        // Stop retrying. The caller should see only the errors of the first attempts, and not this one. So throw a
+        // plain Error: `firstToConnect` reports only ConnectorErrors.
         if (ending.aborted) throw new Error('the first attempts have ended');
         const connection = await tryAll([...unreachable], ending).catch(() => null);
         if (connection !== null) return connection;

@@ -7,8 +7,8 @@ export class MessageReadError extends Error {
   /** The offset of the last unreadable message. Reading can continue after this offset. */
   readonly lastOffset: number;
   /**
-   * The offset of the first unreadable message, or null if it is unknown. For null, `MessageCursor` reports the offset
-   * that it was about to read.
+   * The offset of the first unreadable message, or null if it is unknown. If the offset is unknown, `MessageCursor`
+   * reports its own current position instead.
    */
   readonly firstOffset: number | null;
 

@@ -16,12 +16,12 @@ interface TopicLimits {
 }
 
 /**
- * Makes batches smaller if processing them blocks the event loop for so long that heartbeats are late. Each connector
- * has one instance, so the limits still apply after the application restarts its iteration, or after a new group
- * session begins.
+ * Makes batches smaller if processing them blocks the event loop for so long that heartbeats are late. The limits last
+ * as long as the connector, even if the application restarts its iteration or a new group session begins.
  *
- * One slow batch lowers the limit for its whole topic. Otherwise each partition could cause a session timeout of its
- * own. Limits are raised for each partition separately, so that a fast partition cannot raise the limit of a slow one.
+ * One slow batch lowers the limit for all partitions of its topic. Otherwise the session could time out once for every
+ * partition. Limits are raised for each partition separately, so that a fast partition cannot raise the limit of a slow
+ * one.
  */
 export class BatchLimits {
   /**

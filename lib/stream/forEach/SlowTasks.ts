@@ -6,22 +6,26 @@ import type { Task } from './Task';
 
 export const SLOW_CHECK_MS = 250;
 /**
- * How long a task may run before a warning is logged. The usual threshold is `WARN_AFTER_MS`. The shorter
- * `FULL_THRESHOLD_MS` applies if the partition has paused because too many later messages have piled up behind the task
- * (see the `maxAhead` option).
+ * How long a task may run before a warning is logged, if the task has made its partition pause. A partition pauses when
+ * too many later messages have piled up behind a task (see the `maxAhead` option).
  */
 const FULL_THRESHOLD_MS = 1_000;
+/** How long a task may normally run before a warning is logged. */
 const WARN_AFTER_MS = 10_000;
+/** The upper limit for the warning threshold. The threshold rises if the application's tasks are usually slow. */
 const MAX_THRESHOLD_MS = 300_000;
 
 interface Sighting {
   readonly task: Task;
   /**
-   * The task's sequence number within its partition, when the task was first seen. The number changes when the task
-   * object is reused for later messages.
+   * A copy of the task's sequence number, taken when the task was first seen. If the task now has another number, the
+   * task object has been reused for later messages.
    */
   readonly index: number;
-  /** The task's offset when it was first seen. The offset advances when the application marks messages as processed. */
+  /**
+   * A copy of the task's offset, taken when the task was first seen. If the task now has another offset, the
+   * application has made progress.
+   */
   readonly offset: number;
   hasFailed: boolean;
   ms: number;
@@ -92,8 +96,10 @@ export function placeOf({ topic, partition, offset }: TaskPlace): TaskPlace {
 
 /**
  * Returns, for each partition, the offset of the task that keeps the partition's position from advancing. Normally that
- * is the oldest running task. But the partition's oldest batch counts even while it is not running, if it keeps being
- * redelivered because the callback marks none of its messages as processed.
+ * is the oldest running task.
+ *
+ * A batch is delivered again and again if the callback marks none of its messages as processed. If the partition's
+ * oldest batch is stuck in this way, its offset is returned even between two deliveries.
  */
 export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = false): TaskPlace[] {
   return partitions.flatMap((work) => {

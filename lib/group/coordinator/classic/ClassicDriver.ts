@@ -48,7 +48,10 @@ export interface ClassicHooks {
   beforeClaiming(memberId: string): Promise<void>;
   /** Returns the metadata string to commit with each offset. */
   readonly metadata: () => string;
-  /** Wraps the offset store that the member uses for its own partitions. */
+  /**
+   * Returns the store for reading and committing the offsets of the assigned partitions. The result wraps Kafka's
+   * offset store, `store`, and adds the behavior that a migration needs.
+   */
   ownStore(store: OffsetStore): OffsetStore;
 }
 
@@ -86,13 +89,16 @@ export class ClassicDriver extends CoordinatorDriver {
   /** Aborted when the current generation is over and this member has to rejoin. */
   #generationEnds = new AbortController();
   /**
-   * Aborted when the current assignment becomes invalid, so that its partitions must not be started any more. A
-   * cooperative member's assignment stays valid during an ordinary rebalance.
+   * Aborted when the current assignment becomes invalid. After that, no more of its partitions may be started. An
+   * ordinary rebalance does not invalidate the assignment of a cooperative member.
    */
   #assignmentEnds = new AbortController();
   /** Aborted during a shutdown, once the last commit is done or has become impossible. */
   readonly #leaving = new AbortController();
-  /** Resolves when the latest join has ended. During a shutdown, a join can outlive the attempt that started it. */
+  /**
+   * Resolves when the latest join (JoinGroup and SyncGroup) has succeeded or failed. During a shutdown, a join can
+   * continue in the background, and `leave` must wait for it.
+   */
   #joinEnded: Promise<unknown> = Promise.resolve();
 
   constructor(context: Context, parts: CoordinatorParts, hooks: ClassicHooks | undefined) {
@@ -110,10 +116,11 @@ export class ClassicDriver extends CoordinatorDriver {
         // If the partitions are lost during a shutdown, cancel the pending JoinGroup. There is nothing left to commit,
         // and a retried JoinGroup would list partitions as ours that other members may own by now.
         if (this.context.signal.aborted) this.#leaving.abort();
-        // If a join is already in progress, do not start another, because that join will yield a valid assignment. An
-        // extra join could start an endless cycle if a static member has died. A rebalance renews the dead member's
-        // session and waits for it. Meanwhile the live members time out, and their extra joins start the next
-        // rebalance.
+        // If a join is already in progress, use its assignment instead of joining again. Joining again could cause
+        // endless rebalances when a static member has died:
+        // 1. A rebalance renews the dead member's session, and waits for that member.
+        // 2. During the wait, the sessions of the live members time out.
+        // 3. The live members join again, and so start the next rebalance.
         if (isRejoining) runs.trigger('session-lost');
         else this.#rejoin('session-lost');
       },
@@ -133,9 +140,9 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Called when a topic was deleted and recreated. It matters only if the group also has KIP-848 members, so that the
-   * brokers compute the assignment. Brokers assign by topic id, and may already have given the new topic's partitions
-   * to other members. This member therefore drops its partitions of the topic and rejoins.
+   * Called when a topic was deleted and recreated. If the group has been converted to KIP-848, this member drops its
+   * partitions of the topic and rejoins. In such a group, the brokers assign partitions by topic id, so other members
+   * may already own the new topic's partitions. In any other group, this method does nothing.
    */
   topicRecreated(topic: string): void {
     const last = this.#lastAssigned;
@@ -184,8 +191,8 @@ export class ClassicDriver extends CoordinatorDriver {
       this.store.prepare();
       await this.recordOldPartitions(wanted);
       let assigned: Assigned;
-      // Repeat steps 2 and 3 if the assignment becomes invalid before its committed offsets have been read. Other
-      // members may own the partitions by then, and may commit newer offsets.
+      // Join again if the assignment becomes invalid before its committed offsets have been read. Other members may own
+      // the partitions by then, and may commit newer offsets.
       do {
         // 2. Join the next generation.
         assigned = this.#assigned ?? (await runs.step('assign', () => this.#join(wanted.topics)));
@@ -231,8 +238,8 @@ export class ClassicDriver extends CoordinatorDriver {
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
     await this.#hooks?.beforeClaiming(assigned.memberId);
-    // Make sure that the recorded partition counts are checked against the committed offsets before any partition
-    // starts. The same call before the join skips this check if a migration is keeping this member from consuming.
+    // Before any partition starts, record how many partitions each topic has, and check those numbers against the
+    // committed offsets. `attempt` has made the same call before joining, but a migration may have postponed the check.
     await this.recordOldPartitions(wanted);
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
@@ -278,9 +285,9 @@ export class ClassicDriver extends CoordinatorDriver {
   /**
    * Returns the topics to subscribe to.
    *
-   * If the cluster's topic list is empty before the first join, the method waits until the coordinator responds, and
-   * then lists the topics again. A broker lists no topics while it is starting, but it has loaded them by the time it
-   * can find the coordinator. Trusting the empty list would make existing topics look newly created later.
+   * An empty topic list before the first join is not trusted, because a starting broker lists no topics. The existing
+   * topics would later be mistaken for new ones. So this method waits until the coordinator responds, and lists the
+   * topics again. The broker has loaded its topics by then.
    */
   async #wanted(trigger: RebalanceTrigger): Promise<WantedTopics> {
     const { config, signal } = this.context;
@@ -379,9 +386,9 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Finds out how many partitions each topic had when the other members started, so that partitions added since then
-   * can be recognised. Members put these counts into their subscriptions, but the group leader may not pass them on. So
-   * this method reads the subscriptions with DescribeGroups.
+   * Reads the other members' subscriptions with DescribeGroups. Each subscription says how many partitions the topics
+   * had when that member started. This member needs those counts to recognise partitions that were added later, and the
+   * group leader does not always pass them on.
    *
    * Returns false if a new rebalance has begun, because DescribeGroups returns no subscriptions during a rebalance.
    */
@@ -390,8 +397,8 @@ export class ClassicDriver extends CoordinatorDriver {
     const { config, signal } = this.context;
     const group = (await this.session.describe(new Deadline(config['session.timeout.ms'], signal)))?.response;
     if (group === undefined) return true;
-    // If the group is rebalancing, return false, so that the member joins again. The state `Dead` does not mean a
-    // rebalance: DescribeGroups reports it for any group that was converted to the KIP-848 protocol.
+    // Return false if the group is rebalancing, so that the member joins again. Return true for the state `Dead`,
+    // because DescribeGroups reports that state for a live group that has been converted to KIP-848.
     if (group.state !== 'Stable') return group.state === 'Dead';
     this.#reports.adopt(group.members.map(({ metadata }) => reportIn(group.assignor, metadata)));
     return true;
@@ -399,12 +406,15 @@ export class ClassicDriver extends CoordinatorDriver {
 }
 
 /**
- * Returns an ownership token for each partition of the new assignment, `joined`. A partition keeps its token from the
- * previous assignment, `last`, only if no other member has owned it in between. That is certain in two cases:
+ * Returns an ownership token for each partition of the new assignment. A partition keeps its previous token only if it
+ * has certainly had no other owner since the previous assignment. Either of these conditions is enough:
  *
  * - This member is still consuming the partition.
- * - Both assignments have the same member id, and no other generation lies between them. The member id is compared
- *   because generation ids restart when a group is deleted.
+ * - The generation id has grown by at most 1, and the member id is unchanged. The member id matters because generation
+ *   ids restart when a group is deleted.
+ *
+ * @param joined - the new assignment
+ * @param last - the previous assignment
  */
 function tokensOf(
   joined: Pick<Assigned, 'generationId' | 'memberId' | 'partitions'>,

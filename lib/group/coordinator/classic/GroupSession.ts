@@ -46,9 +46,9 @@ const MIN_HEARTBEATS = 3;
  */
 const HURRIED_PAUSE_MS = 60;
 /**
- * During a rebalance, a heartbeat response from an older coordinator does not prove that the session was renewed. A
- * rejoining member therefore checks with DescribeGroups once it has gone this fraction of the session timeout without
- * such proof.
+ * A rejoining member checks its session with DescribeGroups after this fraction of the session timeout has passed
+ * without a confirmed renewal. Heartbeats are not enough: in old Kafka releases, they do not always renew the session
+ * during a rebalance.
  */
 const CONFIRM_AFTER = 1 / 4;
 
@@ -103,8 +103,8 @@ interface Generation {
  * Manages this member's session with the coordinator: the member id, the generation, the heartbeats and the lease. The
  * lease is the period during which the member is guaranteed to still own its partitions.
  *
- * A generation lasts from `enter` until the member is removed or starts to rejoin. If the member keeps partitions while
- * it rejoins, the old generation lasts until the new one begins, and the lease continues across both.
+ * A generation begins with `enter`. It ends when the member leaves, is removed, or rejoins without partitions. A member
+ * that rejoins with partitions stays in the old generation until the new one begins, so its lease is not interrupted.
  */
 export class GroupSession implements CommittingMember {
   /**
@@ -134,8 +134,8 @@ export class GroupSession implements CommittingMember {
   #refusedId = '';
   #generation: Generation | null = null;
   /**
-   * The generations in which this member has owned partitions without a break, up to and including the current one. The
-   * set is emptied when the member loses its partitions or rejoins without any.
+   * The generations of this member's current, uninterrupted period of owning partitions. The period ends, and the set
+   * is emptied, when the member loses its partitions or rejoins without any.
    */
   #unbroken = new WeakSet<GenerationIdentity>();
   /** The send time of the latest request whose response showed that no rebalance was in progress. */
@@ -208,8 +208,8 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Updates the session after a JoinGroup or SyncGroup response, in case the response says that this member was
-   * removed.
+   * Handles a JoinGroup or SyncGroup response. If the coordinator has removed this member from the group, the member
+   * gives up its partitions. If the coordinator does not know the member id, the id is cleared.
    */
   joinAnswered(reaction: Reaction): void {
     if (reaction === 'join as a new member') this.#memberId = '';
@@ -224,7 +224,8 @@ export class GroupSession implements CommittingMember {
     else this.#end();
     const generation: Generation = {
       identity,
-      // Reuse the controller, because a heartbeat may be in flight, and cancelling it would close the connection.
+      // Keep the old AbortController if the member keeps its partitions. Aborting would cancel any heartbeat in flight,
+      // and cancelling a request closes its connection.
       ending: isOwner ? last.ending : new AbortController(),
       wakeup: new Wakeup(),
       phase: 'syncing',
@@ -239,8 +240,8 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Marks the generation as stable after a successful SyncGroup, and extends the time for which the session is known to
-   * be valid.
+   * Called after a successful SyncGroup. Marks the generation as stable, and records that the request has renewed the
+   * session.
    *
    * @param sentAt - when the SyncGroup request was sent
    */
@@ -320,8 +321,9 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Ends the current generation. If the coordinator has rejected our member id as unknown, also sends a LeaveGroup for
-   * that id as a precaution. If the coordinator did still have the id, the next rebalance would wait for it in vain.
+   * Ends the current generation. If the coordinator has answered UNKNOWN_MEMBER_ID, also sends a LeaveGroup for the
+   * rejected id. That answer may have been wrong, and the next rebalance would then wait in vain for the old id to
+   * rejoin.
    */
   async #exit(): Promise<void> {
     this.#end();
@@ -360,8 +362,8 @@ export class GroupSession implements CommittingMember {
       await generation.wakeup.wait(signal, pauseMs);
       if (this.#generation !== generation) return;
       const startedMs = performance.now();
-      // Send a heartbeat, unless `hurry()` has just woken this loop to switch to a shorter interval. The faster
-      // heartbeats are meant to detect a second rebalance round, and it is too early for one right after an assignment.
+      // Send a heartbeat, unless `hurry()` woke this loop only to shorten the interval. `hurry()` is called right after
+      // an assignment, so a heartbeat now would come too early to detect the next rebalance round.
       const hasResponse = generation.hurriesSinceMs !== sinceMs || (await this.#heartbeat());
       // If the heartbeat took a whole interval, the application may be blocking the event loop repeatedly. Send the
       // next heartbeat without waiting for a timer, because the event loop could be blocked again before the timer
@@ -417,8 +419,8 @@ export class GroupSession implements CommittingMember {
       }
       if ((outcome === 'accept' || outcome === 'rejoin') && generation.isOwner && this.lease.isValid)
         this.#connected();
-      // Ignore REBALANCE_IN_PROGRESS for a heartbeat sent before the assignment arrived. Older coordinators return it
-      // for the rebalance that is just finishing.
+      // Ignore REBALANCE_IN_PROGRESS if the heartbeat was sent before the assignment arrived. In old Kafka releases,
+      // the error can then refer to the rebalance that is just finishing, and not to a new one.
       if (outcome !== 'rejoin' || sentIn !== 'syncing') this.#react(outcome, generation);
       return true;
     } catch (error) {
@@ -430,12 +432,13 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Checks with DescribeGroups that the group is still in PreparingRebalance. If so, returns the request's send time,
-   * from which the session timeout can be counted. Returns null for any other state, or if no check is needed.
+   * Confirms with DescribeGroups that the session is being renewed while this member rejoins. Returns the request's
+   * send time if the group is in PreparingRebalance; the session timeout can be counted from that time. Returns null
+   * for any other state, or if no check is needed.
    *
-   * During a rebalance, a heartbeat response from an older coordinator does not prove that the session was renewed.
-   * Seeing PreparingRebalance is enough, though: the coordinator will renew the session at the next heartbeat, or when
-   * the group leaves that state.
+   * In old Kafka releases, a heartbeat renews the session in PreparingRebalance, but not in the next state. The
+   * heartbeat response does not show the state. Once the group has been seen in PreparingRebalance, a renewal is
+   * certain: it happens at the next heartbeat, or when the state changes.
    */
   async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
     const { config } = this.#context;
@@ -468,9 +471,11 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Acts on the coordinator's response to a heartbeat or commit. Ignores an error that concerns an earlier generation.
-   * Also ignores an error while the member has no partitions yet. Such a member is waiting for its SyncGroup response,
-   * which will contain the same error.
+   * Acts on the coordinator's response to a heartbeat or commit. Errors are ignored in two cases:
+   *
+   * - The request belongs to an earlier generation.
+   * - The member has no partitions, and is still waiting for its assignment. The SyncGroup response will report the
+   *   same error.
    */
   #react(reaction: Reaction, generation: Generation): void {
     if (this.#generation !== generation || !generation.isOwner) return;
@@ -479,7 +484,7 @@ export class GroupSession implements CommittingMember {
       this.#options.onRebalance();
     }
     // Ignore ILLEGAL_GENERATION while this member is rejoining. The error only says that a new generation has begun,
-    // and this member may be part of it. If it is not, its session will time out.
+    // and this member may be part of that generation. If the member was left out, its session will time out.
     if (reaction === 'rejoin without partitions' && generation.phase === 'rejoining') return;
     if (reaction === 'join as a new member') {
       this.#refusedId = this.#isStatic ? '' : this.#memberId;

@@ -13,9 +13,9 @@ export interface Grant {
 }
 
 /**
- * Tracks the partitions that this member reports as owned in its heartbeats. The coordinator reassigns a revoked
- * partition as soon as a heartbeat omits it. So a partition is reported from the moment it is assigned, even before it
- * starts, until the driver has released it.
+ * Tracks the partitions that this member reports as owned in its heartbeats. A partition is reported from the moment it
+ * is assigned, even before consumption begins. It stays in the heartbeats until this member has released it, because
+ * the coordinator reassigns a revoked partition as soon as a heartbeat omits it.
  */
 export class Grants {
   /** The partitions of the latest assignment. Each change replaces the array. */

@@ -273,8 +273,8 @@ export class PartitionLog {
   }
 
   #refusal(refusal: AppendRefusal): AppendResult {
-    // Brokers before Kafka 2.4 return CORRUPT_MESSAGE instead of INVALID_RECORD. The test is for 3.9 because the
-    // embedded brokers imitate no release between 1.1 and 3.9.
+    // Brokers before Kafka 2.4 return CORRUPT_MESSAGE instead of INVALID_RECORD. Comparing with 3.9 instead of 2.4
+    // gives the same result, because the embedded brokers imitate no release between 1.1 and 3.9.
     const isOlder = refusal.errorName === 'INVALID_RECORD' && !isSince(this.options.generation, '3.9');
     const errorName = isOlder ? 'CORRUPT_MESSAGE' : refusal.errorName;
     const isTold =

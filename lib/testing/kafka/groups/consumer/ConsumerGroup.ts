@@ -13,9 +13,9 @@ export interface ConsumerGroupOptions {
   /** The leader epoch of the group's partition of __consumer_offsets. */
   readonly leaderEpoch: number;
   /**
-   * Returns true if the broker that loaded this group is still its coordinator. That is the case if the group's
-   * __consumer_offsets partition has a leader and is still in the group's `leaderEpoch`. Members are removed for
-   * timeouts only while this function returns true.
+   * Returns true if the group's coordinator is running and has not changed. For that, the group's __consumer_offsets
+   * partition must have a leader, and its leader epoch must equal the group's `leaderEpoch`. No member times out while
+   * this function returns false.
    */
   readonly isServed: (group: ConsumerGroup) => boolean;
   /** Replaces the group with a classic group, and makes all members rejoin. */
