@@ -87,8 +87,9 @@ export class Cluster {
   #tiedTo: NamedCluster | null = null;
   #current: { readonly session: ZookeeperSession; readonly registry: ZookeeperRegistry } | null = null;
   /**
-   * Two values that were read at the start of the latest ZooKeeper session: the Kafka cluster id, and the creation zxid
-   * of the znode `/brokers/topics`.
+   * The Kafka cluster id and the creation zxid of `/brokers/topics`, as read at the start of the latest ZooKeeper
+   * session. The next session compares them with its own values, to notice if the cluster or ZooKeeper's data has been
+   * replaced.
    */
   #zookeeper: { readonly clusterId: string | null; readonly topicsCreatedBy: bigint | null } | null = null;
 
@@ -112,8 +113,8 @@ export class Cluster {
       identity: this.#identity,
       onRecreated: (topic) => this.listeners.forEach((listener) => listener.topicRecreated(topic)),
       // Without ZooKeeper, treat an empty topic list as a sign that the broker is still starting, because a cluster
-      // normally has at least `__consumer_offsets`. A client without a group may meet a cluster that really has no
-      // topics. Misjudging such a cluster does less harm than believing a broker that is still starting.
+      // normally has at least `__consumer_offsets`. For a client without a group this guess can be wrong: the cluster
+      // may really have no topics. But trusting the empty list of a starting broker would do more harm.
       hasOffsetsTopic: () => !usesZookeeper(config) || !this.readsZookeeper(this.#current?.session),
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
@@ -448,9 +449,9 @@ export class Cluster {
   }
 
   /**
-   * Detects recreated topics by comparing their znodes with the cached metadata. A topic is marked as recreated if its
-   * znode is newer than the cached one, unless the topic id is unchanged. `reading` is the pending read of the znodes,
-   * and its result is returned.
+   * Waits for `reading`, a pending read of topic znodes, and returns its result. Along the way, it detects recreated
+   * topics: a topic is marked as recreated if its znode is newer than the one seen before, unless the topic id is
+   * unchanged.
    */
   async #compared<N extends TopicNode>(registry: ZookeeperRegistry, reading: Promise<N[]>): Promise<N[]> {
     const nodes = await reading;

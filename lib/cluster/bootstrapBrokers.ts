@@ -4,13 +4,14 @@ import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
 /**
  * The `registrationVersion` to assume for a bootstrap server, by kind of group. The client normally estimates a
- * broker's Kafka release from the format version of its registration in ZooKeeper. For a bootstrap server, no
- * registration is read, so the client assumes the oldest broker that the group might find there.
+ * broker's Kafka release from the format version of its registration in ZooKeeper. No registration is read for a
+ * bootstrap server, so each value stands for the oldest Kafka release that such a server could be running.
  */
 const REGISTRATION_VERSIONS = {
   // A ZooKeeper group needs bootstrap servers only to find KRaft brokers, so assume the newest registration version.
   zookeeper: 5,
-  // Coordinator groups work from Kafka 0.9 on, and 0.9 brokers do not respond to ApiVersions.
+  // Version 2 stands for Kafka 0.9, the first release with coordinator groups. The client must be prepared for such a
+  // broker, because 0.9 does not respond to ApiVersions.
   coordinator: 2,
 };
 

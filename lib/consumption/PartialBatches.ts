@@ -37,8 +37,9 @@ export class PartialBatches {
     // Ignore this commit unless its offset is higher than that of the previous one. Commits can come out of order,
     // because concurrent batches may finish in any order.
     if (last?.jumps === jumps && last.nextOffset >= nextOffset) return;
-    // Keep `last` if the application committed only a part of an earlier batch, and has since moved on to a later
-    // batch. The next automatic commit needs `last` to warn about the partly committed batch.
+    // Do not overwrite the record of an earlier commit (`last`) if that commit covered only part of a batch, and the
+    // application has since moved on to a later batch. The next automatic commit needs the record to warn about the
+    // partly committed batch.
     const leftEnd = last?.jumps === jumps ? (last.batchEnd ?? Infinity) : Infinity;
     if ((processedOffset ?? 0) >= leftEnd && nextOffset > leftEnd) return;
     const end = receivedOffset ?? 0;

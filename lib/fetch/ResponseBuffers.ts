@@ -42,9 +42,9 @@ export class ResponseBuffers {
   /** The buffer of the most recent response, or null if that buffer is not from the pool. */
   #current: Pooled | null = null;
   /**
-   * The message cursors of responses whose buffers are not pooled. Each cursor keeps its whole response in memory, and
-   * the memory budget does not count that memory. So when the next response arrives, each cursor must copy its unread
-   * data. The old response can then be garbage-collected.
+   * Tracks the message cursors that read from unpooled response buffers. Such a cursor keeps its whole buffer alive,
+   * and the memory budget does not count that buffer. So once the next response arrives, these cursors are made to copy
+   * their unread data, which lets the old buffer be garbage-collected.
    */
   readonly #pinning: Response = { cursors: [], sinceMs: 0 };
 

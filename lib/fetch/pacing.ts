@@ -15,9 +15,9 @@ const WANTED_HOLD_MS = 1_000;
 /** The fetch size is multiplied by this factor after an empty response whose throttle time exceeds `WANTED_HOLD_MS`. */
 const LONG_CUT = 0.25;
 /**
- * The fetch size is multiplied by this factor when a broker throttles a fetch briefly and returns no data. Older
- * brokers never serve a fetch that is even slightly larger than the quota allows for a whole quota window. If the size
- * did not shrink, the fetcher could repeat such a fetch forever.
+ * The fetch size is multiplied by this factor when a broker throttles a fetch briefly and returns no data. The size
+ * must shrink at least a little, or the fetcher could repeat the same fetch forever: older brokers never serve a fetch
+ * that exceeds the byte allowance of a whole quota window.
  */
 const SHORT_CUT = 0.99;
 /**
@@ -188,14 +188,16 @@ export class FetchTiming {
   /** How many consecutive responses were empty and arrived immediately. */
   #instantRounds = 0;
   /**
-   * The number of consecutive empty responses. It is reset when a stream reports free space. While fetches omit the
-   * partitions of a full stream, a higher count lets the broker wait longer for messages.
+   * The number of consecutive empty responses. It is reset when a stream reports free space.
+   *
+   * It drives a backoff for fetches that skip some partitions because their streams are full: the higher the count, the
+   * longer the broker may wait for messages of the other partitions.
    */
   #emptyRounds = 0;
   #savedMs = 0;
   /**
-   * True if the last fetch had a very short maximum wait time, because it left out a partition that urgently needs
-   * data. A quick, empty response is then expected. The fetcher does not treat it as a sign of a busy loop.
+   * True if the last fetch allowed the broker to wait only very briefly, so that the next fetch can follow soon. A
+   * quick, empty response is then expected, and does not count as a sign of a busy loop.
    */
   #isHurried = false;
 
@@ -225,8 +227,8 @@ export class FetchTiming {
    * Returns how long to pause after a response.
    *
    * @param hasMoved - true if the response brought any progress, such as new messages
-   * @param caughtUpCount - the number of partitions in the fetch session; 0 if there is no session, or if there is a
-   *   backlog
+   * @param caughtUpCount - the number of partitions in the fetch session. More partitions mean a longer pause, to spare
+   *   the broker. The caller passes 0 if there is no session, or while the fetcher is working off a backlog.
    */
   pauseMs(hasMoved: boolean, tookMs: number, caughtUpCount: number): number {
     this.#emptyRounds = hasMoved ? 0 : this.#emptyRounds + 1;

@@ -73,9 +73,10 @@ const MAX_WATCHED = 100;
  * - If the watch was lost with its connection or session, we count the owner znodes that other members have ever
  *   created for the topic. An unchanged count means that nobody else has claimed a partition of the topic.
  *
- * Our own create request fires the watch too, so watch events are ignored once that request is sent. Another member
- * could own the partition unnoticed during that one round trip, but could not consume a message. It would need four
- * requests in a row: create the znode, read the offset, fetch, and delete the znode.
+ * The watch has a harmless blind spot. Our own create request fires it too, so we ignore its events once that request
+ * is sent. We would therefore miss a member that claims and releases the partition while our request is in flight. But
+ * one round trip is too short for that member to consume a message. It would need four requests in a row: create the
+ * znode, read the offset, fetch, and delete the znode.
  */
 export class PartitionOwnership {
   readonly #session: ZookeeperSession;
@@ -90,8 +91,8 @@ export class PartitionOwnership {
   /** The owner znodes that we have deleted and whose watch has not fired yet, by path. */
   readonly #free = new Map<string, FreeNode>();
   /**
-   * The paths of watched znodes that we are deleting ourselves, each with its connection number. The resulting watch
-   * event is ignored.
+   * The owner znodes that we are deleting ourselves while we have a watch on them. Each path maps to the number of the
+   * connection that sends the deletion. The watch event caused by our own deletion is ignored.
    */
   readonly #deleting = new Map<string, number>();
   readonly #onLost: (at: TopicPartition) => void;
@@ -130,12 +131,12 @@ export class PartitionOwnership {
   }
 
   /**
-   * Creates the owner znodes of the partitions that have no owner. Unlike `claim`, it keeps them even if some
-   * partitions still belong to other members. Cooperative members use this. They cannot deadlock, because each member
-   * releases partitions without waiting for the others.
+   * Claims those of the partitions that have no owner. Cooperative members use this method. Unlike `claim`, it keeps
+   * the claimed partitions even if the rest still belong to other members. This cannot cause a deadlock, because each
+   * member releases partitions without waiting for the others.
    *
-   * It also sets a watch on each znode, because these znodes are kept across rebalances and may be deleted by mistake.
-   * A Scala consumer whose session has expired deletes its former znodes by path, no matter who owns them by then.
+   * It also watches each of our owner znodes, because they are kept across rebalances and may be deleted by mistake: a
+   * Scala consumer whose session has expired deletes its former znodes by path, no matter who owns them by then.
    */
   async claimFree(partitions: readonly AssignedPartition[]): Promise<ClaimResult> {
     const isHeld = ({ topic, partition }: TopicPartition): boolean =>
@@ -154,10 +155,11 @@ export class PartitionOwnership {
   /**
    * Deletes our owner znodes. Znodes that no longer exist or now belong to another session are left alone.
    *
-   * Some of the deleted paths are then watched, to learn whether another member owns the partition before we claim it
-   * again. A path is watched if `matters` selects its partition. It is also watched if nobody else took the partition
-   * the last time that we released it.
+   * For some partitions, it also watches the deleted path. Our next claim can then tell whether another member has
+   * owned the partition in between.
    *
+   * @param matters - selects the partitions to watch. A partition is also watched if we got it back after our previous
+   *   release, with no other owner in between.
    * @param staying - the partitions whose znodes are not deleted
    */
   async release(
@@ -189,8 +191,9 @@ export class PartitionOwnership {
   }
 
   /**
-   * Rejects if a watched owner znode is no longer ours. After a reconnect the znode is read again, because a commit
-   * could otherwise be sent before the watch reports the loss.
+   * Rejects if we have lost the partition's owner znode. Called before a commit. It checks only znodes that `claimFree`
+   * has set a watch on. After a reconnect the znode is read again, because the watch might report a loss only after the
+   * commit has been sent.
    */
   async assertOwned({ topic, partition }: TopicPartition): Promise<void> {
     const path = this.#paths.owner(topic, partition);
@@ -231,8 +234,8 @@ export class PartitionOwnership {
   }
 
   /**
-   * Returns true if the znode still exists as we created it. If it is a watched znode, this renews the watch or reports
-   * the loss.
+   * Returns true if our owner znode still exists as we created it. If `node.isGuarded` is set, the check also renews
+   * the watch on the znode, and calls `onLost` if someone else has deleted or changed the znode.
    */
   async #check(path: string, node: OwnNode): Promise<boolean> {
     const there = await this.#session.read(path, { watch: node.isGuarded });

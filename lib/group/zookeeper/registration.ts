@@ -16,8 +16,10 @@ import {
 
 /**
  * Encodes a member's registration exactly as a JVM member does. Topics are written in the order of the subscription
- * map, and their names are escaped only once. `timestamp` is written as a string, because JVM members up to 0.10 cannot
- * parse such a large number. Their parse error would block the whole group.
+ * map. A topic filter is JSON-escaped only once, although JVM members of Kafka 1.0.1 to 1.1.1 escape it twice.
+ *
+ * `timestamp` is written as a string, because JVM members up to 0.10 cannot parse such a large number. Their parse
+ * error would block the whole group.
  */
 export function encodeRegistration(registration: Subscription & { readonly timestampMs: number }): Buffer {
   const { subscription, pattern, timestampMs } = registration;

@@ -109,8 +109,8 @@ export class InflatedSet {
     const partEnd = end + Math.ceil(Math.max(memory.allowedBytes(), setBytes / MAX_PARTS));
     if (partEnd - at < setBytes * LARGEST_PART) {
       // Give the application copies of keys and values, not views. A single view would keep this whole buffer alive
-      // after the memory limit has stopped counting it. Even if the application drops every message, V8 may still hold
-      // on to one.
+      // when the buffer no longer counts towards the memory limit. That can happen even if the application keeps no
+      // message, because V8 may still hold a reference to a delivered message.
       this.source = new SetBytes(Buffer.from(bytes.subarray(at, partEnd)), 'copies');
       this.#output = null;
       this.#start = at;

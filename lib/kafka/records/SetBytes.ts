@@ -21,11 +21,12 @@ export type Sharing = 'views' | 'windows' | 'copies';
  */
 const WINDOW_BYTES = 64 * 1024;
 /**
- * A key or value above this size gets its own copy if it does not fit into the current window. A smaller one starts a
- * new window instead. A window is a block copied from the fetch buffer, and the application gets views of that block.
+ * The largest key or value for which a new window is started. A window is a block copied from the fetch buffer, and the
+ * application gets views of that block. If a larger key or value does not fit into the current window, it is copied
+ * separately.
  *
- * The limit avoids wasted copying: if a key or value starts a new window, the part of it that was in the old window is
- * copied twice.
+ * The limit avoids wasted copying. A new window begins at the start of the key or value, so it repeats the bytes that
+ * were already at the end of the old window.
  */
 const MAX_FIELD_IN_WINDOW = WINDOW_BYTES / 8;
 /** Fields up to this size are copied byte by byte, which is faster than creating the view that a native copy needs. */
@@ -114,8 +115,9 @@ export class SetBytes {
   }
 
   /**
-   * Prepares the memory from which the field at position `at` can be handed out as a view. If the original buffer will
-   * be reused, a block of it is copied for this purpose. Returns false if the field must get its own copy instead.
+   * Makes `#shared` cover the key or value at position `at`, so that the application can get it as a view of `#shared`.
+   * In the mode `windows`, this copies a new block out of `bytes`. Returns false if the key or value must be copied
+   * separately instead.
    */
   #shareFrom(at: number, sizeBytes: number): boolean {
     if (this.sharing === 'views') {

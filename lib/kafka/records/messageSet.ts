@@ -46,17 +46,22 @@ export interface MessageSetScan {
 /**
  * Scans fetched data by reading only the offset and size of each entry. Never throws.
  *
- * The result is `damaged` if an entry has an impossible size, has an offset that is negative or beyond 2^53-2, or is a
- * batch that starts before the previous entry ends. A damaged entry is never skipped silently: `nextOffset` stays
- * before it. Always pass all of `records` to `MessageCursor`, which delivers the messages before the damaged entry and
- * then throws MESSAGE_CORRUPT. Until the application seeks past that entry, a fetch at `nextOffset` returns it again.
+ * The scan stops and sets `damaged` at an entry that has one of these faults:
+ *
+ * - Its size is impossible.
+ * - Its offset is negative or beyond 2^53-2.
+ * - It is a batch that starts before the previous entry ends.
+ *
+ * A damaged entry is never skipped silently: `nextOffset` stays before it, so it is fetched again until the application
+ * seeks past it. Always pass all of `records` to `MessageCursor`. The cursor delivers the messages before the damaged
+ * entry, and then throws MESSAGE_CORRUPT.
  *
  * Checksums are normally left to the cursor. The scan verifies a checksum only if a batch header has an implausible
  * last offset, because the next fetch would otherwise start at a wrong offset.
  *
- * Since Kafka 2.0, brokers pad down-converted data with an incomplete entry of offset -1, which counts as neither
- * `partial` nor `damaged`. If the padding is the only entry, the broker had nothing to convert, for example because it
- * found only transaction markers. The broker may return this result immediately and repeatedly, so the caller must back
+ * Since Kafka 2.0, brokers pad down-converted data with an incomplete entry of offset -1. Padding counts as neither
+ * `partial` nor `damaged`. If a broker had nothing to convert, for example because it found only transaction markers,
+ * the padding is all that it sends. The broker may answer every fetch that way without waiting, so the caller must back
  * off as it does after an empty response.
  */
 export function scanMessageSet(records: Buffer, highWatermark = Infinity): MessageSetScan {

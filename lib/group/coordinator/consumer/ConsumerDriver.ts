@@ -142,7 +142,7 @@ export class ConsumerDriver extends CoordinatorDriver {
         // 3. Release the partitions that are no longer assigned, and start the new ones.
         const unnamed = await this.#follow(assignment, wanted);
 
-        // 4. Wait for partitions that are planned for this member but have not been assigned yet.
+        // 4. Wait for the partitions of this member's target assignment that the coordinator has not handed over yet.
         const expected = await this.#stillExpected();
         if (this.#hasChangedSince(assignment)) continue;
         if (expected === null && unnamed.length === 0) break;
@@ -287,8 +287,8 @@ export class ConsumerDriver extends CoordinatorDriver {
     // The revoked partitions are now stopped and committed, so the coordinator may give them to other members.
     if (!signal.aborted) this.session.keepOnly(grants);
     if (!isUpToDate) {
-      // Record which partitions exist now, so that partitions added later can be recognized. The join has already done
-      // this, but the brokers may not have known every topic at that time.
+      // Record which partitions exist now, so that partitions added later can be recognized as new. They were already
+      // recorded when this member joined, but the brokers may not have known every topic at that time.
       await this.recordOldPartitions(wanted);
       this.#claimed = granted;
       const partitions = without(mine, handover.owned);
@@ -312,8 +312,8 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /**
-   * Returns the assignment that this member is still waiting for, or null if it has received all partitions that the
-   * coordinator has planned for it.
+   * Returns the assignment that this member is still waiting for, or null if it has received all partitions of its
+   * target assignment (KIP-848).
    */
   async #stillExpected(): Promise<ExpectedAssignment | null> {
     const expected = this.#expected;
@@ -327,7 +327,8 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /**
-   * Returns the partitions that are planned for this member but not assigned yet, or null while the plan is unknown.
+   * Returns the partitions that this member is still waiting for: they are in its target assignment (KIP-848), but the
+   * coordinator has not handed them over yet. Returns null if it is not known yet whether any are missing.
    */
   #missing({ target, isHidden, topics, sinceMs }: ExpectedAssignment): TopicPartition[] | null {
     if (isHidden) {

@@ -12,9 +12,9 @@ type Divide = (partitions: readonly TopicPartition[], streams: AvailableStreams)
 /**
  * Divides a member's partitions among its streams.
  *
- * If the application stops reading a stream, that stream's partitions move to the other streams until reading resumes.
- * A stream that is being read never loses its own partitions in these moves, because the application may be waiting to
- * reach the end of those partitions.
+ * If the application stops reading a stream, that stream's partitions are lent to the other streams until reading
+ * resumes. Only these lent partitions move. All others stay on their streams, because the application may be waiting
+ * for a stream to reach the end of its partitions.
  */
 export class StreamAssignor {
   readonly #toAll: Divide;
