@@ -10,6 +10,7 @@ import {
   Server,
   Transport,
   type CustomTransportStrategy,
+  type Deserializer,
   type KafkaOptions,
   type MessageHandler,
 } from '@nestjs/microservices';
@@ -29,7 +30,7 @@ export class ConnectorTransport extends Server<Events> implements CustomTranspor
   override transportId = Transport.KAFKA;
   readonly #connector: ZookeeperConsumerConnector;
   readonly #parser: KafkaParser;
-  readonly #deserializer: ConnectorTransportOptions['deserializer'];
+  readonly #deserializer: Deserializer<ParsedMessage, { data: unknown }> | undefined;
   readonly #loopOptions: ForEachOptions;
   readonly #events = new EventEmitter();
 
@@ -56,11 +57,12 @@ export class ConnectorTransport extends Server<Events> implements CustomTranspor
   }
 
   /** `error` means that a loop has failed and the transport has closed. Without a listener, it ends the process. */
-  on<Name extends keyof Events, Listener extends Events[Name]>(event: Name, listener: Listener): void {
+  on<Name extends keyof Events>(event: Name, listener: Events[Name]): void {
     this.#events.on(event, listener);
   }
 
   /** Returns the connector. */
+  // eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- Nest's signature
   unwrap<T>(): T {
     return this.#connector as T;
   }
@@ -100,6 +102,7 @@ export class ConnectorTransport extends Server<Events> implements CustomTranspor
       // Even a handler that throws gives an observable, which fails only for a subscriber.
       const result = this.transformToObservable<unknown>(handler(payload, context));
       await lastValueFrom(result, { defaultValue: undefined });
+      // eslint-disable-next-line @typescript-eslint/no-unnecessary-condition -- undefined by default, despite its type
       this.onProcessingEndHook?.(this.transportId, context);
     });
   }

@@ -1,4 +1,5 @@
 // examples/nestTransport.ts in a real Nest application.
+/* eslint-disable @typescript-eslint/no-unsafe-class-instance-assignment -- Nest declares its plain options as a class */
 import { Controller, Logger, type INestMicroservice, type Type } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Ctx, EventPattern, KafkaContext, MessagePattern, Payload, Transport } from '@nestjs/microservices';
@@ -15,7 +16,7 @@ const GROUP = 'billing-server';
 let cluster: Started;
 let app: INestMicroservice | undefined;
 
-beforeAll(() => Logger.overrideLogger(false));
+beforeAll(() => void Logger.overrideLogger(false));
 beforeEach(async () => {
   cluster = await startCluster({ kafka: '4', topics: { orders: 1, refunds: 1 } });
 });
@@ -83,6 +84,7 @@ async function listenAsInGuide(
     ZookeeperConsumerConnector,
     ConnectorTransport,
     NestFactory,
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- the recipe does not use the deprecated overload
     throwError,
     more,
     settings: settings(),
