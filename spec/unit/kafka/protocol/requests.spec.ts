@@ -27,7 +27,7 @@ import {
 } from '../../../../lib/kafka/protocol/offsetForLeaderEpoch';
 import { responseBytes, resultOf, sent } from '../support/exchange';
 
-/* What the client puts into the layouts and takes out of them. The layouts themselves are checked in layouts.spec.ts. */
+/* What the client puts into the layouts and takes out of them. The layouts themselves are checked in layouts.ci.spec.ts. */
 
 const ID = Buffer.alloc(16, 1).toString('base64url');
 const AT = { topic: 't', partition: 3 };
