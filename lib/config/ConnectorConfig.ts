@@ -15,9 +15,14 @@ export interface ConnectorConfig {
   readonly 'group.id': string;
 
   /**
-   * What manages the group's membership: ZooKeeper (`zookeeper`) or a broker (`coordinator`). All members
-   * must use the same value, except while you move a running group from ZooKeeper to the coordinator with
-   * `migrating`. With `none`, the connector reads without joining a group. See docs/reference/groups.md.
+   * What manages the group's membership. There are four values:
+   *
+   * - `zookeeper`: The members register in ZooKeeper. This is a ZooKeeper group.
+   * - `coordinator`: A broker, the group coordinator, manages the members. This is a coordinator group.
+   * - `migrating`: Use this value temporarily, to turn a running ZooKeeper group into a coordinator group.
+   * - `none`: The connector reads without joining a group.
+   *
+   * All members of a group must use the same value, except during a migration. See docs/reference/groups.md.
    * - Allowed: "zookeeper", "coordinator", "migrating" or "none"
    * - Default: zookeeper
    */
@@ -55,9 +60,11 @@ export interface ConnectorConfig {
   /**
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
    * least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30
-   * s. With `group.protocol=consumer`, the brokers set the session timeout. A member whose heartbeats fail
-   * then stops delivering messages after the brokers' timeout, or after the time in this setting if that is
-   * shorter.
+   * s.
+   *
+   * With `group.protocol=consumer`, the brokers' own session timeout decides when a member is removed.
+   * `session.timeout.ms` still limits how long the member delivers messages while its heartbeats fail. The
+   * member stops delivering after the shorter of the two timeouts.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -325,9 +332,11 @@ export interface ConnectorConfig {
   readonly 'receive.buffer.bytes'?: number | string;
 
   /**
-   * How many bytes to fetch from one partition in one request. If a message does not fit, the connector
-   * raises the size as far as `fetch.max.bytes`. If you leave this setting unset, it also raises the size as
-   * far as 8 MiB while a partition has a backlog.
+   * How many bytes to fetch from one partition in one request. The connector fetches more in two cases:
+   *
+   * - If a single message is larger than this setting, the connector requests more, up to `fetch.max.bytes`.
+   * - If you leave this setting unset and a partition has a backlog, the connector requests up to 8 MiB to
+   *   catch up faster.
    * - Allowed: a whole number from 1 to 2147483647 (bytes)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (bytes)
    * - Default: 1048576
@@ -339,9 +348,12 @@ export interface ConnectorConfig {
   readonly 'max.partition.fetch.bytes'?: number | string;
 
   /**
-   * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a
-   * ZooKeeper group, a value below `fetch.message.max.bytes` is an error. In a coordinator group, such a
-   * value also lowers `fetch.message.max.bytes`. The old Scala consumer ignores this setting.
+   * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. The old
+   * Scala consumer ignores this setting.
+   *
+   * In a ZooKeeper group, it is an error to set `fetch.max.bytes` below the limit for one partition,
+   * `fetch.message.max.bytes`. In a coordinator group, that is allowed, and the connector lowers
+   * `fetch.message.max.bytes` to match.
    * - Allowed: a whole number from 1 to 2147483647 (bytes), at least the value of `fetch.message.max.bytes`
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (bytes)
    * - Default: the value of `fetch.message.max.bytes`, but at least 52428800
@@ -461,9 +473,11 @@ export interface ConnectorConfig {
 
   /**
    * The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash.
-   * Even if you commit manually, the connector repeats your last commit to Kafka at this interval (at most
-   * once a second), so that the offsets do not expire. Keep the interval well below the brokers'
-   * `offsets.retention.minutes`. Coordinator groups also accept 0, which counts as 1.
+   * In a coordinator group, 0 is allowed and counts as 1 ms.
+   *
+   * The interval also matters if you commit manually. To keep offsets in Kafka from expiring, the connector
+   * sends your last commit again at this interval, but at most once a second. So keep the interval well below
+   * the brokers' `offsets.retention.minutes`.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms)
    * - Default: 60000
@@ -472,10 +486,16 @@ export interface ConnectorConfig {
   readonly 'auto.commit.interval.ms'?: number | string;
 
   /**
-   * Where to start reading a partition whose committed offset is missing or out of range. With `none`, the
-   * partition stops with an error until you call `seek`. With any other value, there is one exception: a
-   * partition that is added while the group is reading the topic always starts at its first message. See
-   * docs/reference/delivery.md.
+   * Where to start reading a partition whose committed offset is missing or out of range:
+   *
+   * - `smallest`: at the oldest message.
+   * - `largest`: at the end of the log.
+   * - `by_duration:PT1H`, for example: at the messages from one hour ago.
+   * - `none`: nowhere. The partition stops with an error until you call `seek`.
+   *
+   * If a partition is added to a topic that the group is already reading, it starts at its first message,
+   * even with `largest` or `by_duration`. With `none`, the new partition stops with an error like any other.
+   * See docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
    * - Default: largest
@@ -534,10 +554,12 @@ export interface ConnectorConfig {
   readonly 'offsets.commit.max.retries'?: number | string;
 
   /**
-   * How many times the first rebalance may fail before `createMessageStreams` stops waiting for it. Reaching
-   * this limit is not an error: the call resolves with your streams. The connector keeps retrying in the
-   * background, with a backoff that doubles up to 30 s. Coordinator groups have a higher default, because
-   * their backoff is short and a new coordinator takes seconds to start.
+   * `createMessageStreams` waits for the member's first rebalance. If that rebalance fails this many times,
+   * the call stops waiting and resolves with your streams, without an error. The connector keeps retrying the
+   * rebalance in the background, with a backoff that doubles up to 30 s.
+   *
+   * The default is higher in coordinator groups, because they retry at shorter intervals, and a new
+   * coordinator takes seconds to start.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 4
    * - Default in coordinator groups: 50
@@ -563,12 +585,20 @@ export interface ConnectorConfig {
   readonly 'metadata.max.age.ms'?: number | string;
 
   /**
-   * How partitions are divided among the members. `range` gives each member consecutive partitions of each
-   * topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky`
-   * move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a
-   * coordinator group, you can list several strategies in order of preference, by name or by Java class.
-   * Strategies that this package does not support are skipped. The group uses a strategy that all members
-   * list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.
+   * How partitions are divided among the members:
+   *
+   * - `range` gives each member consecutive partitions of each topic.
+   * - `roundrobin` deals out the partitions of all topics one by one.
+   * - `sticky` and `cooperative-sticky` move as few partitions as possible.
+   *
+   * In a ZooKeeper group, all members must use the same strategy.
+   *
+   * In a coordinator group, you can list several strategies in order of preference, by name or by Java class.
+   * The connector skips any that it does not support. The group uses a strategy that is on every member's
+   * list.
+   *
+   * With `group.protocol=consumer`, the coordinator assigns the partitions. Choose its strategy with
+   * `group.remote.assignor` instead.
    * - Allowed: "range" or "roundrobin"
    * - Allowed in coordinator groups: "range", "roundrobin", "sticky" or "cooperative-sticky", or a list of
    *   them, separated by commas
@@ -577,21 +607,28 @@ export interface ConnectorConfig {
   readonly 'partition.assignment.strategy'?: 'range' | 'roundrobin';
 
   /**
-   * Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those
-   * that move (`cooperative`). In a coordinator group, you need this setting only if you combine
-   * `group.protocol=consumer` with a rebalance listener. Set it to `cooperative` there, to confirm that your
-   * listener expects only the partitions that move. Otherwise the member falls back to
-   * `group.protocol=classic`. With `classic`, choose cooperative rebalancing through
-   * `partition.assignment.strategy`.
+   * Which partitions a member of a ZooKeeper group releases in a rebalance. With `eager`, it releases all its
+   * partitions. With `cooperative`, it releases only those that move to another member.
+   *
+   * In a coordinator group with `group.protocol=classic`, `rebalance.protocol` has no effect. To get
+   * cooperative rebalancing in such a group, set `partition.assignment.strategy=cooperative-sticky`.
+   *
+   * With `group.protocol=consumer`, rebalances are always cooperative, so a rebalance listener is told only
+   * about the partitions that move. If you have a listener, confirm that it expects this by setting
+   * `rebalance.protocol=cooperative`. A member that has a listener but lacks this setting falls back to
+   * `group.protocol=classic`.
    * - Allowed: "eager" or "cooperative"
    * - Default: eager
    */
   readonly 'rebalance.protocol'?: 'eager' | 'cooperative';
 
   /**
-   * The order in which `roundrobin` assigns partitions in a ZooKeeper group. It matters if the group also has
-   * members that run the old Scala consumer, whose order changed in Kafka 1.0. Use `0.8` if they run Kafka
-   * 0.11 or earlier, and `1.0` if they run a later version. All members must use the same value.
+   * The order in which the `roundrobin` strategy assigns partitions in a ZooKeeper group. All members must
+   * use the same order. You need this setting only if some members run the old Scala consumer, which changed
+   * its order in Kafka 1.0:
+   *
+   * - Use the value `0.8` if the Scala consumers are from Kafka 0.8 to 0.11.
+   * - Use the value `1.0` if the Scala consumers are from Kafka 1.0 or later.
    * - Allowed: "0.8" or "1.0"
    * - Default: 0.8
    * - Only for ZooKeeper groups
@@ -600,11 +637,13 @@ export interface ConnectorConfig {
 
   /**
    * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
-   * listener. If a message is not finished in time, the partition's next owner receives it again. If a
-   * ZooKeeper group also has members that run the old Scala consumer, keep this timeout well below 8 s. Those
-   * members wait only that long for a partition to be released, and then their rebalance fails. In
-   * coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace period
-   * of 30 s.
+   * listener. If a message is not finished in time, the partition's next owner receives it again.
+   *
+   * If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. A
+   * Scala consumer waits only 8 s for another member to release a partition, and then its rebalance fails.
+   *
+   * In coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace
+   * period of 30 s.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms), less than the value of
    *   `max.poll.interval.ms`
@@ -655,8 +694,10 @@ export interface ConnectorConfig {
 
   /**
    * The format of the key store. You do not need to set it, because the format is detected from the file's
-   * content. If you set it to `PKCS12` and have no trust store, the CA certificates in the key store are
-   * trusted in addition to Node's default CAs.
+   * content.
+   *
+   * Setting `ssl.keystore.type=PKCS12` has a side effect if you configure no trust store. The client then
+   * trusts the CA certificates in the key store, as well as Node's default CAs.
    * - Allowed: "JKS", "PKCS12" or "PEM"
    * - Default: none
    */

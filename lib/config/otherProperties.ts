@@ -44,7 +44,7 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['sasl.login.retry.*', 'A request for a token is retried up to five times, with a fixed backoff.'],
   [
     'sasl.oauthbearer.*',
-    'The exceptions are the `sasl.oauthbearer` settings that have their own section on this page. All others are for validating tokens, or for logging in with a JWT assertion, and this client does neither. To log in with an assertion, request the token in your own code, and pass it with the function `oauthBearer`.',
+    'This does not apply to the settings that have their own section on this page. The ignored ones configure token validation or login with a JWT assertion, and this client supports neither. If you need a JWT assertion, get the token in your own function, and pass `sasl: oauthBearer(yourFunction)` as a constructor option.',
   ],
 ]);
 

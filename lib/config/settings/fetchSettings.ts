@@ -52,7 +52,12 @@ export const FETCH_SETTINGS = {
     min: 1,
     javaName: 'max.partition.fetch.bytes',
     inCoordinatorGroups: { min: 0, raisedTo: 1 },
-    doc: 'How many bytes to fetch from one partition in one request. If a message does not fit, the connector raises the size as far as `fetch.max.bytes`. If you leave this setting unset, it also raises the size as far as 8 MiB while a partition has a backlog.',
+    doc: [
+      'How many bytes to fetch from one partition in one request. The connector fetches more in two cases:',
+      '',
+      '- If a single message is larger than this setting, the connector requests more, up to `fetch.max.bytes`.',
+      '- If you leave this setting unset and a partition has a backlog, the connector requests up to 8 MiB to catch up faster.',
+    ].join('\n'),
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.max.bytes': {
@@ -62,7 +67,11 @@ export const FETCH_SETTINGS = {
     min: 1,
     notBelow: 'fetch.message.max.bytes',
     inCoordinatorGroups: { min: 0, raisedTo: 1, lowersOther: true },
-    doc: 'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. In a ZooKeeper group, a value below `fetch.message.max.bytes` is an error. In a coordinator group, such a value also lowers `fetch.message.max.bytes`. The old Scala consumer ignores this setting.',
+    doc: [
+      'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. The old Scala consumer ignores this setting.',
+      '',
+      'In a ZooKeeper group, it is an error to set `fetch.max.bytes` below the limit for one partition, `fetch.message.max.bytes`. In a coordinator group, that is allowed, and the connector lowers `fetch.message.max.bytes` to match.',
+    ].join('\n'),
     source: 'kafka.consumer.ConsumerConfig',
   },
   'num.consumer.fetchers': {

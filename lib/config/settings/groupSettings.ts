@@ -21,7 +21,16 @@ export const GROUP_SETTINGS = {
     choices: ['zookeeper', 'coordinator', 'migrating', 'none'],
     default: 'zookeeper',
     hints: { migrate: 'that value is called migrating', migration: 'that value is called migrating' },
-    doc: "What manages the group's membership: ZooKeeper (`zookeeper`) or a broker (`coordinator`). All members must use the same value, except while you move a running group from ZooKeeper to the coordinator with `migrating`. With `none`, the connector reads without joining a group. See docs/reference/groups.md.",
+    doc: [
+      "What manages the group's membership. There are four values:",
+      '',
+      '- `zookeeper`: The members register in ZooKeeper. This is a ZooKeeper group.',
+      '- `coordinator`: A broker, the group coordinator, manages the members. This is a coordinator group.',
+      '- `migrating`: Use this value temporarily, to turn a running ZooKeeper group into a coordinator group.',
+      '- `none`: The connector reads without joining a group.',
+      '',
+      'All members of a group must use the same value, except during a migration. See docs/reference/groups.md.',
+    ].join('\n'),
     source: 'this package',
   },
   'group.protocol': {
@@ -65,7 +74,11 @@ export const GROUP_SETTINGS = {
     // The minimum is 3, because the default heartbeat interval is a third of this value and must be at least 1.
     min: 3,
     kinds: IN_COORDINATOR_GROUP,
-    doc: "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30 s. With `group.protocol=consumer`, the brokers set the session timeout. A member whose heartbeats fail then stops delivering messages after the brokers' timeout, or after the time in this setting if that is shorter.",
+    doc: [
+      "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30 s.",
+      '',
+      "With `group.protocol=consumer`, the brokers' own session timeout decides when a member is removed. `session.timeout.ms` still limits how long the member delivers messages while its heartbeats fail. The member stops delivering after the shorter of the two timeouts.",
+    ].join('\n'),
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'heartbeat.interval.ms': {

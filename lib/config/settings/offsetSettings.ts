@@ -27,7 +27,11 @@ export const OFFSET_SETTINGS = {
     default: 60_000,
     min: 1,
     inCoordinatorGroups: { default: 5000, min: 0, raisedTo: 1 },
-    doc: "The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash. Even if you commit manually, the connector repeats your last commit to Kafka at this interval (at most once a second), so that the offsets do not expire. Keep the interval well below the brokers' `offsets.retention.minutes`. Coordinator groups also accept 0, which counts as 1.",
+    doc: [
+      'The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash. In a coordinator group, 0 is allowed and counts as 1 ms.',
+      '',
+      "The interval also matters if you commit manually. To keep offsets in Kafka from expiring, the connector sends your last commit again at this interval, but at most once a second. So keep the interval well below the brokers' `offsets.retention.minutes`.",
+    ].join('\n'),
     source: 'kafka.consumer.ConsumerConfig',
   },
   'auto.offset.reset': {
@@ -41,7 +45,16 @@ export const OFFSET_SETTINGS = {
       problem: durationProblem,
     },
     hints: { by_duration: 'write it in lower case and with a duration, as in "by_duration:PT1H"' },
-    doc: 'Where to start reading a partition whose committed offset is missing or out of range. With `none`, the partition stops with an error until you call `seek`. With any other value, there is one exception: a partition that is added while the group is reading the topic always starts at its first message. See docs/reference/delivery.md.',
+    doc: [
+      'Where to start reading a partition whose committed offset is missing or out of range:',
+      '',
+      '- `smallest`: at the oldest message.',
+      '- `largest`: at the end of the log.',
+      '- `by_duration:PT1H`, for example: at the messages from one hour ago.',
+      '- `none`: nowhere. The partition stops with an error until you call `seek`.',
+      '',
+      'If a partition is added to a topic that the group is already reading, it starts at its first message, even with `largest` or `by_duration`. With `none`, the new partition stops with an error like any other. See docs/reference/delivery.md.',
+    ].join('\n'),
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.storage': {

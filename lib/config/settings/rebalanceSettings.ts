@@ -16,7 +16,11 @@ export const REBALANCE_SETTINGS = {
     default: 4,
     min: 1,
     inCoordinatorGroups: { default: 50 },
-    doc: 'How many times the first rebalance may fail before `createMessageStreams` stops waiting for it. Reaching this limit is not an error: the call resolves with your streams. The connector keeps retrying in the background, with a backoff that doubles up to 30 s. Coordinator groups have a higher default, because their backoff is short and a new coordinator takes seconds to start.',
+    doc: [
+      "`createMessageStreams` waits for the member's first rebalance. If that rebalance fails this many times, the call stops waiting and resolves with your streams, without an error. The connector keeps retrying the rebalance in the background, with a backoff that doubles up to 30 s.",
+      '',
+      'The default is higher in coordinator groups, because they retry at shorter intervals, and a new coordinator takes seconds to start.',
+    ].join('\n'),
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.backoff.ms': {
@@ -62,7 +66,19 @@ export const REBALANCE_SETTINGS = {
       sticky: STICKY,
       'org.apache.kafka.clients.consumer.StickyAssignor': STICKY,
     },
-    doc: 'How partitions are divided among the members. `range` gives each member consecutive partitions of each topic. `roundrobin` deals out the partitions of all topics one by one. `sticky` and `cooperative-sticky` move as few partitions as possible. In a ZooKeeper group, all members must use the same strategy. In a coordinator group, you can list several strategies in order of preference, by name or by Java class. Strategies that this package does not support are skipped. The group uses a strategy that all members list. With `group.protocol=consumer`, `group.remote.assignor` applies instead.',
+    doc: [
+      'How partitions are divided among the members:',
+      '',
+      '- `range` gives each member consecutive partitions of each topic.',
+      '- `roundrobin` deals out the partitions of all topics one by one.',
+      '- `sticky` and `cooperative-sticky` move as few partitions as possible.',
+      '',
+      'In a ZooKeeper group, all members must use the same strategy.',
+      '',
+      "In a coordinator group, you can list several strategies in order of preference, by name or by Java class. The connector skips any that it does not support. The group uses a strategy that is on every member's list.",
+      '',
+      'With `group.protocol=consumer`, the coordinator assigns the partitions. Choose its strategy with `group.remote.assignor` instead.',
+    ].join('\n'),
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.protocol': {
@@ -72,7 +88,13 @@ export const REBALANCE_SETTINGS = {
     kinds: IN_ANY_GROUP,
     ignoreCase: true,
     hints: { 'cooperative-sticky': 'that is a value of partition.assignment.strategy' },
-    doc: 'Whether a member of a ZooKeeper group releases all its partitions in a rebalance (`eager`), or only those that move (`cooperative`). In a coordinator group, you need this setting only if you combine `group.protocol=consumer` with a rebalance listener. Set it to `cooperative` there, to confirm that your listener expects only the partitions that move. Otherwise the member falls back to `group.protocol=classic`. With `classic`, choose cooperative rebalancing through `partition.assignment.strategy`.',
+    doc: [
+      'Which partitions a member of a ZooKeeper group releases in a rebalance. With `eager`, it releases all its partitions. With `cooperative`, it releases only those that move to another member.',
+      '',
+      'In a coordinator group with `group.protocol=classic`, `rebalance.protocol` has no effect. To get cooperative rebalancing in such a group, set `partition.assignment.strategy=cooperative-sticky`.',
+      '',
+      'With `group.protocol=consumer`, rebalances are always cooperative, so a rebalance listener is told only about the partitions that move. If you have a listener, confirm that it expects this by setting `rebalance.protocol=cooperative`. A member that has a listener but lacks this setting falls back to `group.protocol=classic`.',
+    ].join('\n'),
     source: 'this package',
   },
   'roundrobin.text.order': {
@@ -81,7 +103,12 @@ export const REBALANCE_SETTINGS = {
     default: '0.8',
     kinds: IN_ZOOKEEPER_GROUP,
     inCoordinatorGroups: { default: '1.0' },
-    doc: 'The order in which `roundrobin` assigns partitions in a ZooKeeper group. It matters if the group also has members that run the old Scala consumer, whose order changed in Kafka 1.0. Use `0.8` if they run Kafka 0.11 or earlier, and `1.0` if they run a later version. All members must use the same value.',
+    doc: [
+      'The order in which the `roundrobin` strategy assigns partitions in a ZooKeeper group. All members must use the same order. You need this setting only if some members run the old Scala consumer, which changed its order in Kafka 1.0:',
+      '',
+      '- Use the value `0.8` if the Scala consumers are from Kafka 0.8 to 0.11.',
+      '- Use the value `1.0` if the Scala consumers are from Kafka 1.0 or later.',
+    ].join('\n'),
     source: 'this package',
   },
   'rebalance.drain.timeout.ms': {
@@ -93,7 +120,13 @@ export const REBALANCE_SETTINGS = {
       default: { from: 'max.poll.interval.ms', dividedBy: 3, atMost: 25_000 },
       below: 'max.poll.interval.ms',
     },
-    doc: "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. If a message is not finished in time, the partition's next owner receives it again. If a ZooKeeper group also has members that run the old Scala consumer, keep this timeout well below 8 s. Those members wait only that long for a partition to be released, and then their rebalance fails. In coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace period of 30 s.",
+    doc: [
+      "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. If a message is not finished in time, the partition's next owner receives it again.",
+      '',
+      'If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. A Scala consumer waits only 8 s for another member to release a partition, and then its rebalance fails.',
+      '',
+      "In coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace period of 30 s.",
+    ].join('\n'),
     source: 'this package',
   },
 } as const satisfies Settings;

@@ -54,7 +54,11 @@ export const TLS_SETTINGS = {
     default: 'none',
     emptyIsUnset: true,
     ignoreCase: true,
-    doc: "The format of the key store. You do not need to set it, because the format is detected from the file's content. If you set it to `PKCS12` and have no trust store, the CA certificates in the key store are trusted in addition to Node's default CAs.",
+    doc: [
+      "The format of the key store. You do not need to set it, because the format is detected from the file's content.",
+      '',
+      "Setting `ssl.keystore.type=PKCS12` has a side effect if you configure no trust store. The client then trusts the CA certificates in the key store, as well as Node's default CAs.",
+    ].join('\n'),
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.location': {

@@ -43,11 +43,11 @@ lists every invalid value and every conflict between settings.
 - \`session.timeout.ms\` is not a second name for \`zookeeper.session.timeout.ms\`. The first is for coordinator groups, and the
   second is for ZooKeeper groups.
 - A setting that has no effect causes a warning.
-- The values of \`ssl.*\` and \`sasl.*\` settings must be valid or empty, even if you use neither TLS nor SASL. The files that such
-  unused settings name are not read.
-- Some settings are only for ZooKeeper groups, and others only for coordinator groups. In the other kind of group, such a
-  setting is ignored, and an invalid value is not an error. Settings for the ZooKeeper connection are ignored without a warning
-  in a coordinator group.
+- An invalid value in an \`ssl.*\` or \`sasl.*\` setting is an error even if you use neither TLS nor SASL. An empty value is
+  allowed. If an unused setting names a file, such as a trust store, the file is not read.
+- A ZooKeeper group ignores the settings marked "Only for coordinator groups", and a coordinator group ignores those
+  marked "Only for ZooKeeper groups". Their values are not checked.
+- A coordinator group ignores the settings for the ZooKeeper connection, such as \`zookeeper.connect\`, without a warning.
 - A properties file may be up to 1 MiB in size. As in Java, it is read as ISO-8859-1, so write other characters as escapes such as
   \`\\u8ba2\`. A file that starts with a byte order mark is read as UTF-8, which Java does not support. UTF-16 is refused.
 - In a properties file, a backslash starts an escape. In a Windows path, double each backslash, or use forward slashes, as in
@@ -89,9 +89,11 @@ ${table(
   ],
 )}
 
-The connector's constructor replaces each placeholder with its value. It throws if the value does not exist or the provider is
-unknown. (Java would keep the placeholder's text as the value.) Such errors are not reported for settings that the connector
-ignores anyway. A provider reads files of up to 1 MiB.
+The connector's constructor replaces each placeholder with its value. It throws if the provider is unknown, or if the
+variable, file or key does not exist. This differs from Java, which leaves such a placeholder unchanged. The constructor
+does not throw if the placeholder is in a setting that the connector ignores.
+
+A provider reads files of up to 1 MiB.
 
 In three cases, a placeholder is left unchanged and causes a warning:
 
@@ -103,9 +105,11 @@ In three cases, a placeholder is left unchanged and causes a warning:
 
 const TAIL = `## Other properties
 
-Unknown properties and [options of kafka-node](../guide/moving-from-kafka-node.md#options) are ignored with a warning. If
-ignoring a property would [weaken security](security.md#settings-that-are-never-ignored), you get an error instead. Properties
-whose names start with \`external\` are ignored without a warning.
+Unknown properties and [options of kafka-node](../guide/moving-from-kafka-node.md#options) are ignored with a warning.
+If ignoring a property would [weaken security](security.md#settings-that-are-never-ignored), you get an error instead.
+
+To keep properties of your own application among the settings, start their names with \`external\`. The connector ignores
+such properties without a warning.
 
 This client does not need the following properties, and ignores them without a warning:
 
@@ -138,18 +142,20 @@ ${[...shortFacts(setting), origin(setting)].join('. ')}.
 /** Says which Java or Scala class defines a setting of the same name, if any does. */
 function origin({ source }: Setting): string {
   return source === 'this package'
-    ? "Kafka's JVM consumers do not have this setting"
+    ? "Kafka's JVM clients have no consumer setting of this name"
     : `The setting comes from the JVM class \`${source}\``;
 }
 
 /** The facts of the setting's doc comment, without what the page says once for all settings, or what is obvious. */
 function shortFacts(setting: Setting): string[] {
+  const isRelaxedThere = setting.type === 'int' && setting.inCoordinatorGroups?.lowersOther === true;
+  const mustBe = isRelaxedThere ? 'In ZooKeeper groups, it must also be' : 'It must be';
   return settingFacts(setting)
     .filter((fact) => !['Allowed: any text', 'Allowed: true or false', 'Default: none'].includes(fact))
     .map((fact) =>
       fact
         .replace(/^Allowed(.*): a whole number from (-?\d+) to \d+(?: \(\w+\))?/, 'Minimum$1: $2')
-        .replace(/^(Minimum: -?\d+), /, '$1. It must be ')
+        .replace(/^(Minimum: -?\d+), /, `$1. ${mustBe} `)
         .replace(/^Minimum in coordinator groups: \d+, /, 'In coordinator groups, it must be ')
         .replace(/^Default(.*): none, this setting is required/, 'Required$1')
         .replace('Name in the Java consumer:', 'You can also set it under its name in the Java consumer,')

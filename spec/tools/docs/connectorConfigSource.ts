@@ -97,13 +97,15 @@ function aliasProperty(alias: string | undefined, of: string, setting: Setting):
 
 function property(name: string, setting: Setting): string {
   const comment = [
-    ...wrapped(setting.doc),
+    ...setting.doc
+      .split('\n')
+      .flatMap((line) => (line === '' ? [''] : wrapped(line, line.startsWith('- ') ? '  ' : ''))),
     ...settingFacts(setting).flatMap((fact) => wrapped(`- ${fact}`, '  ')),
   ];
   const mark = setting.default === 'required' ? '' : '?';
   return [
     '  /**',
-    ...comment.map((line) => `   * ${line}`),
+    ...comment.map((line) => `   * ${line}`.trimEnd()),
     '   */',
     `  readonly '${name}'${mark}: ${typeText(setting)};`,
     '',

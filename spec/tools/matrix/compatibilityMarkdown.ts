@@ -63,9 +63,9 @@ Coordinator groups are tested with each release in the table below, on two real 
 continuously while members join, leave and are killed. ✅ means that every message arrived, and that the only repeated
 messages were those that a killed member had not committed.
 
-The table's last column shows whether a ZooKeeper group passes the same test on Kafka 4. Because Kafka 4 has no ZooKeeper,
-the test starts a separate ZooKeeper server for the group. For ZooKeeper groups on earlier releases, see
-[the first table](#zookeeper-groups).
+On Kafka 4, the test is also run with a ZooKeeper group, and the column "ZooKeeper group" shows the result. Kafka 4 has
+no ZooKeeper, so the test starts a separate ZooKeeper server for the group. The results for earlier releases are under
+[ZooKeeper groups](#zookeeper-groups).
 `;
 
 const KIPS = `## Supported KIPs
@@ -115,10 +115,10 @@ brokers that are registered in ZooKeeper.
 
 Kafka's old Scala connector finds brokers only through ZooKeeper, so it cannot read from KRaft brokers at all.
 
-On a KRaft cluster, the list of topics in ZooKeeper is no longer updated. So when no broker is registered in ZooKeeper
-(\`/brokers/ids\` is empty), the members of a ZooKeeper group ask the brokers for topics and partitions. A member can then
-take up to \`metadata.max.age.ms\` to notice a new partition. Consumption of that partition's topic may pause until all
-members have noticed it.
+KRaft brokers do not update the list of topics in ZooKeeper. So when no broker is registered in ZooKeeper
+(\`/brokers/ids\` is empty), the members of a ZooKeeper group poll the brokers for topics and partitions instead. If you
+add a partition to a topic, each member can take up to \`metadata.max.age.ms\` to notice it. Until all members have
+noticed it, the group may stop reading that topic.
 
 On a KRaft cluster, a member of a ZooKeeper group can start only if it can connect to one of its \`bootstrap.servers\`. If
 all of them are unreachable or refuse the member, \`createMessageStreams\` rejects with \`BROKER_UNREACHABLE\` or
