@@ -62,7 +62,8 @@ export class ZookeeperRegistry {
 
   /**
    * Returns the brokers that are registered in ZooKeeper. A registration is logged and skipped if it is malformed, or
-   * has no listener for our `security.protocol`. The other brokers may still lead our partitions.
+   * has no listener for our `security.protocol`. The method does not fail for that, because the remaining brokers may
+   * be all that this client needs.
    *
    * @throws ConnectorError BROKER_UNREACHABLE if no broker is registered and `mayBeNone` is false, or BROKER_ERROR if
    *   all registrations are skipped

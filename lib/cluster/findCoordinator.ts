@@ -46,8 +46,9 @@ export async function findCoordinator(
 /**
  * Creates the error for a Kafka 0.8 broker that has closed the connection in response to FindCoordinator. The broker
  * probably runs 0.8.1, which does not support that request. The client cannot check the version in advance, because
- * 0.8.1 and 0.8.2 register identically in ZooKeeper. The error text omits the usual hint about TLS, because 0.8 has no
- * TLS.
+ * 0.8.1 and 0.8.2 register identically in ZooKeeper.
+ *
+ * Other errors about a closed connection suggest checking the TLS settings. This one does not, because 0.8 has no TLS.
  */
 function tooOld(cause: ConnectorError): ConnectorError {
   const { broker } = cause.context;

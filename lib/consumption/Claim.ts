@@ -28,9 +28,9 @@ export interface Claim {
 }
 
 /**
- * Shows whether another member has owned a partition since this member last did. This member gets a token each time it
- * is assigned the partition, and compares it with the previous token. Nobody else has owned the partition if both
- * tokens have the same `watched` symbol, or the same non-null `othersInTopic`.
+ * Shows whether a partition had another owner between two assignments to this member. Each assignment comes with a
+ * token. If the old and the new token agree in either of their two fields, there was no other owner. Two null values do
+ * not count as agreeing.
  *
  * Comparing committed offsets would not be enough, because another owner may not have committed anything.
  */

@@ -117,12 +117,11 @@ class TimeSearch<P extends TopicPartition> {
   }
 
   /**
-   * Uses a binary search to skip messages that are older than the wanted time. Every message before the returned offset
-   * is older than that time.
+   * Returns an offset before which all messages are older than the wanted time. It uses a binary search.
    *
-   * Timestamps can be out of order, so a message that is too old may still have newer messages before it. The search
-   * therefore does not skip to such a message directly. It passes the message's timestamp to ListOffsets, and skips to
-   * the offset in the response. All messages before that offset have even older timestamps.
+   * Timestamps can be out of order, so finding one older message proves nothing about the messages at lower offsets.
+   * The search therefore passes that message's timestamp to ListOffsets, and advances only to the offset in the
+   * response. All messages below that offset are known to be older still.
    */
   async #skipOlder(start: number, end: number): Promise<number> {
     let [proven, low, high] = [start, start, end];
@@ -166,9 +165,8 @@ class TimeSearch<P extends TopicPartition> {
   async #find(query: MessageQuery): Promise<SearchEnd> {
     const found = await this.#source.find(this.#at, query);
     if (!ConnectorError.is(found) || found.context.nextOffset === undefined) return orThrow(found);
-    // The search has hit an unreadable message. Replace the error with one that has no `nextOffset` field, because
-    // applications seek to that offset to skip a bad message. The application has not read the messages that the search
-    // has passed over, and the seek would skip those too.
+    // The search has hit an unreadable message. Throw a new error without the `nextOffset` field. An application would
+    // seek to `nextOffset` to skip the bad message, and would thereby also skip earlier messages that it has not read.
     throw this.#impossible(
       `message ${found.context.offset ?? query.from} cannot be read (${found.code})`,
       found,

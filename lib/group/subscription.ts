@@ -32,8 +32,8 @@ export interface Registration extends Subscription {
 export const MAX_STREAMS_PER_MEMBER = 100_000;
 
 /**
- * Validates a subscription by topic names. If an invalid one were registered, it would block the rebalances of all
- * members.
+ * Validates a subscription that lists topic names. Registering an invalid subscription would block the rebalances of
+ * all members.
  *
  * @throws ConnectorError CONFIG_INVALID, listing all problems
  */

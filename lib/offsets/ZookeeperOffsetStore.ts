@@ -54,8 +54,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
    */
   readonly #unmarked = new Map<string, string>();
   /**
-   * The offsets that the last `read` has ignored, keyed by {@link keyOf}. They were ignored because they were written
-   * before their topic's znode was created.
+   * The offsets that the last `read` ignored for being older than their topic's znode, keyed by {@link keyOf}. Such an
+   * offset is taken to belong to a deleted topic of the same name.
    */
   readonly ignored = new Map<string, number>();
 
@@ -155,8 +155,10 @@ export class ZookeeperOffsetStore implements OffsetStore {
   }
 
   /**
-   * Returns the stored offsets that are left over from a topic that has been deleted and recreated. `select` identifies
-   * them for each topic. Such leftovers exist because brokers do not remove a deleted topic's offsets from ZooKeeper.
+   * Returns the offsets in `stored` that belong to a deleted topic of the same name. Such offsets exist because brokers
+   * do not remove a deleted topic's offsets from ZooKeeper.
+   *
+   * @param select - is given the offsets of one topic, and returns those that belong to the deleted topic
    */
   async #ofEarlierTopics(
     stored: readonly OffsetNode[],

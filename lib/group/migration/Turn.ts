@@ -36,8 +36,8 @@ export class Turn {
 }
 
 /**
- * A group member that consumes only while its `Turn` is in the state `reading`. A migrating connector has two: one in
- * the ZooKeeper group and one in the coordinator group.
+ * A group member that consumes only while its `Turn` is in the state `reading`. During a migration, a connector has two
+ * such members, and they take turns. One is in the ZooKeeper group, and the other is in the coordinator group.
  */
 export class MemberInTurn extends Member {
   readonly #consumption: Consumption;
@@ -64,9 +64,9 @@ export class MemberInTurn extends Member {
 }
 
 /**
- * A `Handover` that neither starts nor revokes partitions while its member is `waiting`. A migrating connector has two
- * members, one in the ZooKeeper group and one in the coordinator group. The waiting member must not touch the
- * partitions that the other member is consuming.
+ * A `Handover` that starts and revokes partitions only if its member's `Turn` is not `waiting`. During a migration, a
+ * connector has two members, one in the ZooKeeper group and one in the coordinator group. They take turns to consume,
+ * and the waiting member must not touch the other member's partitions.
  */
 class HandoverInTurn extends Handover {
   readonly #turn: Turn;

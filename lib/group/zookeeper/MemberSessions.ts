@@ -45,7 +45,10 @@ export class MemberSessions {
     return state === 'connected' || state === 'suspended' ? this.#member : null;
   }
 
-  /** Opens a new session, ends the previous one if necessary, and registers. If this rejects, `current` is null. */
+  /**
+   * Replaces the previous ZooKeeper session, if any, with a new one, and registers this member in the group. If this
+   * method rejects, `current` is null.
+   */
   async renew(): Promise<GroupMember> {
     this.#giveUpMember();
     const { events } = this.#context;

@@ -3,8 +3,9 @@ import type { GroupPaths } from '../../zookeeper/paths';
 
 const MIB = 1024 * 1024;
 /**
- * A warning is logged when the paths of a session's owner znodes add up to this size. Closing the session puts all
- * these paths into one transaction, and ZooKeeper's default limit for that is 2 MiB (twice `jute.maxbuffer`).
+ * A warning is logged when the paths of a session's owner znodes add up to this many bytes. To close a session,
+ * ZooKeeper writes all these paths into one transaction. By default, a transaction must not exceed 2 MiB (twice
+ * `jute.maxbuffer`).
  */
 const WARN_AT_BYTES = MIB;
 /** The size of the length prefix before each path in a ZooKeeper transaction. */

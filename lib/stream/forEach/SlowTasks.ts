@@ -95,11 +95,11 @@ export function placeOf({ topic, partition, offset }: TaskPlace): TaskPlace {
 }
 
 /**
- * Returns, for each partition, the offset of the task that keeps the partition's position from advancing. Normally that
- * is the oldest running task.
+ * Returns, for each partition, the offset of the task that is holding the partition back. A task is a message or batch
+ * that was passed to the application's callback.
  *
- * A batch is delivered again and again if the callback marks none of its messages as processed. If the partition's
- * oldest batch is stuck in this way, its offset is returned even between two deliveries.
+ * Normally this is the oldest running task. But the oldest task also counts while it waits to be delivered again, if
+ * the callback has returned without marking any of its messages as processed.
  */
 export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = false): TaskPlace[] {
   return partitions.flatMap((work) => {

@@ -84,7 +84,10 @@ export class ClassicDriver extends CoordinatorDriver {
   readonly #streamAssignor: StreamAssignor;
   /** The current assignment, or null if this member has to join the next generation. */
   #assigned: Assigned | null = null;
-  /** The most recent assignment, even if it has ended. It shows which partitions have stayed with this member. */
+  /**
+   * The most recent assignment. Unlike `#assigned`, it is kept during a rejoin, so that the next assignment can be
+   * compared with it.
+   */
   #lastAssigned: Assigned | null = null;
   /** Aborted when the current generation is over and this member has to rejoin. */
   #generationEnds = new AbortController();
@@ -93,7 +96,10 @@ export class ClassicDriver extends CoordinatorDriver {
    * ordinary rebalance does not invalidate the assignment of a cooperative member.
    */
   #assignmentEnds = new AbortController();
-  /** Aborted during a shutdown, once the last commit is done or has become impossible. */
+  /**
+   * Cancels a join that is still running during a shutdown. It is aborted once the final offset commit is done or has
+   * become impossible.
+   */
   readonly #leaving = new AbortController();
   /**
    * Resolves when the latest join (JoinGroup and SyncGroup) has succeeded or failed. During a shutdown, a join can
@@ -116,11 +122,11 @@ export class ClassicDriver extends CoordinatorDriver {
         // If the partitions are lost during a shutdown, cancel the pending JoinGroup. There is nothing left to commit,
         // and a retried JoinGroup would list partitions as ours that other members may own by now.
         if (this.context.signal.aborted) this.#leaving.abort();
-        // If a join is already in progress, use its assignment instead of joining again. Joining again could cause
-        // endless rebalances when a static member has died:
-        // 1. A rebalance renews the dead member's session, and waits for that member.
-        // 2. During the wait, the sessions of the live members time out.
-        // 3. The live members join again, and so start the next rebalance.
+        // If a join is already in progress, wait for its assignment instead of joining again. Otherwise, a dead static
+        // member could cause endless rebalances:
+        // 1. A rebalance renews the dead member's session, and waits in vain for that member to join.
+        // 2. The wait is so long that the live members consider their own sessions expired.
+        // 3. The live members join again, which starts another rebalance and leads back to step 1.
         if (isRejoining) runs.trigger('session-lost');
         else this.#rejoin('session-lost');
       },
@@ -229,8 +235,8 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Releases and starts partitions to match the assignment. Returns false if the assignment ended before they could
-   * start.
+   * Applies an assignment: releases the partitions that are no longer assigned, and starts consuming the new ones.
+   * Returns false if the assignment became invalid before the new partitions could start.
    */
   async #follow(assigned: Assigned, wanted: WantedTopics): Promise<boolean> {
     const { handover, cluster } = this.parts;
@@ -238,8 +244,9 @@ export class ClassicDriver extends CoordinatorDriver {
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
     await this.#hooks?.beforeClaiming(assigned.memberId);
-    // Before any partition starts, record how many partitions each topic has, and check those numbers against the
-    // committed offsets. `attempt` has made the same call before joining, but a migration may have postponed the check.
+    // Record each topic's partition count, so that partitions that are added later can be recognised. The call before
+    // the join is not always enough. During a migration from ZooKeeper, that call may have skipped checking the counts
+    // against the committed offsets.
     await this.recordOldPartitions(wanted);
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
@@ -285,9 +292,9 @@ export class ClassicDriver extends CoordinatorDriver {
   /**
    * Returns the topics to subscribe to.
    *
-   * An empty topic list before the first join is not trusted, because a starting broker lists no topics. The existing
-   * topics would later be mistaken for new ones. So this method waits until the coordinator responds, and lists the
-   * topics again. The broker has loaded its topics by then.
+   * If the cluster seems to have no topics before the first join, this method waits for a response from the
+   * coordinator, and then lists the topics again. A broker that is still starting lists no topics, but has loaded them
+   * by the time the coordinator responds. Trusting the empty list would make existing topics look newly created.
    */
   async #wanted(trigger: RebalanceTrigger): Promise<WantedTopics> {
     const { config, signal } = this.context;
@@ -298,8 +305,10 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Returns true if no rebalance is needed. If the subscription or the topics' partitions have changed, it also clears
-   * `#assigned`, which makes the member rejoin.
+   * Returns true if no rebalance is needed.
+   *
+   * As a side effect, a change in the subscription or in the topics' partitions clears `#assigned`, so that the member
+   * rejoins.
    */
   async #isUpToDate(wanted: WantedTopics): Promise<boolean> {
     if (this.#assigned === null) return this.parts.streams.areAllSilent && this.session.generation === null;

@@ -46,9 +46,9 @@ const MIN_HEARTBEATS = 3;
  */
 const HURRIED_PAUSE_MS = 60;
 /**
- * A rejoining member checks its session with DescribeGroups after this fraction of the session timeout has passed
- * without a confirmed renewal. Heartbeats are not enough: in old Kafka releases, they do not always renew the session
- * during a rebalance.
+ * A fraction of the session timeout. If this much time has passed since the session was last known to be renewed, a
+ * rejoining member checks the group's state with DescribeGroups. In old Kafka releases, that state decides whether a
+ * heartbeat renews the session.
  */
 const CONFIRM_AFTER = 1 / 4;
 
@@ -93,8 +93,8 @@ interface Generation {
    */
   isOwner: boolean;
   /**
-   * When the member began to send faster heartbeats because it expects a second rebalance round. Null if it expects
-   * none.
+   * The time at which `hurry()` shortened the heartbeat interval, or null if it has not done so in this generation. The
+   * interval is shortened when the member expects the second round of a cooperative rebalance.
    */
   hurriesSinceMs: MonotonicMs | null;
 }
@@ -305,7 +305,10 @@ export class GroupSession implements CommittingMember {
     await this.#sendLeave(memberId);
   }
 
-  /** Drops the session and the member id. Called when the cluster was replaced. */
+  /**
+   * Drops the session and the member id. Called when the brokers turn out to belong to a different Kafka cluster than
+   * before.
+   */
   forget(): void {
     this.#lose('the cluster was replaced');
     this.#memberId = this.#refusedId = '';
@@ -362,8 +365,9 @@ export class GroupSession implements CommittingMember {
       await generation.wakeup.wait(signal, pauseMs);
       if (this.#generation !== generation) return;
       const startedMs = performance.now();
-      // Send a heartbeat, unless `hurry()` woke this loop only to shorten the interval. `hurry()` is called right after
-      // an assignment, so a heartbeat now would come too early to detect the next rebalance round.
+      // Send a heartbeat, unless this loop was woken by `hurry()`, which only shortens the interval. The shorter
+      // interval is meant to detect the second round of a cooperative rebalance. The first round has only just ended,
+      // so a heartbeat now would be too early.
       const hasResponse = generation.hurriesSinceMs !== sinceMs || (await this.#heartbeat());
       // If the heartbeat took a whole interval, the application may be blocking the event loop repeatedly. Send the
       // next heartbeat without waiting for a timer, because the event loop could be blocked again before the timer
@@ -432,13 +436,14 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Confirms with DescribeGroups that the session is being renewed while this member rejoins. Returns the request's
-   * send time if the group is in PreparingRebalance; the session timeout can be counted from that time. Returns null
-   * for any other state, or if no check is needed.
+   * Checks with DescribeGroups whether the group is in the state PreparingRebalance. If so, returns the request's send
+   * time, from which the session timeout can safely be counted. Returns null for any other state, or if no check is
+   * needed.
    *
-   * In old Kafka releases, a heartbeat renews the session in PreparingRebalance, but not in the next state. The
-   * heartbeat response does not show the state. Once the group has been seen in PreparingRebalance, a renewal is
-   * certain: it happens at the next heartbeat, or when the state changes.
+   * A rejoining member needs this check with old Kafka releases. There, a heartbeat renews the session in
+   * PreparingRebalance but not in CompletingRebalance, and the response is the same in both states. Seeing
+   * PreparingRebalance proves that a renewal will follow. Either the next heartbeat arrives in that state, or the state
+   * ends first, and the coordinator then renews the session itself.
    */
   async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
     const { config } = this.#context;
@@ -465,7 +470,8 @@ export class GroupSession implements CommittingMember {
     // order.
     if (isSettled && sentAt.ms > this.#settledAt.ms) this.#settledAt = sentAt;
     const validMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
-    // Never move the session's known expiry time (the lease) backwards or into the past, as a very late response would.
+    // Update the session's expiry time only if the new time is in the future, and not earlier than the current expiry
+    // time. A very late response can fail either condition.
     const untilMs = sentAt.ms + validMs;
     if (untilMs > performance.now() && untilMs >= this.lease.validUntilMs) this.lease.extend(sentAt, validMs);
   }
