@@ -48,7 +48,7 @@ export class KnownBrokers {
     return [...this.#advertised.values()];
   }
 
-  /** True if any broker was registered in ZooKeeper when it was last read. */
+  /** True if the last read of ZooKeeper found at least one registered broker. */
   get areRegistered(): boolean {
     return this.#configured !== this.#bootstrap;
   }
@@ -104,9 +104,11 @@ export class KnownBrokers {
   }
 
   /**
-   * Sorts brokers into the order in which to try them. Brokers with an open connection come first. Bootstrap servers
-   * (which have no id) come next, because they and the addresses they advertise should be reachable from this host.
-   * Within each class, the order is random.
+   * Sorts brokers into the order in which to try them. Within each of these groups, the order is random:
+   *
+   * 1. Brokers with an open connection.
+   * 2. Bootstrap servers, which have no id. The user chose them, so they should be reachable from this host.
+   * 3. All other brokers.
    */
   inOrderToTry(brokers: readonly BrokerEndpoint[]): BrokerEndpoint[] {
     const rankOf = (broker: BrokerEndpoint): number => {
@@ -119,7 +121,10 @@ export class KnownBrokers {
       .map(({ broker }) => broker);
   }
 
-  /** Runs `attempt` on one broker after another, with overlap, and returns the first successful result. */
+  /**
+   * Runs `attempt` on one broker after another, and returns the first successful result. If a broker has not responded
+   * after `headStartMs`, the next one is asked in parallel.
+   */
   async askAny<T>(
     attempt: (broker: BrokerEndpoint, signal: AbortSignal) => Promise<T>,
     { signal, headStartMs = HEAD_START_MS, among: given }: AnyBrokerOptions,

@@ -32,7 +32,14 @@ export interface TopicReports {
   readonly isStarting?: boolean;
 }
 
-/** What a metadata update revealed: the topic was recreated, only its id changed, or neither (null). */
+/**
+ * What a metadata update revealed about a topic.
+ *
+ * - `recreated`: the topic was deleted and created again, so its old offsets are invalid.
+ * - `new id`: the topic id changed, but the topic seems to be the same: its znode is unchanged, or its leader epochs
+ *   did not restart. Old reassignment tools can cause such a change (KAFKA-14190).
+ * - null: neither happened.
+ */
 export type TopicChange = 'recreated' | 'new id' | null;
 
 /** The cached metadata for one topic name. Any broker may have stale metadata, so updates compare several brokers. */
@@ -180,9 +187,9 @@ export class KnownTopic {
     if (this.missingMs < DELETED_AFTER_MS || this.partitions.size === 0) return;
     this.#forgetPartitions();
     this.identity.report('missing for long');
-    // If the topic has no id, assume that any topic that reappears under this name is a new one. A partition that
-    // already has a consumer position continues from that position. All other partitions are consumed from the
-    // beginning.
+    // The topic now counts as deleted. Without a topic id, we cannot verify that a later topic of this name is the same
+    // one, so assume that it is new. Its partitions are then consumed from the beginning, except those in which the
+    // consumer already has a position.
     if (this.identity.id === null) this.identity.markRecreated();
   }
 

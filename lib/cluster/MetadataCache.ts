@@ -156,7 +156,7 @@ export class MetadataCache {
     const isFirst = this.#versions === null;
     const named = topics === 'all' ? null : topics.map(({ name }) => name);
     /**
-     * The topics that exist in ZooKeeper and are not marked for deletion, so they cannot be recreated during this
+     * The requested topics that have a znode and are not marked for deletion. They cannot be recreated during this
      * refresh.
      */
     const lasting = new Set(
@@ -201,8 +201,12 @@ export class MetadataCache {
   }
 
   /**
-   * Announces that a topic was recreated or has a new id. For a recreated topic, it calls `onRecreated`. If this client
-   * consumes the topic, it also emits `topic:recreated`, or logs a warning about the new id.
+   * Announces a change that was detected in a topic.
+   *
+   * - If the topic was recreated, calls `onRecreated` and emits `topic:recreated`.
+   * - If the topic has a new id but does not seem to have been recreated, logs a warning.
+   *
+   * The event and the warning are skipped if this client has never consumed the topic.
    */
   report(name: string, change: TopicChange): void {
     const { events, logger } = this.#context;
@@ -217,7 +221,7 @@ export class MetadataCache {
     }
   }
 
-  /** Marks a cached topic as missing unless it is in `names`, the current list of topics in ZooKeeper. */
+  /** Marks all cached topics that are not in `names` as missing. `names` is the current list of topics in ZooKeeper. */
   keepOnly(names: ReadonlySet<string>): void {
     for (const [name, topic] of this.#topics) if (!names.has(name)) topic.markMissing();
     for (const name of names) if (this.#registered?.has(name) === false) this.#appeared(name);
@@ -226,12 +230,12 @@ export class MetadataCache {
   }
 
   /**
-   * Forgets the creation zxid of each topic's znode, so that a different zxid is not taken as a sign of a recreated
-   * topic. This is needed in two cases:
+   * Forgets the creation zxid of each topic's znode. A changed zxid normally shows that the topic was recreated, but
+   * that check must be skipped in two cases:
    *
    * - ZooKeeper's data was copied to another ensemble, where the same znodes have different zxids.
-   * - A migrating member consumes through the coordinator, and so already detects recreated topics from broker
-   *   metadata.
+   * - During a migration, the member consumes through the coordinator. It then detects recreated topics from broker
+   *   metadata, and the zxid would report the same recreation a second time.
    */
   forgetNodes(): void {
     for (const topic of this.#topics.values()) topic.createdBy = null;
@@ -262,9 +266,9 @@ export class MetadataCache {
   }
 
   /**
-   * Handles a topic that has newly appeared in the cluster's topic list. Once the cache has evicted deleted topics, it
-   * cannot tell a new topic from a recreated one. It then assumes that the topic was recreated, because repeating
-   * messages is better than skipping them.
+   * Treats a newly listed topic as recreated if the cache has ever evicted a deleted topic. The listed topic could have
+   * the name of an evicted one, and the cache can no longer check that. A wrong guess only repeats messages, whereas an
+   * unnoticed recreation could skip messages.
    */
   #appeared(name: string): void {
     if (!this.#hasForgotten || this.topic(name).identity.isRecreated) return;

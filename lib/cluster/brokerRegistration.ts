@@ -29,9 +29,9 @@ interface Listener {
 }
 
 /**
- * Reads the data of `/brokers/ids/<id>`. Ignores unknown fields and versions.
+ * Decodes the data of `/brokers/ids/<id>`. Unknown fields are ignored, and unknown format versions are accepted.
  *
- * @param protocol - the protocol of the listener to use, `security.protocol`
+ * @param protocol - the value of `security.protocol`, which selects the listener to use
  */
 export function decodeBroker(id: number, data: ZnodeData, path: string, protocol: SecurityProtocol): Broker {
   const subject: ZnodeSubject = { code: 'BROKER_ERROR', what: 'broker registration', path };

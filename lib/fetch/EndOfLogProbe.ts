@@ -105,7 +105,8 @@ export class EndOfLogProbe {
           !hasBytes || assigned.partition.fetch.sizeBytes >= this.#context.config['fetch.max.bytes'];
         if (tail !== undefined && hadRoom && ++tail.emptyProbes >= MIN_EMPTY_PROBES) empty.push(assigned);
       }
-      // Ignore the remaining partitions, because only the first partition with data is guaranteed room in a response.
+      // Stop after the first partition that returned data. Later partitions may look empty only because the response
+      // was full.
       if (hasBytes) break;
     }
     return empty;
@@ -163,8 +164,8 @@ export class EndOfLogProbe {
 }
 
 /**
- * Returns true if fetching has not yet reached `endOffset`, where a loop with the `until` option stops. Returns false
- * if the broker cannot serve all offsets up to `endOffset` yet, which can happen on a follower or a new leader.
+ * Returns true if the fetch offset is below `endOffset`, and the broker can already serve everything up to `endOffset`.
+ * (A follower or a new leader may not be able to yet.) `endOffset` is where a loop with the `until` option stops.
  */
 function isBeforeEnd({ fetch: { offset, readableEnd }, endOffset }: PartitionTopicInfo): boolean {
   return offset !== null && offset < endOffset && endOffset <= readableEnd;

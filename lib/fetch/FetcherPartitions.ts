@@ -35,15 +35,17 @@ export interface FetchChoice {
   readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
   /**
-   * Among the starved partitions that this fetch leaves out, the shortest time since one of them received data.
-   * Infinity if no starved partition is left out. A partition is starved if it has run out of fetched data although the
-   * broker has more (see `BlockingQueue.sinceStarvedChunkMs`).
+   * Used to shorten this fetch's wait at the broker if the fetch omits a starved partition. A partition is starved if
+   * the client has run out of its messages although the broker has more.
+   *
+   * The value is the time since the omitted partition last received data, or the shortest such time if there are
+   * several. It is Infinity if no starved partition is omitted.
    */
   readonly starvedMs: number;
   /**
-   * An upper limit for this fetch's `fetch.min.bytes`, so that the broker does not wait for more bytes than were
-   * requested. When memory is short, the fetch size of a partition with a backlog may be reduced. This value is the
-   * smallest such reduced size, or Infinity if no size was reduced.
+   * Caps `fetch.min.bytes` for this fetch, so that the broker does not wait for more bytes than were requested. The cap
+   * is needed when low memory has reduced the fetch size of partitions with a backlog. It equals the smallest of those
+   * reduced sizes, or Infinity if there are none.
    */
   readonly enoughBytes: number;
 }
@@ -65,9 +67,9 @@ export class FetcherPartitions {
   readonly #partitions = new Map<string, AssignedPartition>();
   #active = new Set<AssignedPartition>();
   /**
-   * The partitions that are only waiting for new messages, grouped by the queue of their stream. The fetcher can then
-   * check for free space once per queue instead of once per partition. One check is enough, because none of these
-   * partitions holds fetched data.
+   * The partitions that are only waiting for new messages, grouped by the queue of their stream. None of them holds
+   * fetched data, so if a queue has space for one of them, it has space for any of them. The fetcher therefore checks
+   * for space only once per queue.
    */
   readonly #idle = new Map<BlockingQueue, Set<AssignedPartition>>();
   /** Caches the result of `leaders`. Reset to null when a partition is added or removed. */

@@ -4,11 +4,12 @@ import type { ResolvedConfig } from '../config/configTable';
 import { isRoutine } from './attemptFailures';
 
 /**
- * Limits how long the application's commit and seek calls wait for a rebalance whose attempts keep failing.
+ * Limits how long the application's commit and seek calls wait for a rebalance whose attempts keep failing. The limit
+ * depends on the cause:
  *
- * It is normal for attempts to fail while a partition's previous owner is still processing its last messages and
- * committing. The calls therefore wait as long as that owner may need. If an attempt fails because the servers are down
- * or refuse this member, the calls stop waiting at once.
+ * - A partition's previous owner has not released it yet. This is normal, so the calls wait as long as that owner may
+ *   need to finish its messages and commit.
+ * - The servers are down or refuse this member. The calls stop waiting at once.
  */
 export class CallWait {
   readonly ended: Promise<void>;

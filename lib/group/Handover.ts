@@ -37,8 +37,10 @@ export interface RevokeOptions {
 export interface StoppedPartitions {
   readonly partitions: ReadonlySet<TopicPartition>;
   /**
-   * Runs `work` as a named rebalance step, and normally emits `rebalance:step` for it. During a shutdown, an error is
-   * logged instead of thrown. No event is emitted during a shutdown, or if a cooperative member gives up no partition.
+   * Runs `work` as a named rebalance step, and emits `rebalance:step`. There are two exceptions:
+   *
+   * - During a shutdown, no event is emitted, and errors are logged instead of thrown.
+   * - If a cooperative rebalance takes no partition from this member, no event is emitted.
    */
   readonly step: (name: RebalanceStep, work: () => Promise<void>) => Promise<void>;
 }
@@ -150,8 +152,8 @@ export class Handover {
   }
 
   /**
-   * Returns the partitions that this member has to revoke: all except those in `staying`. A partition in `staying` is
-   * revoked too, unless it is already running on the consumer thread that `staying` assigns it to.
+   * Returns the partitions that this member has to revoke. The member keeps a partition only if `staying` lists it and
+   * it is already running on the consumer thread given there.
    */
   allBut(staying: Claim['partitions']): ReadonlySet<PartitionTopicInfo> {
     const kept = staying.filter((at) => this.#keeps(at));
@@ -221,8 +223,9 @@ export class Handover {
       isClaimed = true;
       const unfinished = await this.#beforeStarting(owners ?? ownersOf(partitions), signal);
       await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));
-      // The rebalance listener may have timed out and still be running. If it throws later, it may not have set the
-      // start positions. In that case, trigger another rebalance, which calls the listener again.
+      // `unfinished` is set if the rebalance listener has timed out and is still running. A listener that fails later
+      // may not have set the partitions' start positions. In that case, trigger another rebalance to call the listener
+      // again.
       void unfinished?.succeeds.then((hasSucceeded) => hasSucceeded || this.#runs.trigger('interval'));
       return true;
     } catch (error) {
@@ -269,9 +272,9 @@ export class Handover {
       missing.map((at) => {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
         const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
-        // Both the driver (`more`) and `OldPartitions` (`own`) report whether the partition was added after the group
-        // began to consume the topic. If the driver says yes, trust the driver, because `OldPartitions` can mistake an
-        // added partition for an old one.
+        // There are two opinions on whether the partition was added after the group began to consume the topic: `more`
+        // from the driver, and `own` from `OldPartitions`. If `more` says that it was added, ignore `own`, because
+        // `OldPartitions` can overlook an addition.
         return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
       }),
     );

@@ -15,7 +15,7 @@ const MAX_CHROOTS = 200;
 
 /**
  * Returns the id of the Kafka cluster that this ZooKeeper belongs to, or null if no id is stored. The id is read from
- * the brokers' znode, or else from the group's migration znodes.
+ * `/cluster/id`, or else from the group's migration znodes.
  */
 export async function clusterOf(
   session: ZookeeperSession,

@@ -20,7 +20,7 @@ export interface StandaloneAccess {
   close(): Promise<void>;
 }
 
-/** Accesses the cluster through `bootstrap.servers` only, so there is no session that could be lost. */
+/** Accesses the cluster through `bootstrap.servers` only, so there is no ZooKeeper session that could be lost. */
 export class BrokerAccess implements StandaloneAccess {
   sessionState: 'connected' | null = null;
   readonly lastHeartbeatMs = null;

@@ -5,9 +5,9 @@ import type { TopicPartition } from '../../common/types';
 import type { BatchLimits } from './BatchLimits';
 
 /**
- * How many times per `BatchLimits.dangerousMs` a timer checks whether the event loop has been blocked. (`dangerousMs`
- * is the blocking time that endangers the group session.) A stall that is shorter than the interval between two checks
- * may be missed.
+ * Sets how often the event loop is checked for stalls. The interval between checks is `BatchLimits.dangerousMs` divided
+ * by this number. (A stall of `dangerousMs` endangers the group session.) Stalls shorter than the interval may be
+ * missed.
  */
 const SAMPLES_PER_LIMIT = 8;
 

@@ -6,9 +6,9 @@ export interface StartEvidence {
    */
   readonly isAdded: boolean;
   /**
-   * Retries a failed look-up of the partition's age, and resolves with true if the partition existed before the group
-   * began to read the topic. Called once the partition has a leader. Present only if the first look-up failed, in which
-   * case `isAdded` is just a guess.
+   * Checks again whether the partition existed before the group began to read the topic, and resolves with true if it
+   * did. Present only if the first check got no answer. In that case, `isAdded` is just a guess. Called once the
+   * partition has a leader.
    */
   readonly provesOld?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
   /**

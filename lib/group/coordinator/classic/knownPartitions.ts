@@ -49,7 +49,8 @@ export function decodeReport(bytes: Buffer): PartitionReport | null {
  */
 export function mergeReports(reports: readonly PartitionReport[]): PartitionReport {
   const older = reports.filter(({ hasJoinedBefore }) => hasJoinedBefore);
-  // For each topic, prefer the partition counts of members that have had an assignment before.
+  // For each topic, prefer the partition counts of members that have had an assignment before. A new member knows only
+  // the counts that it saw at its own startup.
   return {
     known: new Map([...smallestIn(reports), ...smallestIn(older)]),
     hasJoinedBefore: older.length > 0,

@@ -6,11 +6,11 @@ import { UNKNOWN_SERVER_ERROR } from '../../../kafka/protocol/errorNames';
  *
  * - `retry`: send another heartbeat after a backoff.
  * - `wait`: retry, but only after the group's classic members have had time for their first rebalance.
- * - `check topics`: unsubscribe from topics without permission, because a single one fails the whole heartbeat.
+ * - `check topics`: unsubscribe from unauthorized topics, because one such topic makes the whole heartbeat fail.
  * - `lose`: drop all partitions, and join again.
  * - `leave first`: the coordinator may still have an old session of this member, so leave and then join again.
  * - `use classic`: join with the classic protocol instead.
- * - `stop`: another process has joined with the same `group.instance.id`.
+ * - `stop`: give up the membership, because another process has joined with the same `group.instance.id`.
  * - `fail`: an operator has to fix the cause. A member that has joined keeps consuming until its session times out.
  */
 type Reaction =
@@ -42,8 +42,8 @@ const RULES: Readonly<Record<number, Rule>> = {
   [codes.UNKNOWN_MEMBER_ID]: { joining: 'retry', member: 'lose' },
   // Before Kafka 4.2, a member that the coordinator still knows has to leave before it can join again.
   [codes.FENCED_MEMBER_EPOCH]: { joining: 'leave first', member: 'lose' },
-  // The instance id may be held by this process's own old session, or by a previous process whose session has not
-  // expired.
+  // This member's own old session may still hold the `group.instance.id`, so leave before joining again. The holder may
+  // also be a previous process whose session has not expired yet.
   [codes.UNRELEASED_INSTANCE_ID]: { joining: 'leave first', member: 'lose', advice: UNIQUE },
   [codes.FENCED_INSTANCE_ID]: always('stop', UNIQUE),
   // On a join, this error means that the group is a classic group that cannot be converted.

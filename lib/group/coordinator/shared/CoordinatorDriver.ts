@@ -69,9 +69,11 @@ export abstract class CoordinatorDriver implements Driver {
   }
 
   /**
-   * Records how many partitions the topics have, so that partitions that are added later can be recognised. Then checks
-   * these counts against the group's committed offsets. That check is skipped while a migration keeps this member from
-   * consuming, because the up-to-date offsets may then be in ZooKeeper.
+   * Records each topic's partition count, so that partitions added later can be recognised. A count is then lowered if
+   * the committed offsets show that the group began with fewer partitions.
+   *
+   * The second step is skipped while a migration keeps this member from consuming, because the up-to-date offsets may
+   * then be in ZooKeeper.
    */
   protected async recordOldPartitions(wanted: WantedTopics): Promise<void> {
     const { oldPartitions, handover } = this.parts;
