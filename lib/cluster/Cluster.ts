@@ -67,8 +67,10 @@ export interface ClusterOptions {
 
 /**
  * Everything that a client knows about its Kafka cluster. Partition leaders always come from broker metadata. The lists
- * of brokers and topics come from ZooKeeper if the client has a session. If no broker is registered there, both lists
- * come from `bootstrap.servers` instead, because ZooKeeper's data is stale after a migration to KRaft.
+ * of brokers and topics come from ZooKeeper if the client has a ZooKeeper session.
+ *
+ * If no broker is registered in ZooKeeper, the client gets both lists through `bootstrap.servers` instead. The cluster
+ * may have migrated to KRaft, which leaves stale data in ZooKeeper.
  */
 export class Cluster {
   readonly pool: BrokerPool;
@@ -363,8 +365,9 @@ export class Cluster {
   }
 
   /**
-   * Returns the current identity of each topic, and marks the topics as being read, so that the application is notified
-   * if one of them is recreated later. Never rejects.
+   * Marks these topics as being consumed, so that the application is notified if one of them is later deleted and
+   * recreated. Returns each topic's current {@link TopicIdentity}, which distinguishes it from a later topic of the
+   * same name. Never rejects.
    */
   async beginReading(names: ReadonlySet<string>): Promise<ReadonlyMap<string, TopicIdentity>> {
     const identities = (): Map<string, TopicIdentity> =>
@@ -422,11 +425,11 @@ export class Cluster {
   }
 
   /**
-   * Adds the hint `kafka09` to an endpoint if the broker may run Kafka 0.9, but certainly not 0.8. A connection can
-   * detect 0.9 reliably only when 0.8 is ruled out.
+   * Adds the hint `kafka09` to an endpoint. The hint tells the connection that the broker may run Kafka 0.9 and does
+   * not run 0.8. The connection cannot detect 0.9 reliably unless 0.8 is ruled out. The hint has two values:
    *
    * - `possible`: the client does not use ZooKeeper, and such a client never connects to 0.8 brokers.
-   * - `likely`: the broker's registration in ZooKeeper has format version 2.
+   * - `likely`: the broker's registration in ZooKeeper has format version 2, which Kafka 0.9 writes.
    */
   #withAge(broker: BrokerEndpoint): BrokerEndpoint {
     if (!usesZookeeper(this.#context.config)) return { ...broker, kafka09: 'possible' };
@@ -440,7 +443,8 @@ export class Cluster {
   }
 
   /**
-   * Checks in ZooKeeper whether these topics were recreated. Resolves with false if ZooKeeper is not in use for topics.
+   * Checks in ZooKeeper whether these topics were recreated, and marks those that were. Resolves with true if the check
+   * was made. Resolves with false if there is no ZooKeeper session, or the brokers no longer register in ZooKeeper.
    */
   async #confirmInZookeeper(topics: Iterable<string>): Promise<boolean> {
     const registry = await this.#currentRegistry();

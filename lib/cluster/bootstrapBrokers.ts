@@ -8,10 +8,11 @@ import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
  * bootstrap server, so each value stands for the oldest Kafka release that such a server could be running.
  */
 const REGISTRATION_VERSIONS = {
-  // A ZooKeeper group needs bootstrap servers only to find KRaft brokers, so assume the newest registration version.
+  // A ZooKeeper group needs bootstrap servers only after the cluster has moved to KRaft. Such brokers are recent, so
+  // assume the newest format version of a broker registration.
   zookeeper: 5,
-  // Version 2 stands for Kafka 0.9, the first release with coordinator groups. The client must be prepared for such a
-  // broker, because 0.9 does not respond to ApiVersions.
+  // A coordinator group needs at least Kafka 0.9, which registers in ZooKeeper with format version 2. The client must
+  // be prepared for such an old broker, because 0.9 does not respond to ApiVersions.
   coordinator: 2,
 };
 

@@ -11,8 +11,9 @@ const MIN_POOLED_BYTES = 128 * 1024;
  */
 const SPARE_ROOM = 1 / 4;
 /**
- * How long a fetch response's buffer is kept, counted from the arrival of the response. Until then, unread messages
- * need not be copied out of the buffer, and a later response can reuse the buffer once all messages are read.
+ * How long a buffer is kept after its fetch response has arrived. During this time, messages are read straight from the
+ * buffer, and a later response can reuse the buffer once all are read. When the time is up, any unread messages are
+ * copied out, and the buffer is freed.
  */
 export const LINGER_MS = 1_000;
 

@@ -87,9 +87,11 @@ export interface PacedResponse {
 }
 
 /**
- * Decides how many bytes a fetch requests in total. It requests the configured maximum unless the broker throttles this
- * client. Before Kafka 2.0, a broker throttles by delaying the response, and larger responses are delayed for longer.
- * Since 2.0, it returns an empty response and then ignores requests for a while.
+ * Decides how many bytes a fetch requests in total: the configured maximum, or less if the broker throttles this
+ * client.
+ *
+ * Before Kafka 2.0, a broker throttles by delaying the response, and larger responses are delayed for longer. Since
+ * 2.0, a broker returns an empty response and then ignores requests for a while.
  */
 export class FetchPace {
   /** True if the Fetch version lets the broker limit the size of the whole response. */
@@ -152,7 +154,9 @@ export class FetchSizes {
   readonly #waiting: readonly PartitionTopicInfo[];
 
   /**
-   * @param partitions - the partitions that have messages in the response. Their data must not have been queued yet.
+   * Call this before the response's messages are queued, because it checks which queues have run empty.
+   *
+   * @param partitions - the partitions that have messages in the response
    */
   constructor(
     config: ResolvedConfig,
@@ -188,10 +192,10 @@ export class FetchTiming {
   /** How many consecutive responses were empty and arrived immediately. */
   #instantRounds = 0;
   /**
-   * The number of consecutive empty responses. It is reset when a stream reports free space.
+   * The number of consecutive empty responses since a stream last reported free space.
    *
-   * It drives a backoff for fetches that skip some partitions because their streams are full: the higher the count, the
-   * longer the broker may wait for messages of the other partitions.
+   * The count matters when a fetch omits partitions because their streams are full. The higher the count, the longer
+   * the broker may hold such a fetch while it waits for messages.
    */
   #emptyRounds = 0;
   #savedMs = 0;

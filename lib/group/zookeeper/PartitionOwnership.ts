@@ -131,12 +131,13 @@ export class PartitionOwnership {
   }
 
   /**
-   * Claims those of the partitions that have no owner. Cooperative members use this method. Unlike `claim`, it keeps
+   * Claims each of these partitions that has no owner. Cooperative members use this method. Unlike `claim`, it keeps
    * the claimed partitions even if the rest still belong to other members. This cannot cause a deadlock, because each
    * member releases partitions without waiting for the others.
    *
-   * It also watches each of our owner znodes, because they are kept across rebalances and may be deleted by mistake: a
-   * Scala consumer whose session has expired deletes its former znodes by path, no matter who owns them by then.
+   * The method also watches our owner znodes, because we keep them across rebalances and a Scala consumer may delete
+   * one by mistake. After its session expires, a Scala consumer deletes the owner znodes of its former partitions, even
+   * if they now belong to another member.
    */
   async claimFree(partitions: readonly AssignedPartition[]): Promise<ClaimResult> {
     const isHeld = ({ topic, partition }: TopicPartition): boolean =>
@@ -155,11 +156,10 @@ export class PartitionOwnership {
   /**
    * Deletes our owner znodes. Znodes that no longer exist or now belong to another session are left alone.
    *
-   * For some partitions, it also watches the deleted path. Our next claim can then tell whether another member has
-   * owned the partition in between.
+   * The method also watches some of the deleted paths, so that our next claim can tell whether another member has owned
+   * the partition in between. It watches the partitions that `matters` selects, and those that had no other owner
+   * between our last two claims.
    *
-   * @param matters - selects the partitions to watch. A partition is also watched if we got it back after our previous
-   *   release, with no other owner in between.
    * @param staying - the partitions whose znodes are not deleted
    */
   async release(
@@ -227,8 +227,8 @@ export class PartitionOwnership {
     const wasFree = this.#free.delete(path);
     const node = this.#nodes.get(path);
     if (node?.isGuarded !== true) return !wasFree;
-    // A watch event does not prove that the znode is lost, so read it again. Events are also caused by our own create
-    // request, and by a reconnect at which there were too many watches to restore.
+    // Read the znode again, because a watch event does not prove that it is lost. Our own create request also causes an
+    // event. So does a reconnect, if the session has too many watches to restore.
     this.#check(path, node).catch(() => this.#lose(node));
     return false;
   }

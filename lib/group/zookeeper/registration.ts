@@ -15,8 +15,8 @@ import {
 } from '../subscription';
 
 /**
- * Encodes a member's registration exactly as a JVM member does. Topics are written in the order of the subscription
- * map. A topic filter is JSON-escaped only once, although JVM members of Kafka 1.0.1 to 1.1.1 escape it twice.
+ * Encodes a member's registration in the format that JVM members write. Topics appear in the order of the subscription
+ * map. A topic filter is JSON-escaped once; the double escaping of Kafka 1.0.1 to 1.1.1 is not imitated.
  *
  * `timestamp` is written as a string, because JVM members up to 0.10 cannot parse such a large number. Their parse
  * error would block the whole group.
@@ -54,7 +54,7 @@ export function decodeRegistration(data: ZnodeData, path: string): Registration 
   return { path, pattern: isKnownPattern(pattern) ? pattern : 'static', subscription };
 }
 
-/** Encodes a JSON string as JVM members do, which escape more characters than JSON requires. */
+/** Encodes a JSON string the way JVM members do. They escape more characters than JSON requires. */
 function jsonText(text: string): string {
   return JSON.stringify(text)
     .replaceAll('/', '\\/')

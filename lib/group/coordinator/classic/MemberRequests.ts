@@ -233,12 +233,14 @@ export class MemberRequests {
   }
 
   /**
-   * Detects that a pending JoinGroup or SyncGroup request was lost. It sends DescribeGroups repeatedly, and calls
-   * `onLost` once the group is in none of `states`, or no longer lists this member. If the request never reached the
-   * coordinator, the member disappears from the list after the session timeout.
+   * Calls `onLost` when a pending JoinGroup or SyncGroup request seems lost. To find out, it polls with DescribeGroups.
+   * The request counts as lost once the group has left `states`, or no longer lists this member. If the request never
+   * reached the coordinator, the member disappears from the list after the session timeout.
    *
    * The caller must not resend the request before `onLost` is called. The broker would replace the pending request with
    * the new one. It would then never answer the old request, and never close the old connection.
+   *
+   * @param states - the group states in which the coordinator is expected to delay its response
    */
   async #watch(
     states: readonly string[],

@@ -105,8 +105,8 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /**
-   * Makes one rebalance attempt, which lasts until the member consumes its whole assignment and expects no more
-   * partitions.
+   * Makes one rebalance attempt. The attempt lasts until this member has started all its assigned partitions and
+   * expects no more.
    */
   protected async attempt(): Promise<AttemptResult> {
     const { handover, runs, streams } = this.parts;
@@ -128,9 +128,9 @@ export class ConsumerDriver extends CoordinatorDriver {
           break;
         }
 
-        // 2. Join the group, or update the subscription if this member has already joined. Revoke all partitions before
-        // joining. The session may have been lost since step 1, and the application may still be processing messages
-        // from the lost partitions.
+        // 2. Join the group, or update the subscription if this member has already joined. Before joining, revoke all
+        // partitions again, in case the session was lost after step 1. The application could otherwise still be
+        // processing messages from the lost session's partitions.
         if (this.session.assignment === null) {
           await handover.revoke(handover.allBut([]), { reason: 'rebalance' });
           wanted = await runs.step('assign', () => this.#join(wanted));
@@ -237,9 +237,9 @@ export class ConsumerDriver extends CoordinatorDriver {
     // then be read without first waiting for a connection.
     this.store.prepare();
     if (this.parts.oldPartitions.isUnrecorded) {
-      // A starting broker reports an empty topic list. If this member believed that list, it would later mistake
-      // existing topics for new ones. So wait for a response from the coordinator, which shows that the topics have
-      // been loaded. Then list the topics again if none were found before.
+      // Make sure that the topic list is complete, or existing topics would later look new. A broker that is still
+      // starting reports an empty list. So wait for a response from the coordinator, which shows that the topics have
+      // been loaded. Then list the topics again if the earlier list was empty.
       await this.#describe();
       if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
     }
@@ -287,8 +287,8 @@ export class ConsumerDriver extends CoordinatorDriver {
     // The revoked partitions are now stopped and committed, so the coordinator may give them to other members.
     if (!signal.aborted) this.session.keepOnly(grants);
     if (!isUpToDate) {
-      // Record which partitions exist now, so that partitions added later can be recognized as new. They were already
-      // recorded when this member joined, but the brokers may not have known every topic at that time.
+      // Record which partitions exist now, so that partitions added later can be recognized as new. This member also
+      // made such a record when it joined, but the brokers may not have known every topic at that time.
       await this.recordOldPartitions(wanted);
       this.#claimed = granted;
       const partitions = without(mine, handover.owned);

@@ -10,7 +10,8 @@ export interface NamedGrants {
 }
 
 /**
- * Resolves the topic ids in KIP-848 assignments to topic names. The coordinator may know an id before other brokers do.
+ * Resolves the topic ids in KIP-848 assignments to topic names, using broker metadata. An id may have no name at first,
+ * because the coordinator can learn of a new topic before the other brokers do.
  */
 export class TopicNames {
   readonly #context: Context;

@@ -101,8 +101,8 @@ export class ActiveStreams {
       }
       if (hasChanged) onChange();
     }
-    // Monitoring has ended, so no stream may stay flagged as left out of the assignment for being idle. A migrating
-    // member may go on to use these streams in a ZooKeeper group, where `max.poll.interval.ms` does not apply.
+    // Clear the flags that exclude idle streams from the assignment, because monitoring has ended. A migrating member
+    // may go on to use these streams in a ZooKeeper group, where `max.poll.interval.ms` does not apply.
     for (const stream of streams()) stream.setLeftOut(false);
   }
 
