@@ -68,8 +68,8 @@ export class AutomaticCommits {
   /**
    * Performs the final commits for partitions that this member is about to give up. Never rejects.
    *
-   * With automatic commits, this method commits only the positions that a seek or an offset reset has moved since the
-   * last commit. The next owner then starts at the new position.
+   * With automatic commits, an earlier step has committed the processed messages. So this method commits only the
+   * positions that a seek or an offset reset has moved since the last commit. The next owner then starts there.
    *
    * Without automatic commits, it only keeps the committed offsets from getting lost. It restores offsets that have
    * disappeared from the store, and writes the others again so that they do not expire.
@@ -172,7 +172,7 @@ export class AutomaticCommits {
 
   /**
    * Waits until each owned partition has a start offset or has failed. With automatic commits, it also waits until the
-   * start offsets are committed. A message that is produced after this point cannot be skipped.
+   * start offsets are committed. From then on, no newly produced message can be skipped.
    *
    * The wait is limited to a few seconds. After that time, this method logs a warning about the remaining partitions,
    * and resolves anyway.

@@ -142,9 +142,9 @@ export class ClaimedPartitions {
     );
     if (partition.reader.history.topic === null) partition.bind(topic.identity);
     if (entry?.outdatedBy === 'replaced cluster') partition.commits.replaces(entry.partition.commits);
-    // If the store has lost the committed offset, schedule a commit that restores it. Kafka, however, deletes the
-    // offsets of a deleted topic on purpose. So restore an offset in Kafka only if this member would have noticed that
-    // the topic was deleted and recreated.
+    // If the store has lost the committed offset, schedule a commit that restores it. If the store is Kafka, do so only
+    // if this client can detect a recreated topic. Kafka removes the offsets of a deleted topic on purpose, and they
+    // must not be restored for a new topic with the same name.
     if (isRemembered && (showsRecreation(topic) || !store.forgets)) partition.commits.foundMissing();
     partition.forgetIfGone();
     partition.setPaused(this.#pauses.has(at));
@@ -185,8 +185,8 @@ export class ClaimedPartitions {
 }
 
 /**
- * Returns true if this client can detect that the topic is deleted and recreated. That requires a topic id or a topic
- * znode, because the new topic would have a different one.
+ * Returns true if this client is able to detect a deletion and recreation of the topic. It detects that by a change of
+ * the topic id or of the topic znode's creation zxid, so at least one of the two must be known.
  */
 function showsRecreation({ identity, createdBy }: KnownTopic): boolean {
   return identity.id !== null || createdBy !== null;

@@ -125,8 +125,8 @@ export class Consumption {
     // Resume the application's commit and seek calls that are waiting for this member to get partitions.
     //
     // Keep them waiting if a cooperative rebalance has assigned nothing, because a follow-up rebalance may bring
-    // partitions. The rebalance listener cannot get stuck in such a call, because it does not run for an empty
-    // assignment.
+    // partitions. This cannot deadlock with a rebalance listener that awaits a commit or seek, because the listener is
+    // not called for an empty assignment.
     if (claim.partitions.length > 0 || !this.isCooperative) for (const resolve of this.#onClaimed) resolve();
   }
 

@@ -42,7 +42,7 @@ const LAST_BY_NAME = 12;
  * - `fallback`: the broker leads the partition, and is used because a follower has failed. The client does not ask for
  *   a redirection, because the leader could name the failed follower again.
  *
- * At each metadata refresh (`metadata.max.age.ms`), all partitions return to the role `leader`.
+ * At each metadata refresh (`metadata.max.age.ms`), the client goes back to the `leader` fetchers for all partitions.
  */
 export type ReadSource = 'leader' | 'replica' | 'fallback';
 
@@ -86,7 +86,7 @@ export interface BrokerFetcherSettings {
     error: ConnectorError,
     dueMs?: number,
   ) => void;
-  /** Called when the fetcher has ended, so that it must not be given any more partitions. */
+  /** Called when the fetcher has ended. From then on, it must not be given any more partitions. */
   readonly onEnd: () => void;
 }
 
@@ -363,8 +363,9 @@ export class BrokerFetcher {
    * Keeps a loop with the `until` option from waiting forever for an end offset that it cannot reach. Called for
    * partitions whose fetches keep coming back empty before that offset.
    *
-   * The fetcher asks the leader whether any messages are left, and ends the partitions that have none. A follower
-   * cannot answer that question, so a follower's fetcher hands the partitions over to their leaders instead.
+   * The fetcher asks the leader whether any messages are left. If a partition has none, its end offset is lowered to
+   * the current fetch offset. A follower cannot answer that question, so a fetcher that reads from a follower hands the
+   * partitions over to their leaders instead.
    */
   async #endEmpty(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     if (this.#settings.source === 'replica') for (const assigned of empty) this.#refer(assigned, null);
@@ -438,11 +439,11 @@ function partitionsOf(partitions: readonly AssignedPartition[]): PartitionTopicI
 }
 
 /**
- * Uses a fetch response as proof that its topics have not been deleted or recreated. The request must have identified
- * the topics by id. If no partition of a topic has an error, the topic still exists under that id.
+ * Uses a fetch response as proof that the fetched topics have not been deleted or recreated. The request must have
+ * identified the topics by id. A topic is confirmed if the response reports no error for any of its partitions.
  *
- * In a fetch session, the response omits unchanged partitions. The proof still holds, because a partition with an error
- * is always listed. But a throttled or incomplete response may lack such partitions, so it proves nothing.
+ * This also works in a fetch session, where a response omits unchanged partitions but always lists errors. A throttled
+ * or cut-off response proves nothing, because errors may be missing from it.
  */
 function confirmTopics(topics: ReadonlyMap<string, TopicIdentity>, response: FetchResponse): void {
   const { errorCode, throttleMs, isCut, partitions } = response;

@@ -144,9 +144,11 @@ export class FetchSession {
   }
 
   /**
-   * Builds the partition lists for the next Fetch request. The broker will fetch the partitions in `requested`.
-   * Partitions that are in `active` but not in `requested` are removed from the fetch session. If no session is open,
-   * `active` must contain all partitions of the fetcher.
+   * Builds the partition lists for the next Fetch request.
+   *
+   * @param active - the partitions that were considered for this fetch. Any of them that is not in `requested` is
+   *   removed from the fetch session. If no session is open, pass all partitions of the fetcher.
+   * @param requested - the partitions that the broker should fetch
    */
   contentFor(active: readonly AssignedPartition[], requested: readonly RequestedPartition[]): FetchContent {
     if (this.#version < FIRST_WITH_SESSIONS) return withoutSession(requested, this.#version);

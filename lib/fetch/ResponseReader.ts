@@ -31,7 +31,7 @@ export interface ResponseReaderSettings {
 
 /** The results of a fetch response that the fetcher must act on. */
 export interface ResponseOutcome {
-  /** True if the response brought any progress, such as new messages or a redirection. */
+  /** True if the response brought any progress, such as new messages or a redirection to another replica. */
   hasMoved: boolean;
   readonly failures: Failures;
   /**
@@ -174,8 +174,8 @@ export class ResponseReader {
       // Report progress only if the response contains the beginning of a message, because a larger fetch will then
       // return the whole message.
       //
-      // Otherwise, the fetched bytes do not prove that another message exists. They are either a broker's padding for
-      // down-converted transaction markers, or a compressed batch that has lost its last messages to compaction.
+      // A response can also contain bytes but no further message. Brokers send padding in place of transaction markers
+      // when they down-convert. And compaction may have removed the last messages of a compressed batch.
       return scan.partial;
     }
     fetch.advance(nextOffset, scan);

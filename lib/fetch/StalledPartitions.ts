@@ -89,8 +89,8 @@ export class StalledPartitions {
       // Restart the wait for the warning while the partition is paused or full, because it would not be fetched anyway.
       if (partition.isFetchPaused || !partition.hasSpace) {
         stall.wantedSinceMs = nowMs;
-        // Treat the partition as recovered as soon as its fetcher is connected to the broker. Normally only a
-        // successful fetch ends a stall, but a paused or full partition is not fetched.
+        // A paused or full partition is not fetched, so no successful fetch can end its stall. Treat it as recovered as
+        // soon as its fetcher is connected to the broker.
         if (this.#isServed(partition)) this.remove(partition);
       }
       const { wantedSinceMs, error, isLogged } = stall;

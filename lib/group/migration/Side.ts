@@ -54,8 +54,8 @@ export class Side {
   }
 
   /**
-   * Resolves when the rebalance that starts consumption in this group has finished or failed. That rebalance is
-   * requested when the migration allows the connector to consume here. Never rejects.
+   * Resolves when this membership's rebalance to start consuming has finished or failed. The method `follow` requests
+   * that rebalance when the role changes to `reads`. Never rejects.
    */
   get started(): Promise<unknown> | undefined {
     return this.#current?.started;

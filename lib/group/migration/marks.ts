@@ -20,8 +20,9 @@ export const MARKS: Readonly<Record<MovedPhase, string>> = {
 };
 
 /**
- * Dummy offset metadata for testing that the brokers accept the length of the longest string in `MARKS`. Testing with a
- * real mark would let members start consuming before the group has moved.
+ * Dummy offset metadata, as long as the longest string in `MARKS`. It is committed to test that the brokers accept
+ * metadata of that length. The test cannot use a real mark: other members would conclude that the group has already
+ * moved to the coordinator, and would start consuming.
  */
 export const TRIAL_MARK = 'migration:trial'.padEnd(COORDINATOR_MARK.length, '.');
 

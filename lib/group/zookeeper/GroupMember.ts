@@ -315,8 +315,8 @@ function topicsOf(consumerId: string, topics: readonly TopicToAssign[]): TopicTo
 }
 
 /**
- * Serialises the assignor's input for comparison. Topics with the same subscribers share one list of threads, which may
- * be long and is written only once.
+ * Serialises the assignor's input, so that two inputs can be compared. A list of subscribers can be long, so topics
+ * that share the same list are grouped, and the list is written only once.
  */
 function comparable(topics: readonly TopicToAssign[]): string {
   const byThreads = groupBy(topics.toSorted(byTopic), ({ subscribers }) => subscribers);

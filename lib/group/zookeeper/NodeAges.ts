@@ -44,7 +44,10 @@ export class NodeAges {
     this.#paths = new GroupPaths(context.config['group.id']);
   }
 
-  /** Returns what ZooKeeper shows about the age of each partition, by {@link keyOf}. */
+  /**
+   * Returns, for each partition, ZooKeeper's evidence of whether it was created after the group began to read its
+   * topic. That decides where a partition without a committed offset starts. The map's keys come from {@link keyOf}.
+   */
   async evidenceFor(
     partitions: readonly TopicPartition[],
     plan: Plan,
@@ -65,14 +68,17 @@ export class NodeAges {
       const stored = await this.#firstCommit(topic, first, member);
       const since = earlierOf(first, stored ?? first);
       const hasCommitted = isBefore(stored, own) || isBefore(anyOffsets, own);
-      // Messages count as new to the group if their timestamp is `readSinceMs` or later. If that time comes from the
-      // group's first commit, subtract a margin for producers whose clocks lag. If it comes from the first member's
-      // registration, use no margin. A margin would make later members of a new group consume messages that are older
-      // than the group.
+      // `readSinceMs` is the time at which the group began to read the topic. It is later compared with message
+      // timestamps.
+      //
+      // If the time comes from the group's first commit, subtract a margin for producers whose clocks lag. If it comes
+      // from the first member's registration, subtract nothing. With a margin, members that join a new group late would
+      // consume messages from before the group existed.
       const readSinceMs = since.createdMs - (since === first ? 0 : CLOCK_MARGIN_MS);
       for (const key of asked.map(keyOf)) {
         const made = createdBy?.get(key);
-        // A partition without a znode has never had a leader, so it has no messages yet and counts as added.
+        // `isAdded` means that the partition was created after the group began to read the topic. A partition without a
+        // znode (`made` is null) also counts as added, because it has never had a leader and so has no messages yet.
         const isAdded = made === null || (made !== undefined && made > since.createdBy);
         const needsTime = createdBy === null && isBefore(since, own);
         evidence.set(key, { isAdded, hasCommitted, ...(needsTime && { readSinceMs }) });

@@ -76,7 +76,7 @@ export class KeyOrder {
     return task;
   }
 
-  /** Forgets all waiting tasks. The given running tasks keep their keys. */
+  /** Forgets all waiting tasks. The message keys of the `running` tasks stay locked, and all other keys become free. */
   reset(running: readonly Task[]): void {
     this.#waiting.clear();
     this.#ready.length = 0;

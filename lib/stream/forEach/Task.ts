@@ -20,8 +20,8 @@ export type TaskState = 'waiting' | 'running' | 'done' | 'unfinished';
  * Why a task has stopped running.
  *
  * - `done`: all its messages are processed.
- * - `split`: some messages were not passed to the callback, because they follow a message that cannot be decoded, or
- *   because delivery was no longer allowed after decoding.
+ * - `split`: some messages have not been passed to the callback. Either decoding stopped at an invalid message, or
+ *   delivery was stopped before the callback could be called.
  * - `left`: the callback has returned without marking all messages as processed.
  * - `interrupted`: no further attempt was allowed, or the callback threw after it had been told to stop.
  * - `failed`: the task has failed for good, and the loop must reject with its last error.
@@ -59,9 +59,9 @@ export class Task {
   /** The position of this task in its partition's array of running tasks. */
   slot = 0;
   /**
-   * `startedMs` is the value of Date.now() when this task's series began, and `callNumber` is the task's position in
-   * the series. A series consists of the tasks of one partition that `forEach` runs back to back, before it serves
-   * other partitions.
+   * `forEach` may run several tasks of one partition back to back, before it serves other partitions. These two fields
+   * serve to limit such a series. `startedMs` is when the series began (from `Date.now()`), and `callNumber` is this
+   * task's position in the series.
    */
   startedMs = 0;
   callNumber = 1;

@@ -23,11 +23,11 @@ const POOL = 1 - FETCHED - BATCHES;
  * decompressed record batches.
  */
 const LOANS = 1 / 4;
-/** The largest fraction of `queued.max.bytes` that reusable response buffers may take from the common pool. */
+/** The maximum total size of the reusable response buffers, as a fraction of `queued.max.bytes`. */
 const BUFFERS = 1 / 4;
 /**
- * How many decompressed record batches should fit into the free memory at once. One batch may use at most the free
- * memory divided by this number, or by the number of partitions if that is smaller.
+ * How many decompressed record batches should fit into the free memory at once. Each batch may therefore use at most
+ * `free memory / min(EXPECTED_SETS, number of partitions)`.
  */
 const EXPECTED_SETS = 8;
 /** A `queued.max.bytes` below this value causes a warning, because the user probably meant MiB. */
@@ -42,7 +42,8 @@ export class MemoryBudget {
   /** The size of the fetched data that all partitions together hold. */
   fetchedBytes = 0;
   /**
-   * The bytes that partitions have fetched or requested beyond their own shares, and so borrow from the common pool.
+   * The total bytes by which partitions exceed their own shares of the memory, counting both fetched and requested
+   * data. These bytes are borrowed from the memory that all partitions have in common (`POOL`).
    */
   borrowedBytes = 0;
   inflatedBytes = 0;

@@ -14,7 +14,7 @@ const MAX_RANGES = 64;
  */
 export class LogHistory {
   #topic: TopicIdentity | null;
-  /** The offset and leader epoch at which reading began. The first offset of that epoch is unknown. */
+  /** The offset and leader epoch at which reading began. That epoch may have begun at an earlier offset. */
   #start: StoredPosition | null;
   /** The fetched offset range of each leader epoch, oldest first. */
   #ranges: EpochRange[] = [];

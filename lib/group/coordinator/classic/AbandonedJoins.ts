@@ -1,6 +1,6 @@
 /**
- * The longest delay with which an abandoned JoinGroup request is expected to reach the coordinator. The delay is
- * measured from the moment when a later JoinGroup gets its response.
+ * How long an abandoned JoinGroup request may still be on its way to the coordinator. The time starts when a later
+ * JoinGroup request gets its response.
  */
 const MAX_DELAY_MS = 120_000;
 
@@ -25,7 +25,10 @@ export class AbandonedJoins {
     this.#untilMs = performance.now() + MAX_DELAY_MS;
   }
 
-  /** Returns true if an abandoned join may have caused a fencing error, and removes that join from the count. */
+  /**
+   * Called after a fencing error. Returns true if the error may be ignored, because one of this member's own unanswered
+   * JoinGroup requests may have caused it. Each such request excuses only one error.
+   */
   takeOne(): boolean {
     if (this.#inFlight === 0) return false;
     this.#count -= 1;

@@ -63,8 +63,8 @@ export class InheritedAssignment {
    * Returns true if this static member must join again, because it has inherited an assignment that was made for
    * different topics.
    *
-   * The result is true at most once per member id, to prevent endless rejoining. If the group leader runs kafkajs, it
-   * assigns all topics to all members, so every assignment looks outdated.
+   * The result is true at most once per member id. Otherwise the member would rejoin forever if the group leader runs
+   * kafkajs. That client assigns all topics to all members, so every assignment looks outdated.
    */
   refuse(
     assigned: { readonly memberId: string; readonly partitions: readonly TopicPartition[] },
