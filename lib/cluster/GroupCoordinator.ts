@@ -161,8 +161,8 @@ export class GroupCoordinator {
         if (!isDead || deadline.signal.aborted) throw error;
       }
     }
-    // Limit connecting to `checkAfterMs`. The long deadline is meant for the response, and an unresponsive broker must
-    // not use it up before the request is even sent.
+    // Spend at most `checkAfterMs` on connecting. A request with that option, such as JoinGroup, has a long deadline
+    // because its response may come late. Connecting to an unresponsive broker must not use up that time.
     const connection = await deadline.during(() => this.#open(deadline.atMost(checkAfterMs ?? Infinity)));
     return this.#sendOn(connection, request, limits);
   };
@@ -183,8 +183,9 @@ export class GroupCoordinator {
         const isHeldBack = (): Promise<boolean> => this.#isCoordinator(connection.broker, signal);
         return connection.request(message, { timeoutMs, isHeldBack, signal });
       }
-      // Do not abort the request at the deadline. The caller stops waiting, but the request stays in flight. Aborting
-      // it would close the connection, and opening that connection may have taken most of the available time.
+      // Leave the request in flight when time runs out; only the caller stops waiting. Aborting the request would close
+      // the connection, which may have been slow to open. So pass `deadline.signal`: unlike `signal`, it is aborted
+      // only by a cancellation, not by the timeout.
       const responding = connection.request(message, { timeoutMs, signal: deadline.signal });
       const ended = (): null => (this.#unanswered = null);
       this.#unanswered = responding.then(ended, ended);

@@ -116,8 +116,8 @@ export class TopicIdentity {
   }
 
   /**
-   * Clears `isRecreated` when the application unsubscribes from the topic. If it subscribes again, the messages that
-   * exist by then are not treated as new.
+   * Clears `isRecreated`. Called when the application unsubscribes from the topic. The old recreation then does not
+   * force a later subscription to start at the topic's first message.
    */
   forgetRecreation(): void {
     this.#recreation = 'none';

@@ -54,8 +54,10 @@ export function lookUpResets(
 }
 
 /**
- * Decides whether a partition starts at its first message or follows `auto.offset.reset`. It asks the broker for the
- * age of the messages only if the decision depends on that.
+ * Decides whether a partition without a valid offset starts at its first message or follows `auto.offset.reset`.
+ *
+ * The decision may depend on whether the partition has messages from before the group first read the topic (see
+ * `startOf`). Only in that case is the broker asked for message timestamps.
  */
 async function findStart(
   { partition, leader }: AssignedPartition,
@@ -76,8 +78,8 @@ async function findStart(
 }
 
 /**
- * Returns true if the partition has messages that were written before the group first read the topic. Returns undefined
- * if it is unknown when the group first read the topic.
+ * Checks whether the partition has messages from before the time when the group first read the topic. Returns undefined
+ * if that time is unknown, and `no timestamps` if the broker cannot look up messages by time.
  */
 async function findOlderMessages(
   partition: PartitionTopicInfo,

@@ -33,9 +33,9 @@ export class RebalanceCallbacks {
    */
   readonly #caller = new AsyncLocalStorage<true>();
   /**
-   * True while the rebalance waits for the application's rebalance listener. Checking the AsyncLocalStorage `#caller`
-   * is not enough: from Node 24 on, a listener that outlasts the wait still sees its value in `#caller`, even after
-   * `disable()`.
+   * True while the rebalance waits for the application's rebalance listener. `isCaller` needs this flag to ignore a
+   * listener that is still running after the wait. Disabling the AsyncLocalStorage `#caller` is not enough for that:
+   * from Node 24 on, running code keeps its stored value after `disable()`.
    */
   #isWaiting = false;
   /** The running calls of `beforeStartingFetchers` with their start times, oldest first. */
@@ -139,8 +139,9 @@ export class RebalanceCallbacks {
   }
 
   /**
-   * Runs a listener method inside the AsyncLocalStorage. Call this only if the listener has that method, because the
-   * storage installs hooks on all promises of the process.
+   * Runs a method of the rebalance listener, so that `isCaller` is true inside that method. This enables an
+   * AsyncLocalStorage, which slows down every promise in the process. So skip the call if the listener lacks the
+   * method.
    */
   async #call(method: () => unknown): Promise<void> {
     this.#isWaiting = true;

@@ -18,8 +18,8 @@ export function rangeAssignor(order: SubscriberOrder): Assignor {
 }
 
 /**
- * The range assignor for thread ids. It assigns to all threads of a ZooKeeper group, or to one member's own threads in
- * a coordinator group.
+ * The range assignor whose subscribers are consumer threads. In a ZooKeeper group, it divides the partitions among the
+ * threads of all members. In a coordinator group, it divides one member's partitions among that member's threads.
  */
 export const THREAD_RANGE = rangeAssignor(compareThreadIds);
 

@@ -43,18 +43,19 @@ interface Entry {
   chunks: number;
   isQueued: boolean;
   /**
-   * Counts the chunks (fetch results) that the partition has received. While its count is below that of another
-   * partition, the partition may be fetched although the queue is full. A count that is far behind is raised to the
-   * highest count minus `MAX_MISSED_CHUNKS`, so that catching up does not take long.
+   * How many chunks (fetch results) the partition has received. A partition with a lower count than another may be
+   * fetched although the queue is full, so that it can catch up.
+   *
+   * To keep catching up short, the count is not exact: a partition that is more than `MAX_MISSED_CHUNKS` behind is
+   * counted as only that far behind.
    */
   received: number;
   /**
-   * True while the partition is catching up after it ran out of data. Set when the application has read all of the
-   * partition's fetched data although the broker has more. Cleared when the partition's chunk count, `received`, equals
-   * the highest count in the stream.
+   * True if the partition has run out of fetched data although the broker has more messages. It stays true until the
+   * partition has received as many chunks (fetch results) as any other partition of the stream.
    */
   isStarved: boolean;
-  /** The last time at which the partition received data while `isStarved` was true. */
+  /** When the partition last received data while it was catching up (see `isStarved`). */
   fedMs: MonotonicMs;
 }
 
@@ -117,9 +118,9 @@ export class BlockingQueue {
   // --- called by the fetchers --------------------------------------------------------------------------------------
 
   /**
-   * True if the queue's shared limit is not holding back any fetch: either the queue is empty, or each partition has
-   * its own limit. If a partition runs out of data while this is true, the network is the bottleneck, and larger
-   * fetches may help.
+   * True if the queue is empty, or if each partition has its own limit instead of sharing the queue's limit. In both
+   * cases, one partition's unread data cannot block fetches for another. So if a partition runs out of data, the
+   * network is the bottleneck, and larger fetches may help.
    */
   get isDry(): boolean {
     return this.#limitsEach || this.#chunks === 0;

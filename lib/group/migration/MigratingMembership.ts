@@ -51,8 +51,8 @@ export class MigratingMembership implements GroupMembership {
   /** Signals a change of the phase or of either membership. Each change aborts this controller and replaces it. */
   #changes = new AbortController();
   /**
-   * The error that `join` throws if this member has failed to join its group. It is set only for the membership
-   * (ZooKeeper or coordinator) that should be consuming in the current migration phase.
+   * Why this member has failed to join its group; `join` throws this error. A migrating member may have two
+   * memberships, in ZooKeeper and at the coordinator. Only a failure of the one that should be consuming is recorded.
    */
   #refusal: ConnectorError | null = null;
 
@@ -66,7 +66,7 @@ export class MigratingMembership implements GroupMembership {
         ? 'both'
         : config['offsets.storage'];
     const onChange = (): void => this.#follow();
-    // Each waiting call adds an abort listener, which is not a leak.
+    // Any number of calls may wait on this signal at once, so turn off Node's warning about too many listeners.
     setMaxListeners(Infinity, this.#closing.signal);
     this.#options = options;
     this.#coordinatorCommitMs = atCoordinator.config['auto.commit.interval.ms'];

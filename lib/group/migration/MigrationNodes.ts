@@ -173,7 +173,8 @@ export class MigrationNodes {
   }
 
   /**
-   * Returns what the steward (the member that performs the migration) is waiting for, or null if there is no steward.
+   * Returns the status of the steward, the member that performs the migration, or null if there is no steward.
+   * `waitingFor` says what the migration is waiting for, and is null if the steward has published nothing.
    */
   async steward(): Promise<{ readonly waitingFor: string | null } | null> {
     const node = await this.session.read(this.#steward);

@@ -52,7 +52,7 @@ export class PhaseWatch {
   readonly #log: LogDeduplicator;
   readonly #wakeup = new Wakeup();
   #session: ZookeeperSession | null = null;
-  /** True once the cluster id has been read from ZooKeeper in the current session, and the client is pinned to it. */
+  /** True once this ZooKeeper session has read the cluster id, and the client accepts only brokers of that cluster. */
   #isTied = false;
   #hasSeenState = false;
   #steward: Steward | null = null;
@@ -81,8 +81,10 @@ export class PhaseWatch {
   }
 
   /**
-   * Reads the phase afresh, and rejects unless the group has moved to the coordinator. With `orIsMoving`, a phase in
-   * which members wait at the coordinator is accepted too.
+   * Reads the migration phase afresh, and rejects unless the group consumes through the coordinator.
+   *
+   * With `orIsMoving`, the phases `joining` and `switching` are accepted too. In those phases, members join at the
+   * coordinator, but do not consume through it yet.
    */
   async assertMoved({ orIsMoving = false } = {}): Promise<void> {
     if (this.phase === 'finished') return;
@@ -100,9 +102,8 @@ export class PhaseWatch {
   }
 
   /**
-   * Cancels the group's switch to the coordinator, if one is in progress. If cancelling fails, the error is only
-   * logged. That is enough, because the caller will run into the same problem again, and will then call this method
-   * again.
+   * Cancels the group's switch to the coordinator, if one is in progress. Called when this member cannot join at the
+   * coordinator. A failure to cancel is only logged, because the member's next failed join calls this method again.
    */
   async callOff(why: string): Promise<void> {
     const { nodes } = this;
@@ -167,7 +168,8 @@ export class PhaseWatch {
       await this.#tie(nodes);
     }
     this.error = null;
-    // Do not report a cancellation that happened before this member started.
+    // The state may record that an earlier switch to the coordinator was cancelled. On this member's first read, that
+    // is old news, so mark it as already reported.
     if (this.phase === null) this.#calledOff = state.calledOff;
     this.#enter(state.phase, state.calledOff);
     if (state.phase === 'finished' || !(await nodes.claimSteward())) return config['metadata.max.age.ms'];

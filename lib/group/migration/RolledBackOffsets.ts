@@ -71,8 +71,10 @@ export class RolledBackOffsets implements OffsetStore {
   }
 
   /**
-   * Reads the offsets, and copies missing ones from Kafka if the group has migrated. Because it writes, call it only
-   * for partitions that this member owns and has not started yet.
+   * Reads the offsets from the wrapped store. If the group once migrated to the coordinator and was then rolled back,
+   * missing offsets are copied from Kafka into that store.
+   *
+   * This method may therefore write offsets. Call it only for partitions that this member owns and has not started yet.
    */
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     const { cluster, oldPartitions } = this.#parts;
@@ -93,8 +95,8 @@ export class RolledBackOffsets implements OffsetStore {
       for (const at of missing) positions.set(keyOf(at), error);
     } else if (inKafka === null) this.#warnOfUnmarked(missing);
     else {
-      // Use Kafka's offsets to find out which partitions were added after the group began to consume the topic. Such
-      // partitions have no committed offset.
+      // Let `oldPartitions` work out from Kafka's offsets which partitions were added after the group began to consume
+      // the topic. An added partition without a committed offset must start at its first message.
       await oldPartitions.checkCommits({ read: () => Promise.resolve(inKafka), mayHaveCopies: true }, signal);
       const copies = missing.flatMap(({ topic, partition }) => {
         const stored = inKafka.get(keyOf({ topic, partition }));

@@ -18,9 +18,8 @@ interface Caller extends OffsetCopiesOptions {
   /** True if the caller has seen a migration state in this ZooKeeper before. */
   readonly hasSeenState?: boolean;
   /**
-   * True if the caller is the command `migrate finish`. For that command, the migration counts as finished if the
-   * offset metadata in Kafka says that the group has migrated, even if members have later consumed through ZooKeeper
-   * again.
+   * True if the caller is the command `migrate finish`. Normally, it is an error if members have used ZooKeeper again
+   * after a finished migration. This flag skips that check, so that the operator can repeat the command.
    */
   readonly isFinishing?: boolean;
 }

@@ -175,10 +175,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   override isWorkingOn(which: Selection): boolean {
     if (this.isWoken) return true;
-    // A partition counts as busy if one of its tasks is running. It also counts as busy if its oldest task has not
-    // started yet although later tasks have (`hasOvertaken`). That oldest task must run before the partition is
-    // released. It may be waiting for a free `concurrency` slot, for the event loop, or for an interrupted callback
-    // with the same message key.
+    // A partition has unfinished work while one of its tasks is running. The same is true if later tasks have overtaken
+    // its oldest task, which has not started yet (`hasOvertaken`). The commit cannot move past that oldest task, so the
+    // task should run before the partition is released. It may be waiting for a free `concurrency` slot, for the event
+    // loop, or for an interrupted callback with the same message key.
     const mayStart = this.waitsForTurn || this.#freeCount <= 0;
     return this.#select(which).some(
       ({ running, hasOvertaken }) =>
@@ -235,9 +235,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     const makesRoom = this.#plan.order === 'key' && work.isFull;
     const next = work.continueAfter(task);
     if (next === undefined) return undefined;
-    // Reading from this partition had stopped because too many of its messages were waiting. The finished task may have
-    // made room, so wake the loop to start messages with other keys. Otherwise those messages would be delayed until
-    // the task `next` has finished, which may take long.
+    // The partition had reached its limit of waiting messages, and the finished task may have made room for more. Wake
+    // the scheduler, because the unread messages may have other keys, and could then run concurrently with `next`.
+    // Otherwise they would have to wait until `next` has finished, which may take long.
     if (makesRoom) {
       this.#enqueue(work);
       if (this.#freeCount > 0) this.resume();

@@ -17,9 +17,8 @@ export class CommitState {
   #failure: unknown = null;
   #isManual = false;
   /**
-   * The target offset of the last seek or offset reset, or null if that offset no longer needs a commit. Cleared when a
-   * commit of this or a higher offset succeeds. A commit with automatic retries clears the field earlier, as soon as
-   * the commit is requested.
+   * The target offset of the last seek or offset reset. Reset to null once a commit of this or a higher offset has
+   * succeeded, or has been requested with `retryOnFailure`.
    */
   #jumpOffset: number | null = null;
   /**
@@ -44,8 +43,8 @@ export class CommitState {
   }
 
   /**
-   * The threshold for commits: only a higher offset needs to be committed. It is normally the last committed offset. It
-   * is null after a seek or offset reset, because the next commit may then be lower than the last.
+   * An offset needs a commit only if it is higher than this value, which is normally the last committed offset. After a
+   * seek or offset reset the value is null, so that a lower offset can be committed too.
    */
   get committedOffset(): number | null {
     return this.#committedOffset;
@@ -63,7 +62,7 @@ export class CommitState {
 
   /**
    * True if a seek or offset reset has moved the position, and the new position still needs a commit. Cleared when that
-   * commit succeeds. A commit with automatic retries clears the flag earlier, as soon as the commit is requested.
+   * commit succeeds. If the commit uses `retryOnFailure`, requesting it is enough, because it handles its own retries.
    *
    * Even a seek to the committed offset sets this flag, because a commit in flight may be about to replace that offset.
    */

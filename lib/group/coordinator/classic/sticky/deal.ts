@@ -54,12 +54,12 @@ export async function deal(
 }
 
 /**
- * Takes `count` partitions away from one member. It takes the same fraction of each topic, starting with the highest
- * partition ids. That keeps the member's streams evenly loaded, because the member has distributed its partitions over
- * them round-robin.
+ * Takes `count` partitions away from one member: the same fraction of each topic, highest partition ids first. A member
+ * deals its partitions to its streams round-robin, so consecutive partitions belong to different streams. Each stream
+ * therefore loses about the same number.
  *
- * If several topics are equally good choices, it picks the topic that has lost the fewest partitions so far. The
- * receiving members then get a mix of topics.
+ * On a tie, the topic that has lost the fewest partitions so far (`released`) is chosen. The receiving members then get
+ * a mix of topics.
  */
 function release(owned: readonly Placement[], count: number, released: Map<string, number>): void {
   const ranked = [...groupBy(owned, ({ topic }) => topic)].flatMap(([topic, ofTopic]) =>
