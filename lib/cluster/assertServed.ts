@@ -27,8 +27,8 @@ type Pool = Pick<BrokerPool, 'take' | 'giveBack'>;
  * Checks at startup that this client can use the brokers. Rejects with BROKER_ERROR if the problem is permanent, such
  * as a missing listener or a refused login.
  *
- * Brokers that are registered in ZooKeeper may be unreachable, because they may come back. If no broker is registered,
- * one of `bootstrap.servers` must be reachable, because nothing else can list the partitions.
+ * Unreachable brokers are tolerated if they are registered in ZooKeeper, because they may come back. If no broker is
+ * registered, one of `bootstrap.servers` must be reachable, because nothing else can list the partitions.
  */
 export async function assertServed(cluster: Cluster, { config, logger, signal }: Context): Promise<void> {
   let brokers: readonly BrokerEndpoint[];

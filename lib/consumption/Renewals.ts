@@ -236,8 +236,8 @@ export class Renewals {
       restartLimit();
       const hasSucceeded = await this.#exchange(partitions, (partition, found) => {
         if (!partition.isHeld || !isDue(partition, found)) return false;
-        // Restart the timer that resumes delivery after `MAX_HOLD_MS`. A write cannot be cancelled once it is sent, so
-        // it should get the full time, even if reading the offsets was slow.
+        // Give the write a full `MAX_HOLD_MS` before delivery resumes, even if reading the offsets was slow. Resuming
+        // early is riskier during the write, because a write cannot be cancelled once it is sent.
         if (written.size === 0) restartLimit();
         written.add(partition);
         return true;
@@ -254,12 +254,12 @@ export class Renewals {
   }
 
   /**
-   * Waits until the application is processing no message of the partition. Resolves with true at that point, or with
-   * false if the wait is abandoned.
+   * Waits until the application has finished its current messages of the partition. Resolves with true at that point,
+   * or with false if the wait is abandoned.
    *
-   * No new messages of the partition are delivered during the wait. If the application processes messages concurrently,
-   * this delays messages that could otherwise start. The wait is then limited to `MAX_HOLD_MS`. If the application
-   * processes one message at a time, nothing is delayed, so there is no time limit.
+   * Delivery is suspended during the wait. That slows down an application that processes messages concurrently, so the
+   * wait is then limited to `MAX_HOLD_MS`. There is no limit if the application processes one message at a time,
+   * because its next message could not start yet anyway.
    */
   async #untilIdle(partition: PartitionTopicInfo): Promise<boolean> {
     const { signal } = this.#context;

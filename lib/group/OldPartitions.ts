@@ -74,8 +74,8 @@ export class OldPartitions {
   }
 
   /**
-   * True once this member has received an assignment. From then on, newly started members cannot override this member's
-   * record of how many partitions each topic originally had, except to lower a count.
+   * True once this member has received an assignment. From then on, other members' reports can lower this member's
+   * recorded partition counts, but no longer raise them.
    */
   get hasClaimed(): boolean {
     return this.#hasClaimed;
@@ -223,9 +223,9 @@ export class OldPartitions {
   }
 
   /**
-   * Takes over what other members have reported about the original number of partitions of each topic. Before this
-   * member's first assignment, a reported count replaces the recorded count. Afterwards, a reported count is used only
-   * if it is lower.
+   * Takes over other members' reports of how many partitions each topic had when the group began to consume it. Before
+   * this member's first assignment, a reported count replaces the recorded count. Afterwards, a reported count is used
+   * only if it is lower.
    */
   adopt(counts: PartitionCounts): void {
     for (const [topic, count] of counts) {
@@ -235,9 +235,10 @@ export class OldPartitions {
   }
 
   /**
-   * Records that all partitions with an id at or above their topic's count were added after the group began to consume
-   * the topic. The caller must be certain of this, for example because an older member saw the partitions appear.
-   * Pending look-ups of these partitions' message timestamps are dropped, because they are no longer needed.
+   * Drops the pending age checks (timestamp look-ups) of partitions that are now known to be newly added.
+   *
+   * @param counts - how many partitions each topic had when the group began to consume it. Any further partitions were
+   *   added later. The caller must be certain of this, for example because an older member saw them appear.
    */
   confirm(counts: PartitionCounts): void {
     for (const [key, { topic, partition }] of this.#secondLooks)

@@ -46,8 +46,8 @@ export const COORDINATOR_MARK = 'migration:coordinator';
  */
 export const FINISHED_MARK = 'migration:finished';
 /**
- * The highest OffsetFetch versions of Kafka 0.11 to 2.4. These brokers support transactions, but their responses do not
- * reveal when an open transaction is about to replace a committed offset.
+ * Identifies brokers of Kafka 0.11 to 2.4: their highest OffsetFetch version is one of these. Such brokers support
+ * transactions, but their responses do not reveal when an open transaction is about to replace a committed offset.
  */
 const HIDING_TRANSACTIONS: readonly unknown[] = [3, 4, 5, 6];
 /**

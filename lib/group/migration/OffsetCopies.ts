@@ -91,7 +91,8 @@ export class OffsetCopies {
   /**
    * Copies the offsets from ZooKeeper to Kafka. No member may be consuming.
    *
-   * @param generation - the generation in which the members are waiting at the coordinator
+   * @param generation - the group's current generation at the coordinator. The members have already joined there, and
+   *   the coordinator refuses a commit without a generation while the group has members.
    */
   async zookeeperToKafka(existing: readonly TopicPartition[], generation: GenerationIdentity): Promise<void> {
     const rows = await this.#read(existing);

@@ -27,7 +27,10 @@ export interface HeldPartition extends TopicPartition {
 export class OwnerLocks {
   readonly #session: ZookeeperSession;
   readonly #paths: GroupPaths;
-  /** The paths of the locks that are known to exist together with their child znode. */
+  /**
+   * The paths of the locks (persistent owner znodes) that are known to be complete. A lock is complete once it has the
+   * child znode that protects it from accidental deletion (see `CHILD`).
+   */
   readonly #locked = new Set<string>();
 
   constructor(session: ZookeeperSession, paths: GroupPaths) {

@@ -26,7 +26,7 @@ import { blocked, readsThrough, type MigrationState } from './phases';
  *   back              coordinator → [returning] → [unlocking] → zookeeper
  *   finish            coordinator → finished, by the command itself
  *   cancelled         joining → zookeeper
- *   a pause fails     [returning] → coordinator; any other → [unlocking] → a phase that can use the valid offsets
+ *   a pause fails     [returning] → coordinator; any other → [unlocking] → a phase chosen by goal and `store` (see 3)
  *
  * Members commit to ZooKeeper during `joining`, because a new coordinator group takes seconds to form, and brokers refuse
  * commits without a generation once that group has members. So a group that keeps its offsets in Kafka needs more steps:
@@ -302,8 +302,8 @@ export class Steward {
     // for its rebalance listener.
     const workMs = 2 * config['rebalance.drain.timeout.ms'] + MARGIN_MS;
     // In the phase `returning`, all members must leave the coordinator's group, so allow time for a dead member's
-    // session to expire. Giving up earlier would gain little: resuming consumption through the coordinator would be
-    // slow too.
+    // session to expire. Giving up earlier would gain little. The group would go back to the coordinator, where the
+    // rebalance would wait for the dead member too.
     const limitMs =
       phase === 'returning' ? workMs + 2 * config['session.timeout.ms'] : workMs * (1 + this.#failures);
     return performance.now() - sinceMs > limitMs;

@@ -271,7 +271,8 @@ export class ZKRebalanceListener implements Driver {
    * evaluate that filter, and may need this member's partitions. The caller therefore releases all partitions, and then
    * fails the rebalance attempt.
    *
-   * Throws if a registration is invalid for all members. In that case, this member keeps its partitions.
+   * Throws if a consumer's registration is so malformed that no member can compute an assignment. In that case, this
+   * member keeps its partitions.
    */
   async #planOrNull(member: GroupMember): Promise<Plan | null> {
     try {

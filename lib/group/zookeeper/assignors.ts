@@ -45,8 +45,8 @@ export function refusedByOldMembers(topics: readonly TopicToAssign[]): string | 
 }
 
 /**
- * Returns a string that identifies a set of threads. The slash is a safe separator, because a thread id begins with a
- * znode name and cannot contain one.
+ * Returns a string that identifies a set of threads. The slash is a safe separator, because no thread id contains a
+ * slash: an id consists of the consumer's znode name, a hyphen and a number.
  */
 function threadsText(subscribers: readonly string[]): string {
   return [...new Set(subscribers)].sort(compareThreadIds).join('/');

@@ -134,9 +134,10 @@ export class PartitionWork {
   }
 
   /**
-   * While the partition is being stopped, a waiting task may start only if its index is below this limit. A task is
-   * worth starting if a later task has already started, because the later offset cannot be committed without it. A task
-   * after a failed or interrupted one is not worth starting, because its offset cannot be committed anyway.
+   * While the partition is being stopped, a waiting task may start only if its index is below this limit. The aim is to
+   * run only tasks that let more offsets be committed. A task qualifies if a later task has already started, because
+   * the commit cannot skip the earlier task. No task qualifies after a failed or interrupted one, because the commit
+   * stops there anyway.
    */
   get #overtakenBelow(): number {
     return Math.min(this.#startedIndex, this.#unfinishedIndex);
@@ -161,9 +162,9 @@ export class PartitionWork {
   }
 
   /**
-   * Records that the `forEachBatch` callback is receiving a batch that ends before `nextOffset`. The record is used
-   * only for a warning: with `autoMark`, the whole batch counts as processed when the callback returns, even if the
-   * application has committed only a part of it.
+   * Records that the `forEachBatch` callback is receiving a batch that ends before `nextOffset`. `PartialBatches` uses
+   * this to warn an application that commits only part of a batch. With `autoMark`, the whole batch still counts as
+   * processed when the callback returns.
    */
   handOver(nextOffset: number): void {
     if (this.#schedule.autoMark) this.#partition.reader.markWorkEnd(nextOffset);
@@ -248,7 +249,10 @@ export class PartitionWork {
     this.#movePosition();
   }
 
-  /** Copies the messages that are waiting for their key, so that they do not keep whole fetch responses in memory. */
+  /**
+   * Copies the messages that are queued behind an earlier message with the same key. Until it is copied, each of them
+   * keeps its whole fetch response in memory.
+   */
   unpinWaiting(): void {
     this.#keys?.unpin();
   }

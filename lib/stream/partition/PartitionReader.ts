@@ -310,8 +310,8 @@ export class PartitionReader {
    * Removes and returns the next queued offset reset or error, if no messages come before it.
    *
    * @param isHeld - true if delivery is paused. Only an authorization error is returned then, even if messages come
-   *   before it. That error must not wait for the pause to end: the pause may be waiting for an end offset, which
-   *   cannot be looked up without the permission.
+   *   before it. Otherwise a loop with the `until` option could hang: delivery is paused until the loop's end offset
+   *   has been looked up, and that look-up needs the missing permission.
    */
   takeNotice(isHeld: boolean): Notice | undefined {
     const waiting = this.#waiting;
@@ -330,8 +330,8 @@ export class PartitionReader {
   }
 
   /**
-   * Moves the current chunk's cursor to the next message, and returns the cursor. Returns null if the chunk has no
-   * further message for this loop.
+   * Moves the cursor of the current chunk (fetch result) to the next message, and returns the cursor. Returns null if
+   * no message can be read from the chunk, or if the end offset of the loop's `until` option has been reached.
    */
   #advance(decoder: MessageDecoder<unknown, unknown>): MessageCursor | null {
     const chunk = this.#chunk;

@@ -69,11 +69,11 @@ const IGNORED_IN: Readonly<Partial<Record<PartitionState, readonly PartitionStat
 
 /**
  * The state of one partition that this member owns or has owned (Scala's PartitionTopicInfo). It has three parts: the
- * fetchers update `fetch`, the loops update `reader`, and `OffsetCommits` updates `commits`. Operations that affect
- * more than one part are methods of this class.
+ * fetchers update `fetch`, the stream's loops update `reader`, and `OffsetCommits` updates `commits`. Operations that
+ * affect more than one part are methods of this class.
  *
- * The offsets satisfy stored <= processed <= delivered <= fetched, except after a seek, an offset reset, or a commit of
- * explicit offsets.
+ * The offset in the offset store is at most the processed offset, and processed <= delivered <= fetched. A seek, an
+ * offset reset, or a commit of explicit offsets can break that order.
  */
 export class PartitionTopicInfo implements TopicPartition {
   readonly topic: string;
@@ -249,8 +249,8 @@ export class PartitionTopicInfo implements TopicPartition {
     const position = this.reader.deliveredOffset;
     if (this.#state !== 'reading' || this.#endOffset === END_UNKNOWN) return false;
     if (position === null || !this.isBeyondEnd(position)) return false;
-    // The position has reached the offset at which the loop should stop (the `until` option). A position past that
-    // offset may be out of range, and about to be reset. So it counts only once a fetch has shown that it is valid.
+    // The position is at or past the end offset of the `until` option. If it is past that offset, it may be out of
+    // range and about to be reset. In that case, return true only once a fetch has shown that the position is valid.
     return (
       position === this.#endOffset || position <= this.highWatermark || position < (this.fetch.offset ?? 0)
     );

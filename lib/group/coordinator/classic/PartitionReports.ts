@@ -32,12 +32,12 @@ export class PartitionReports {
   }
 
   /**
-   * Runs on the group leader. Each member has reported how many partitions each topic originally had, and this method
-   * merges those counts. Returns the merged counts as assignment user data, by member id.
+   * Runs on the group leader, and merges the members' reports. A report says how many partitions each topic had when
+   * the group began to consume it. Returns the merged counts as assignment user data, by member id.
    *
-   * A member is included only if its own counts would make it start a partition at the wrong offset. The other members
-   * get no user data, because user data has a cost. While any assignment contains user data, brokers do not let
-   * consumers with `group.protocol=consumer` join the group.
+   * The result includes a member only if its own counts would make it start a partition at the wrong offset. User data
+   * is kept to that minimum because it blocks consumers with `group.protocol=consumer`: brokers do not let them join
+   * while any assignment contains user data.
    */
   async corrections(
     userData: ReadonlyMap<string, Buffer>,
@@ -80,21 +80,21 @@ export class PartitionReports {
   }
 
   /**
-   * Updates this member's record of how many partitions each topic originally had. `reports` holds either the counts
-   * that the group leader has sent, or the counts of all members.
+   * Updates this member's record of how many partitions each topic had when the group began to consume it. `reports`
+   * holds either the counts that the group leader has sent, or the counts of all members.
    */
   adopt(reports: readonly Buffer[]): void {
     const { known, hasJoinedBefore } = mergeReports(reports.flatMap((bytes) => decodeReport(bytes) ?? []));
-    // Counts from a member that has had an assignment before are proof of which partitions were added later. But accept
-    // that proof only before our own first assignment. Afterwards, the leader may just be echoing our own counts.
+    // Treat the reported partition counts as certain if they come from a member that had an assignment before we did.
+    // After our own first assignment, we cannot tell: the leader may just be echoing our own counts.
     if (hasJoinedBefore && !this.#old.hasClaimed) this.#old.confirm(known);
     this.#old.adopt(new Map([...known].filter(([topic]) => this.#topics.has(topic))));
   }
 
   /**
-   * Merges the members' reports of how many partitions each topic originally had. It also checks each count against the
-   * group's committed offsets, unless a member has already done that. Earlier releases of this library skip the check
-   * on their first join, and leave it to the group leader.
+   * Merges the members' reports of how many partitions each topic had when the group began to consume it. A count is
+   * lowered if the group's committed offsets show that it is too high. Members normally make that check themselves, and
+   * it is then not repeated. But earlier releases of this library leave it to the group leader on their first join.
    */
   async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
     const merged = mergeReports(reports);

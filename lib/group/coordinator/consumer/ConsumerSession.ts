@@ -410,9 +410,9 @@ export class ConsumerSession implements CommittingMember {
   /**
    * Returns the time between heartbeats. Normally this is the regular heartbeat interval.
    *
-   * While this member is waiting for partitions, the time is much shorter, so that the member gets them as soon as they
-   * are released. Their current owners need up to one regular interval to learn that they must release them. If the
-   * wait lasts longer than that, the time gradually grows back to the regular interval.
+   * While this member is waiting for partitions, heartbeats are much more frequent, so that it gets each partition soon
+   * after its release. The release should come within about one regular interval, because the old owner learns of the
+   * move at its next heartbeat. If the wait lasts longer, the heartbeats gradually slow down to the regular interval.
    */
   #pauseMs(member: MemberState): number {
     const waitedMs = performance.now() - (this.#hurriesSinceMs ?? -Infinity);

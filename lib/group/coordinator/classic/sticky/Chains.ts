@@ -25,9 +25,9 @@ export class Chains {
   }
 
   /**
-   * Tries to move one partition from `giver` to a member with exactly `giver.floor` partitions, directly or through
-   * other members. `giver.floor` is a lower bound on the partition counts of all possible receivers. The move uses the
-   * shortest chain of members. If no receiver has that count, nothing moves, and `giver.floor` is raised.
+   * Tries to move one partition from `giver` to the least loaded possible receiver, directly or through the shortest
+   * chain of other members. `giver.floor` is a lower bound on the receiver's number of partitions. If every receiver
+   * has more than that, the method moves nothing, and raises `giver.floor` instead.
    */
   giveOrRaiseFloor(giver: Holder): void {
     let taker = this.#search(giver);
@@ -40,9 +40,10 @@ export class Chains {
   }
 
   /**
-   * Searches breadth-first for a member that can take a partition from `giver`, directly or through other members. That
-   * member must have exactly `giver.floor` partitions; no candidate can have fewer. If the search fails, it raises the
-   * `floor` of all visited members, and returns undefined.
+   * Searches breadth-first for a member that can take a partition from `giver`, directly or through other members.
+   * `giver.floor` is a lower bound on the partition counts of such members, and only a member with exactly that count
+   * is accepted. If there is none, the method raises the `floor` of the members that it has searched from, and returns
+   * undefined.
    */
   #search(giver: Holder): Holder | undefined {
     const seen = this.#seen.fill(0);

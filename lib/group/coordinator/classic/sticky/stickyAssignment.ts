@@ -80,16 +80,15 @@ async function placementsOf(
 }
 
 /**
- * Decides how many partitions each member gets from each pool (a set of topics with the same subscribers).
+ * Decides how many partitions each member gets from each pool (a set of topics with the same subscribers). The result
+ * is as even as possible: it minimises the sum of the squares of the members' partition counts.
  *
- * The result is optimal: it minimises the sum of the squares of the members' partition counts. To get there,
- * `takeFromHeaviest` moves partitions to members that have at least two fewer, directly or along a chain of members
- * (see `Chains`). Once no such move is left, the result is optimal. A better result would differ by a set of chains,
- * and one of those chains would be such a move.
+ * `placeFree` first distributes the unowned partitions. If that is enough for an optimal result, no partition changes
+ * its owner. So nothing moves in an unchanged group, or in the second round of a cooperative rebalance.
  *
- * Owners keep all their partitions whenever an optimal result allows that, because `placeFree` finds such a result
- * first. So no partition moves if the group is unchanged. None moves in the second round of a cooperative rebalance
- * either, because the result of the first round is still optimal.
+ * `takeFromHeaviest` then moves partitions to members that have at least two fewer, directly or along a chain of
+ * members (see `Chains`). Once no such move is left, the result is optimal, because the way to any better result would
+ * include such a move.
  */
 async function balance(holders: readonly Holder[], pools: readonly Pool[], slice: WorkSlice): Promise<void> {
   await placeFree(holders, pools, slice);
@@ -121,12 +120,12 @@ async function placeFree(
 }
 
 /**
- * Evens out the loads, starting with the member that has the most partitions. Each member passes partitions to the
- * least loaded member that it can reach (see `Chains`), as long as that member has at least two fewer. Every such move
- * lowers the sum of the squared loads.
+ * Evens out the members' loads (their numbers of partitions), starting with the most loaded member. Each member passes
+ * partitions to its least loaded possible receiver, directly or through other members (see `Chains`). It stops when no
+ * receiver has at least two partitions fewer. Every move lowers the sum of the squared loads.
  *
- * One pass is enough. The lowest load that a member can reach never falls, so a member that cannot pass on a partition
- * now cannot do so later.
+ * One pass is enough, because the lowest load among a member's possible receivers never falls. So a member that cannot
+ * pass on a partition now cannot do so later.
  */
 async function takeFromHeaviest(holders: readonly Holder[], slice: WorkSlice): Promise<void> {
   const chains = new Chains(holders, ({ count }) => count > 0);
