@@ -29,6 +29,9 @@ describe('without automatic commits, a partition that is released and claimed ag
     const second = await started(group, 'a'); // gets partition 0 while the first member waits for partition 1
     await second.untilReceived(20);
     await second.stop();
+    // An attempt that still counts on the second member would succeed without partition 0, and forget its position.
+    const failures = first.eventsOf('rebalance:failed').length;
+    await group.until('a whole new attempt', () => first.eventsOf('rebalance:failed').length >= failures + 2);
     await foreign.close();
     await first.untilReceived(50);
     expect(offsetsIn(second.messages, 0)).toEqual(range(10, 30));
