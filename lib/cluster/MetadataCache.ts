@@ -266,9 +266,9 @@ export class MetadataCache {
   }
 
   /**
-   * Treats a newly listed topic as recreated if the cache has ever evicted a deleted topic. The listed topic could have
-   * the name of an evicted one, and the cache can no longer check that. A wrong guess only repeats messages, whereas an
-   * unnoticed recreation could skip messages.
+   * Called when a topic appears in the cluster's list of topics. If the cache has ever evicted a deleted topic, it cannot
+   * tell whether this name was used before, so it assumes that the topic was recreated. A wrong assumption only repeats
+   * messages, whereas an unnoticed recreation could skip messages.
    */
   #appeared(name: string): void {
     if (!this.#hasForgotten || this.topic(name).identity.isRecreated) return;

@@ -229,8 +229,8 @@ export class FetcherPartitions {
   }
 
   /**
-   * Releases the memory that `choose` has reserved. Called when the fetch has failed, or once the fetched data has been
-   * accounted for.
+   * Releases the memory that `choose` has reserved for a fetch. Called when the fetch has failed, or after the fetched
+   * bytes have been added to the queues, where they count against the memory limit instead.
    */
   settle(): void {
     for (const { assigned, loanBytes } of this.#requested)

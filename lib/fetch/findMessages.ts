@@ -155,8 +155,8 @@ async function fetchFor(leader: LeaderAccess, searches: readonly Search[], maxBy
 }
 
 /**
- * Returns the error for a partition that the broker did not serve. The text does not name the partition, so that a
- * report can show it once for the whole topic.
+ * Returns the error for a partition that the broker did not serve. The error message leaves out the partition number,
+ * so that a report can show one error for all affected partitions of the topic.
  */
 function refusal(fetched: FetchedPartition, broker: string): ConnectorError {
   const { topic, errorCode } = fetched;

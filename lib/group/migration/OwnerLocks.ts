@@ -78,7 +78,10 @@ export class OwnerLocks {
     this.#locked.clear();
   }
 
-  /** Returns all existing owner znodes, both locks and members' znodes, by path. */
+  /**
+   * Returns all existing owner znodes, by path. They include the znodes that members have created to consume a partition,
+   * and those that the migration has created to keep members away from it.
+   */
   async #existing(): Promise<Map<string, TopicPartition>> {
     const partitions = await partitionsBelow(this.#session, this.#paths.owners);
     return new Map(partitions.map((at) => this.#entryOf(at)));

@@ -19,8 +19,8 @@ let scratch: Buffer | null = null;
  */
 export class ZstdLiterals {
   /**
-   * The current block's literals are `bytes[start..end)`. This is the input buffer if they are stored uncompressed, and
-   * the scratch buffer otherwise.
+   * The current block's literals are `bytes[start..end)`. `bytes` is the input buffer if the literals are stored
+   * uncompressed, and the scratch buffer otherwise.
    */
   bytes: Buffer;
   start = 0;
