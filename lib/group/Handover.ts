@@ -97,7 +97,10 @@ export class Handover {
     this.#oldPartitions = oldPartitions;
   }
 
-  /** True if the driver may start partitions. While it is false, the driver stays in its group without consuming. */
+  /**
+   * True if the member may claim partitions and consume them. That is always so, except during a migration, whose
+   * subclass overrides this getter. While it returns false, the member stays in its group without consuming.
+   */
   get mayClaim(): boolean {
     return true;
   }
