@@ -50,7 +50,8 @@ export interface ConnectorConfig {
 
   /**
    * A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member that
-   * restarts within its session timeout keeps its partitions and causes no rebalance.
+   * restarts within its session timeout keeps its partitions and causes no rebalance, unless its subscription
+   * has changed.
    * - Allowed: one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."
    * - Default: none
    * - Only for coordinator groups
@@ -62,9 +63,10 @@ export interface ConnectorConfig {
    * least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30
    * s.
    *
-   * With `group.protocol=consumer`, the brokers' own session timeout decides when a member is removed.
-   * `session.timeout.ms` still limits how long the member delivers messages while its heartbeats fail. The
-   * member stops delivering after the shorter of the two timeouts.
+   * With `group.protocol=consumer`, the brokers' own session timeout decides when a member is removed. A
+   * member whose heartbeats fail stops delivering messages after that timeout. If you set
+   * `session.timeout.ms` to a lower value, it stops after that time instead. The default of
+   * `session.timeout.ms` does not shorten the time.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -83,7 +85,8 @@ export interface ConnectorConfig {
 
   /**
    * The longest time that your code may take before it asks a stream for the next message. A stream that
-   * exceeds it loses its partitions. It is also the longest time that a rebalance waits for this member.
+   * exceeds it loses its partitions. It is also how long a rebalance waits for this member, but that wait is
+   * at least 1 s.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 300000
    * - Only for coordinator groups
@@ -92,8 +95,8 @@ export interface ConnectorConfig {
 
   /**
    * The unique name of this member. By default, it is generated from the host name, the time and a random
-   * number. If you set a fixed name, a member that restarts after a crash cannot join until its old ZooKeeper
-   * session has expired.
+   * number. If you set a fixed name in a ZooKeeper group, a member that restarts after a crash cannot join
+   * until its old ZooKeeper session has expired.
    * - Allowed: text that is allowed in the name of a ZooKeeper node
    * - Default: generated
    */
@@ -476,8 +479,8 @@ export interface ConnectorConfig {
    * In a coordinator group, 0 is allowed and counts as 1 ms.
    *
    * The interval also matters if you commit manually. To keep offsets in Kafka from expiring, the connector
-   * sends your last commit again at this interval, but at most once a second. So keep the interval well below
-   * the brokers' `offsets.retention.minutes`.
+   * commits the stored offsets of idle partitions again at this interval, but at most once a second. So keep
+   * the interval well below the brokers' `offsets.retention.minutes`.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms)
    * - Default: 60000
@@ -531,8 +534,9 @@ export interface ConnectorConfig {
 
   /**
    * The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit
-   * times out, a rebalance or shutdown continues without it. In a coordinator group, do not set it above the
-   * session timeout: a member that cannot reach the coordinator for that long loses its partitions anyway.
+   * times out, a rebalance or shutdown continues without it. In a coordinator group, a value above the
+   * session timeout does not help: a member that cannot reach the coordinator for that long loses its
+   * partitions anyway.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 10000
    * - Default in coordinator groups: the value of `session.timeout.ms`
@@ -611,7 +615,8 @@ export interface ConnectorConfig {
    * partitions. With `cooperative`, it releases only those that move to another member.
    *
    * In a coordinator group with `group.protocol=classic`, `rebalance.protocol` has no effect. To get
-   * cooperative rebalancing in such a group, set `partition.assignment.strategy=cooperative-sticky`.
+   * cooperative rebalancing in such a group, set `partition.assignment.strategy=cooperative-sticky`, and list
+   * no other strategy.
    *
    * With `group.protocol=consumer`, rebalances are always cooperative, so a rebalance listener is told only
    * about the partitions that move. If you have a listener, confirm that it expects this by setting
@@ -639,11 +644,13 @@ export interface ConnectorConfig {
    * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
    * listener. If a message is not finished in time, the partition's next owner receives it again.
    *
-   * If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. A
-   * Scala consumer waits only 8 s for another member to release a partition, and then its rebalance fails.
+   * If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. By
+   * default, a Scala consumer waits only 8 s for another member to release a partition, and then its
+   * rebalance fails.
    *
-   * In coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace
-   * period of 30 s.
+   * In coordinator groups, the default of at most 25 s leaves some of Kubernetes' grace period of 30 s for
+   * committing and leaving the group. If the coordinator does not respond, a shutdown can take longer than 30
+   * s.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms), less than the value of
    *   `max.poll.interval.ms`

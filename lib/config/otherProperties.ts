@@ -41,7 +41,10 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
     'sasl.login.refresh.*',
     'When the client logs in, it requests a new OAuth token if 80% of the lifetime of the current token has passed.',
   ],
-  ['sasl.login.retry.*', 'A request for a token is retried up to five times, with a fixed backoff.'],
+  [
+    'sasl.login.retry.*',
+    'A request for a token is retried up to five times, with a backoff that starts at 100 ms and doubles.',
+  ],
   [
     'sasl.oauthbearer.*',
     'This does not apply to the settings that have their own section on this page. The ignored ones configure token validation or login with a JWT assertion, and this client supports neither. If you need a JWT assertion, get the token in your own function, and pass `sasl: oauthBearer(yourFunction)` as a constructor option.',

@@ -64,7 +64,7 @@ export const GROUP_SETTINGS = {
     expected: 'one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."',
     problem: (text) => nameProblem(text, { mayBeEmpty: false }),
     kinds: ONLY_COORDINATOR,
-    doc: 'A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member that restarts within its session timeout keeps its partitions and causes no rebalance.',
+    doc: 'A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member that restarts within its session timeout keeps its partitions and causes no rebalance, unless its subscription has changed.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'session.timeout.ms': {
@@ -77,7 +77,7 @@ export const GROUP_SETTINGS = {
     doc: [
       "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30 s.",
       '',
-      "With `group.protocol=consumer`, the brokers' own session timeout decides when a member is removed. `session.timeout.ms` still limits how long the member delivers messages while its heartbeats fail. The member stops delivering after the shorter of the two timeouts.",
+      "With `group.protocol=consumer`, the brokers' own session timeout decides when a member is removed. A member whose heartbeats fail stops delivering messages after that timeout. If you set `session.timeout.ms` to a lower value, it stops after that time instead. The default of `session.timeout.ms` does not shorten the time.",
     ].join('\n'),
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
@@ -97,7 +97,7 @@ export const GROUP_SETTINGS = {
     default: 300_000,
     min: 1,
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'The longest time that your code may take before it asks a stream for the next message. A stream that exceeds it loses its partitions. It is also the longest time that a rebalance waits for this member.',
+    doc: 'The longest time that your code may take before it asks a stream for the next message. A stream that exceeds it loses its partitions. It is also how long a rebalance waits for this member, but that wait is at least 1 s.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.id': {
@@ -105,7 +105,7 @@ export const GROUP_SETTINGS = {
     default: 'generated',
     expected: 'text that is allowed in the name of a ZooKeeper node',
     problem: idProblem,
-    doc: 'The unique name of this member. By default, it is generated from the host name, the time and a random number. If you set a fixed name, a member that restarts after a crash cannot join until its old ZooKeeper session has expired.',
+    doc: 'The unique name of this member. By default, it is generated from the host name, the time and a random number. If you set a fixed name in a ZooKeeper group, a member that restarts after a crash cannot join until its old ZooKeeper session has expired.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'client.id': {

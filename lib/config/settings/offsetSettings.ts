@@ -30,7 +30,7 @@ export const OFFSET_SETTINGS = {
     doc: [
       'The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash. In a coordinator group, 0 is allowed and counts as 1 ms.',
       '',
-      "The interval also matters if you commit manually. To keep offsets in Kafka from expiring, the connector sends your last commit again at this interval, but at most once a second. So keep the interval well below the brokers' `offsets.retention.minutes`.",
+      "The interval also matters if you commit manually. To keep offsets in Kafka from expiring, the connector commits the stored offsets of idle partitions again at this interval, but at most once a second. So keep the interval well below the brokers' `offsets.retention.minutes`.",
     ].join('\n'),
     source: 'kafka.consumer.ConsumerConfig',
   },
@@ -92,7 +92,7 @@ export const OFFSET_SETTINGS = {
     min: 1,
     javaName: 'default.api.timeout.ms',
     inCoordinatorGroups: { default: { from: 'session.timeout.ms' } },
-    doc: 'The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit times out, a rebalance or shutdown continues without it. In a coordinator group, do not set it above the session timeout: a member that cannot reach the coordinator for that long loses its partitions anyway.',
+    doc: 'The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit times out, a rebalance or shutdown continues without it. In a coordinator group, a value above the session timeout does not help: a member that cannot reach the coordinator for that long loses its partitions anyway.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'offsets.commit.max.retries': {

@@ -91,7 +91,7 @@ export const REBALANCE_SETTINGS = {
     doc: [
       'Which partitions a member of a ZooKeeper group releases in a rebalance. With `eager`, it releases all its partitions. With `cooperative`, it releases only those that move to another member.',
       '',
-      'In a coordinator group with `group.protocol=classic`, `rebalance.protocol` has no effect. To get cooperative rebalancing in such a group, set `partition.assignment.strategy=cooperative-sticky`.',
+      'In a coordinator group with `group.protocol=classic`, `rebalance.protocol` has no effect. To get cooperative rebalancing in such a group, set `partition.assignment.strategy=cooperative-sticky`, and list no other strategy.',
       '',
       'With `group.protocol=consumer`, rebalances are always cooperative, so a rebalance listener is told only about the partitions that move. If you have a listener, confirm that it expects this by setting `rebalance.protocol=cooperative`. A member that has a listener but lacks this setting falls back to `group.protocol=classic`.',
     ].join('\n'),
@@ -123,9 +123,9 @@ export const REBALANCE_SETTINGS = {
     doc: [
       "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. If a message is not finished in time, the partition's next owner receives it again.",
       '',
-      'If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. A Scala consumer waits only 8 s for another member to release a partition, and then its rebalance fails.',
+      'If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. By default, a Scala consumer waits only 8 s for another member to release a partition, and then its rebalance fails.',
       '',
-      "In coordinator groups, the default is short enough for a shutdown to finish within Kubernetes' grace period of 30 s.",
+      "In coordinator groups, the default of at most 25 s leaves some of Kubernetes' grace period of 30 s for committing and leaving the group. If the coordinator does not respond, a shutdown can take longer than 30 s.",
     ].join('\n'),
     source: 'this package',
   },

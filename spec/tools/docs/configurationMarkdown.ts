@@ -42,9 +42,9 @@ lists every invalid value and every conflict between settings.
   group, and the other name wins in a ZooKeeper group.
 - \`session.timeout.ms\` is not a second name for \`zookeeper.session.timeout.ms\`. The first is for coordinator groups, and the
   second is for ZooKeeper groups.
-- A setting that has no effect causes a warning.
-- An invalid value in an \`ssl.*\` or \`sasl.*\` setting is an error even if you use neither TLS nor SASL. An empty value is
-  allowed. If an unused setting names a file, such as a trust store, the file is not read.
+- Most settings that have no effect cause a warning.
+- An invalid value in an \`ssl.*\` or \`sasl.*\` setting is an error even if you use neither TLS nor SASL. An unused setting may
+  be empty. If an unused setting names a file, such as a trust store, the file is not read.
 - A ZooKeeper group ignores the settings marked "Only for coordinator groups", and a coordinator group ignores those
   marked "Only for ZooKeeper groups". Their values are not checked.
 - A coordinator group ignores the settings for the ZooKeeper connection, such as \`zookeeper.connect\`, without a warning.
