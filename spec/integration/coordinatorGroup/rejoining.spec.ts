@@ -1,3 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
 import { silentLogger } from '../../../lib/common/logger';
 import { encodeAssignment } from '../../../lib/kafka/protocol/consumerProtocol';
 import { startCluster } from '../../support/cluster/startCluster';
@@ -84,6 +86,33 @@ it('a cooperative member whose lease ends between JoinGroup and SyncGroup accept
   const response = cluster.taps.of(1).hold('SyncGroup');
   member.connector.on('partitions:lost', () => response.release());
   await member.connector.addMessageStreams({ b: 1 });
+  expect([member.owned.length, generationOf(group)]).toEqual([2, generation + 1]);
+});
+
+it('does not lose that assignment while it waits for its first heartbeat', async () => {
+  await using cluster = await startCluster({ kafka: '3.9', taps: true });
+  await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 2 } });
+  const member = await group.join({ properties: { ...COOPERATIVE, 'max.poll.interval.ms': 4_000 } });
+  const generation = generationOf(group);
+  const tap = cluster.taps.of(1);
+  const [join, sync] = [tap.hold('JoinGroup'), tap.hold('SyncGroup')];
+  const heartbeats: { release(): void }[] = [];
+  const lost = new Promise<void>((resolve) =>
+    member.connector.on('partitions:lost', () => {
+      heartbeats.push(tap.hold('Heartbeat'));
+      sync.release();
+      resolve();
+    }),
+  );
+  const adding = member.connector.addMessageStreams({ b: 1 });
+  // SyncGroup is sent this much after the lease was last renewed, so its response leaves about this much time.
+  await delay(300);
+  join.release();
+  await lost;
+  await delay(800);
+  for (const held of heartbeats) held.release();
+  await adding;
+  expect(member.eventsOf('session:lost')).toHaveLength(1);
   expect([member.owned.length, generationOf(group)]).toEqual([2, generation + 1]);
 });
 

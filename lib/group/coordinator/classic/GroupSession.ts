@@ -250,11 +250,14 @@ export class GroupSession implements CommittingMember {
     if (generation === null) return;
     generation.phase = 'stable';
     generation.isOwner = true;
-    this.#extendLease(sentAt, true);
-    // The session timeout is counted from when SyncGroup was sent, and that request may have waited a long time for the
-    // group leader. If less than half of the timeout is left, renew the session with a heartbeat now.
     const { config } = this.#context;
     const fullMs = Math.min(config['session.timeout.ms'], rebalanceTimeoutOf(config));
+    // The session timeout is counted from when SyncGroup was sent, and that request may have waited a long time for the
+    // group leader. If less than half of the timeout is left, renew the session with a heartbeat now. In that case, do
+    // not restart a lease that has already ended. It could end again before the heartbeat's response arrives, and the
+    // member would then rejoin for no reason.
+    if (this.lease.isValid || performance.now() - sentAt.ms < fullMs / 2) this.#extendLease(sentAt, true);
+    else if (sentAt.ms > this.#settledAt.ms) this.#settledAt = sentAt;
     if (!this.lease.isValid || this.lease.validUntilMs - performance.now() < fullMs / 2)
       await this.#heartbeat();
     if (this.#generation === generation) this.#connected();
