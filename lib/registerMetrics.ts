@@ -1,3 +1,4 @@
+import { hasBrand } from './common/hasBrand';
 import { wrongArguments } from './common/wrongArguments';
 import { METRICS } from './monitoring/metricTable';
 import type { ZookeeperConsumerConnector } from './ZookeeperConsumerConnector';
@@ -110,7 +111,7 @@ export function registerMetrics(connector: ZookeeperConsumerConnector, registry:
 }
 
 function isConnectorMetric(metric: unknown): metric is ConnectorMetric {
-  return typeof metric === 'object' && metric !== null && BRAND in metric;
+  return hasBrand(metric, BRAND);
 }
 
 function hasMethod(value: unknown, name: string): boolean {

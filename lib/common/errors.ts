@@ -1,3 +1,5 @@
+import { hasBrand } from './hasBrand';
+
 /** All error codes. docs/reference/errors.md explains each of them. */
 export type ConnectorErrorCode =
   | 'CONFIG_INVALID'
@@ -95,7 +97,7 @@ export class ConnectorError extends Error {
    * package.
    */
   static is(error: unknown): error is ConnectorError {
-    return typeof error === 'object' && error !== null && BRAND in error;
+    return hasBrand(error, BRAND);
   }
 }
 

@@ -1,6 +1,7 @@
 import { isAsyncFunction, isPromise } from 'node:util/types';
 
 import { ConnectorError } from '../common/errors';
+import { hasBrand } from '../common/hasBrand';
 import type { Logger } from '../common/logger';
 import { shownValue } from '../common/shownValue';
 import type { AwaitedDecoder, DecodedField, Decoder, Message, StreamOptions } from '../common/types';
@@ -99,7 +100,7 @@ class WrongDecoder extends TypeError {
   readonly [WRONG_DECODER] = true;
 
   static is(error: unknown): error is WrongDecoder {
-    return typeof error === 'object' && error !== null && WRONG_DECODER in error;
+    return hasBrand(error, WRONG_DECODER);
   }
 }
 

@@ -1,3 +1,5 @@
+import { hasBrand } from '../../common/hasBrand';
+
 /** A SASL mechanism together with its credentials. */
 export interface SaslLogin {
   /** The name by which servers know the mechanism, such as `OAUTHBEARER`. */
@@ -50,6 +52,6 @@ export class SaslError extends Error {
    * that login then throws its own SaslError.
    */
   static is(error: unknown): error is SaslError {
-    return typeof error === 'object' && error !== null && BRAND in error;
+    return hasBrand(error, BRAND);
   }
 }
