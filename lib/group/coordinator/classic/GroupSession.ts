@@ -257,7 +257,7 @@ export class GroupSession implements CommittingMember {
     // not restart a lease that has already ended. It could end again before the heartbeat's response arrives, and the
     // member would then rejoin for no reason.
     if (this.lease.isValid || performance.now() - sentAt.ms < fullMs / 2) this.#extendLease(sentAt, true);
-    else if (sentAt.ms > this.#settledAt.ms) this.#settledAt = sentAt;
+    else this.#recordSettled(sentAt);
     if (!this.lease.isValid || this.lease.validUntilMs - performance.now() < fullMs / 2)
       await this.#heartbeat();
     if (this.#generation === generation) this.#connected();
@@ -469,9 +469,7 @@ export class GroupSession implements CommittingMember {
     const { config } = this.#context;
     const sessionMs = config['session.timeout.ms'];
     const rebalanceMs = this.#requests.supportsRebalanceTimeout ? rebalanceTimeoutOf(config) : sessionMs;
-    // Only move `#settledAt` forward. Heartbeats and joins may use separate connections, so responses can arrive out of
-    // order.
-    if (isSettled && sentAt.ms > this.#settledAt.ms) this.#settledAt = sentAt;
+    if (isSettled) this.#recordSettled(sentAt);
     const validMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
     // Update the session's expiry time only if the new time is in the future, and not earlier than the current expiry
     // time. A very late response can fail either condition.
@@ -500,6 +498,14 @@ export class GroupSession implements CommittingMember {
       this.#memberId = '';
     }
     if (isRemoval(reaction)) this.#lose(REMOVED);
+  }
+
+  /**
+   * Records that the group was stable when a request was sent. The time only moves forward, because heartbeats and joins
+   * may use separate connections, so their responses can arrive out of order.
+   */
+  #recordSettled(sentAt: Moment): void {
+    if (sentAt.ms > this.#settledAt.ms) this.#settledAt = sentAt;
   }
 
   #leaseIsOver(): void {
