@@ -1,7 +1,7 @@
 import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
 import { worstFirst, type Reading, type Readings } from './describe';
-import { judge, type Judgement, type PartitionState } from './judge';
+import { judge, type Judgement, type PartitionSample } from './judge';
 import type { GroupDescription, PartitionDescription } from './types';
 
 /**
@@ -72,7 +72,7 @@ export class LagHistory {
       description.partitions.filter(({ marks }) => !marks.includes('stale-offset')),
       keyOf,
     );
-    const states = new Map<string, PartitionState>();
+    const states = new Map<string, PartitionSample>();
     for (const [key, [row]] of inUse) {
       const isSubscribed = hasMembers && !unsubscribed.includes(row.topic);
       states.set(key, { topic: row.topic, isSubscribed, position: positionOf(row, reading) });
@@ -110,7 +110,7 @@ export class LagHistory {
 function positionOf(
   row: PartitionDescription,
   { isPartial, emptyLogs }: Reading,
-): PartitionState['position'] {
+): PartitionSample['position'] {
   const { currentOffset: offset, logEndOffset: end, lag, lagSeconds, marks, error } = row;
   const isKnown = offset === null ? error === null && !isPartial : lag !== null;
   // `lagSeconds` is also 0 if retention has deleted the whole backlog. That does not count as caught up, because the

@@ -51,7 +51,7 @@ const NOISE = 0.05;
  * The state of a partition at one moment, as input for judging whether the group keeps up. It includes no message
  * timestamps, because producers can set them to anything.
  */
-export interface PartitionState {
+export interface PartitionSample {
   readonly topic: string;
   readonly isSubscribed: boolean;
   /** The committed offset and end offset, or null if they could not be read. */
@@ -112,7 +112,7 @@ export interface Judgement {
 interface Round {
   readonly atMs: number;
   readonly hasMembers: boolean;
-  readonly partitions: ReadonlyMap<string, PartitionState>;
+  readonly partitions: ReadonlyMap<string, PartitionSample>;
   /** The `auto.commit.interval.ms` setting, or undefined if the user did not set it. */
   readonly givenIntervalMs: number | undefined;
 }

@@ -19,7 +19,7 @@ export interface LogRange extends TopicPartition {
 }
 
 /** A position that can be found in any log: its start, its end, or the first message at or after a time. */
-export type LogPlace = 'earliest' | 'latest' | Date;
+export type OffsetSpec = 'earliest' | 'latest' | Date;
 
 /** Returns all partitions of a topic. Throws if the topic does not exist. */
 export function partitionsOfTopic({ metadata }: ClusterAccess, topic: string): readonly TopicPartition[] {
@@ -101,7 +101,7 @@ export async function targetOffsets(
 export async function offsetsAt(
   access: ClusterAccess,
   logs: readonly LogRange[],
-  place: LogPlace,
+  place: OffsetSpec,
 ): Promise<(log: LogRange) => number> {
   if (place === 'earliest') return ({ start }) => start;
   if (place === 'latest') return ({ end }) => end;
