@@ -346,7 +346,7 @@ export class BrokerFetcher {
     const bytes = partitions.reduce((sum, { records }) => sum + records.length, 0);
     this.#context.events.measured('fetch', { durationMs, bytes, throttleMs });
     if (throttleMs > 0) this.#settings.onThrottled(this.#broker);
-    return pace.adapt({ throttleMs, tookMs: durationMs, bytes });
+    return pace.adapt({ throttleMs, bytes });
   }
 
   #follow({ failures, doubted, referred }: ResponseOutcome): void {

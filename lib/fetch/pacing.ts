@@ -81,8 +81,6 @@ export type LeftOut = 'nothing' | 'full' | 'too-much';
 export interface PacedResponse {
   /** The throttle time that the broker has reported in the response. */
   readonly throttleMs: number;
-  /** The time from sending the request to receiving the response. */
-  readonly tookMs: number;
   readonly bytes: number;
 }
 
@@ -122,7 +120,9 @@ export class FetchPace {
    */
   adapt(response: PacedResponse): number {
     this.#limitBytes = Math.max(1, Math.min(this.#maxBytes, Math.floor(this.#wantedAfter(response))));
-    return Math.max(0, response.throttleMs - response.tookMs);
+    // The throttle time starts when the broker responds, however long the fetch has waited there for messages. An older
+    // broker has already delayed the response by that time.
+    return this.#holdsBack ? 0 : response.throttleMs;
   }
 
   #wantedAfter({ throttleMs, bytes }: PacedResponse): number {

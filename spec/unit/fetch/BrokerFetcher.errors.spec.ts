@@ -1,3 +1,5 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
 import {
   CORRUPT_MESSAGE,
   TOPIC_AUTHORIZATION_FAILED,
@@ -245,18 +247,23 @@ describe('BrokerFetcher, a quota', () => {
   });
 
   it('makes the next fetches smaller, and no request is sent while the broker would ignore it', async () => {
-    await using broker = await ScriptedBroker.start();
+    await using broker = await ScriptedBroker.start({ kafka: '2.1' });
     await using t = new FetcherUnderTest(broker);
     broker.produce('orders', 0, 'x'.repeat(50_000), 'x'.repeat(50_000));
     broker.throttleMs = 1_100;
+    // Slow responses must not shorten the pause after them.
+    const respondedMs: number[] = [];
+    broker.onFetch = () => {
+      broker.gate = sleep(200).then(() => void respondedMs.push(performance.now()));
+    };
     t.add(0);
     t.run();
-    await otherFetches(broker, 3);
-    const [first, second, third] = broker.fetches;
+    await until('two responses', () => respondedMs.length >= 2);
+    const [first, second] = broker.fetches;
     expect(t.throttled).toBeGreaterThan(0);
     expect(second?.maxBytes).toBeLessThan(first?.maxBytes ?? 0);
     // Timers may fire a little early.
-    expect((third?.atMs ?? 0) - (second?.atMs ?? 0)).toBeGreaterThan(1_090);
+    expect((second?.atMs ?? 0) - (respondedMs[0] ?? Infinity)).toBeGreaterThan(1_090);
   });
 });
 

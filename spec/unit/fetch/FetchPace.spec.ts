@@ -10,7 +10,7 @@ type Response = readonly [throttleMs: number, bytes: number];
 
 function limitAfter(version: number, responses: readonly Response[]): number {
   const pace = new FetchPace(version, configOf());
-  for (const [throttleMs, bytes] of responses) pace.adapt({ throttleMs, bytes, tookMs: 0 });
+  for (const [throttleMs, bytes] of responses) pace.adapt({ throttleMs, bytes });
   return pace.limitBytes;
 }
 
