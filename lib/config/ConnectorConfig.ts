@@ -49,9 +49,9 @@ export interface ConnectorConfig {
   readonly 'group.remote.assignor'?: string;
 
   /**
-   * A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member that
-   * restarts within its session timeout keeps its partitions and causes no rebalance, unless its subscription
-   * has changed.
+   * A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member can
+   * restart within its session timeout and keep its partitions, without a rebalance. It must subscribe to the
+   * same topics as before.
    * - Allowed: one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."
    * - Default: none
    * - Only for coordinator groups
@@ -60,13 +60,10 @@ export interface ConnectorConfig {
 
   /**
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
-   * least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30
-   * s.
+   * least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s.
    *
-   * With `group.protocol=consumer`, the brokers' own session timeout decides when a member is removed. A
-   * member whose heartbeats fail stops delivering messages after that timeout. If you set
-   * `session.timeout.ms` to a lower value, it stops after that time instead. The default of
-   * `session.timeout.ms` does not shorten the time.
+   * With `group.protocol=consumer`, the brokers set the session timeout (45 s by default). Setting a lower
+   * `session.timeout.ms` only makes this member stop delivering messages sooner when its heartbeats fail.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -74,9 +71,8 @@ export interface ConnectorConfig {
   readonly 'session.timeout.ms'?: number | string;
 
   /**
-   * How often to send a heartbeat to the coordinator. The member also learns of rebalances from the
-   * responses. Use at most a third of `session.timeout.ms`, so that the session survives a lost heartbeat.
-   * With `group.protocol=consumer`, the brokers set the interval.
+   * How often to send a heartbeat to the coordinator. Use at most a third of `session.timeout.ms`, so that
+   * the session survives a lost heartbeat. With `group.protocol=consumer`, the brokers set the interval.
    * - Allowed: a whole number from 1 to 2147483647 (ms), less than the value of `session.timeout.ms`
    * - Default: 1/3 of the value of `session.timeout.ms`, but at most 3000
    * - Only for coordinator groups
@@ -84,9 +80,9 @@ export interface ConnectorConfig {
   readonly 'heartbeat.interval.ms'?: number | string;
 
   /**
-   * The longest time that your code may take before it asks a stream for the next message. A stream that
-   * exceeds it loses its partitions. It is also how long a rebalance waits for this member, but that wait is
-   * at least 1 s.
+   * The longest time that your code may take before it asks a stream for the next message. If it takes
+   * longer, the stream loses its partitions. This setting is also how long a rebalance waits for this member
+   * to rejoin (at least 1 s).
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 300000
    * - Only for coordinator groups
@@ -95,8 +91,8 @@ export interface ConnectorConfig {
 
   /**
    * The unique name of this member. By default, it is generated from the host name, the time and a random
-   * number. If you set a fixed name in a ZooKeeper group, a member that restarts after a crash cannot join
-   * until its old ZooKeeper session has expired.
+   * number. In a ZooKeeper group, a fixed name slows down a restart after a crash: the member must wait for
+   * its old ZooKeeper session to expire.
    * - Allowed: text that is allowed in the name of a ZooKeeper node
    * - Default: generated
    */
@@ -165,9 +161,8 @@ export interface ConnectorConfig {
   readonly 'zookeeper.auth'?: string;
 
   /**
-   * Whether to make the znodes that this member creates read-only for other identities, as the broker setting
-   * of the same name does. All members must then share an identity: a SASL login, a client certificate or
-   * `zookeeper.auth`.
+   * Whether the znodes that this member creates are read-only for other ZooKeeper users. If it is true, all
+   * members must log in as the same user, with SASL, a client certificate or `zookeeper.auth`.
    * - Allowed: true or false
    * - Default: false
    * - Only for ZooKeeper groups
@@ -265,7 +260,8 @@ export interface ConnectorConfig {
   readonly 'zookeeper.ssl.endpoint.identification.algorithm'?: 'https' | '';
 
   /**
-   * Whether to log in to ZooKeeper, with DIGEST-MD5 or Kerberos, if the JAAS file has a section for it.
+   * Whether to log in to ZooKeeper, with DIGEST-MD5 or Kerberos, using the login in the JAAS file
+   * (`java.security.auth.login.config`), if there is one.
    * - Allowed: true or false
    * - Default: true
    * - Only for ZooKeeper groups
@@ -295,7 +291,7 @@ export interface ConnectorConfig {
    * - Allowed: host1:port1,host2:port2 (IPv6 addresses in brackets)
    * - Default: none
    * - Default in coordinator groups: none, this setting is required
-   * - If this setting is needed but missing, its librdkafka name `metadata.broker.list` is read instead
+   * - Where it is required, you can also set it under its librdkafka name, `metadata.broker.list`
    */
   readonly 'bootstrap.servers'?: string;
 
@@ -315,9 +311,9 @@ export interface ConnectorConfig {
   readonly 'request.timeout.ms'?: number | string;
 
   /**
-   * A connection to a broker is closed after this long without a request, and reopened when it is needed.
-   * Keep the value below the idle timeout of any load balancer or firewall in between. With -1 or 0, idle
-   * connections stay open. Values from 1 to 999 count as 1000, and values above 2147483647 as 2147483647.
+   * How long an idle connection to a broker stays open. Keep it below the idle timeout of any load balancer
+   * or firewall in between. With -1 or 0, idle connections are never closed. Other values are raised to at
+   * least 1000, and capped at 2147483647.
    * - Allowed: a whole number from -1 to 2147483647 (ms)
    * - Default: 540000
    */
@@ -354,9 +350,8 @@ export interface ConnectorConfig {
    * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. The old
    * Scala consumer ignores this setting.
    *
-   * In a ZooKeeper group, it is an error to set `fetch.max.bytes` below the limit for one partition,
-   * `fetch.message.max.bytes`. In a coordinator group, that is allowed, and the connector lowers
-   * `fetch.message.max.bytes` to match.
+   * In a coordinator group, `fetch.max.bytes` also caps the limit for one partition,
+   * `fetch.message.max.bytes`.
    * - Allowed: a whole number from 1 to 2147483647 (bytes), at least the value of `fetch.message.max.bytes`
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (bytes)
    * - Default: the value of `fetch.message.max.bytes`, but at least 52428800
@@ -393,10 +388,9 @@ export interface ConnectorConfig {
   readonly 'fetch.max.wait.ms'?: number | string;
 
   /**
-   * With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up
-   * to the first open transaction. This also affects `auto.offset.reset=largest`: if a transaction is open,
-   * reading starts at its first message rather than at the end of the log. You therefore get all of its
-   * messages when it commits.
+   * With `read_committed` (Kafka 0.11 and later), you get no messages from aborted transactions. Reading
+   * waits at the first open transaction until it ends. `auto.offset.reset=largest` also starts at that
+   * transaction, not at the end of the log.
    * - Allowed: "read_uncommitted" or "read_committed"
    * - Default: read_uncommitted
    */
@@ -412,8 +406,8 @@ export interface ConnectorConfig {
 
   /**
    * How many chunks to prefetch for each stream. A chunk is the data that one fetch returned for one
-   * partition. If you leave this setting unset, a stream that is read quickly may prefetch more chunks, up to
-   * 8 MiB.
+   * partition. If you leave this setting unset, a fast stream may prefetch more than the default, up to 8
+   * MiB.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 2
    */
@@ -446,9 +440,8 @@ export interface ConnectorConfig {
   readonly 'refresh.leader.backoff.ms'?: number | string;
 
   /**
-   * The maximum number of messages in a batch of `batches` or `forEachBatch`, if you do not pass
-   * `maxMessages`. If you pass a `minMessages` that is larger than this setting, `minMessages` becomes the
-   * maximum. Loops that deliver one message at a time are not affected.
+   * The maximum number of messages in a batch of `batches` or `forEachBatch`. Their option `maxMessages`
+   * overrides this setting, and so does a larger `minMessages`.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 1000
    */
@@ -478,9 +471,9 @@ export interface ConnectorConfig {
    * The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash.
    * In a coordinator group, 0 is allowed and counts as 1 ms.
    *
-   * The interval also matters if you commit manually. To keep offsets in Kafka from expiring, the connector
-   * commits the stored offsets of idle partitions again at this interval, but at most once a second. So keep
-   * the interval well below the brokers' `offsets.retention.minutes`.
+   * Even if you commit manually, keep this interval well below the brokers' `offsets.retention.minutes`.
+   * Otherwise the offsets of idle partitions can expire. The connector renews them at this interval, at most
+   * once a second.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms)
    * - Default: 60000
@@ -491,14 +484,14 @@ export interface ConnectorConfig {
   /**
    * Where to start reading a partition whose committed offset is missing or out of range:
    *
-   * - `smallest`: at the oldest message.
-   * - `largest`: at the end of the log.
-   * - `by_duration:PT1H`, for example: at the messages from one hour ago.
-   * - `none`: nowhere. The partition stops with an error until you call `seek`.
+   * - `smallest` starts at the oldest message.
+   * - `largest` starts at the end of the log.
+   * - `by_duration:` goes back in time. For example, `by_duration:PT1H` starts at the messages from one hour
+   *   ago.
+   * - `none` does not start. The partition stops with an error until you call `seek`.
    *
-   * If a partition is added to a topic that the group is already reading, it starts at its first message,
-   * even with `largest` or `by_duration`. With `none`, the new partition stops with an error like any other.
-   * See docs/reference/delivery.md.
+   * A partition that is added while the group is reading its topic starts at its first message, even with
+   * `largest` or `by_duration`. See docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
    * - Default: largest
@@ -534,9 +527,8 @@ export interface ConnectorConfig {
 
   /**
    * The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit
-   * times out, a rebalance or shutdown continues without it. In a coordinator group, a value above the
-   * session timeout does not help: a member that cannot reach the coordinator for that long loses its
-   * partitions anyway.
+   * times out, a rebalance or shutdown continues without it. In a coordinator group, raising it above the
+   * session timeout does not help.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 10000
    * - Default in coordinator groups: the value of `session.timeout.ms`
@@ -558,12 +550,9 @@ export interface ConnectorConfig {
   readonly 'offsets.commit.max.retries'?: number | string;
 
   /**
-   * `createMessageStreams` waits for the member's first rebalance. If that rebalance fails this many times,
-   * the call stops waiting and resolves with your streams, without an error. The connector keeps retrying the
-   * rebalance in the background, with a backoff that doubles up to 30 s.
-   *
-   * The default is higher in coordinator groups, because they retry at shorter intervals, and a new
-   * coordinator takes seconds to start.
+   * `createMessageStreams` waits for the member's first rebalance. After this many failed attempts, it stops
+   * waiting and resolves with your streams anyway. The connector keeps retrying in the background, with a
+   * backoff that doubles up to 30 s.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 4
    * - Default in coordinator groups: 50
@@ -571,9 +560,8 @@ export interface ConnectorConfig {
   readonly 'rebalance.max.retries'?: number | string;
 
   /**
-   * How long to wait before retrying a failed rebalance. The retry comes sooner if the group changes, or if
-   * another member releases the partition that this member was waiting for. While servers are unavailable,
-   * the backoff is at most 500 ms.
+   * How long to wait before retrying a failed rebalance. A change in the group can end the wait early. While
+   * servers are unavailable, the backoff is at most 500 ms.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: the value of `zookeeper.sync.time.ms`, but at least 1
    * - Default in coordinator groups: the value of `retry.backoff.ms`
@@ -581,8 +569,7 @@ export interface ConnectorConfig {
   readonly 'rebalance.backoff.ms'?: number | string;
 
   /**
-   * How often to check for new topics, partitions and leaders. The default is shorter than Java's 5 minutes,
-   * so that messages in new partitions are read sooner. Values below 1000 count as 1000.
+   * How often to check for new topics, partitions and leaders. Values below 1000 count as 1000.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 30000
    */
@@ -614,14 +601,12 @@ export interface ConnectorConfig {
    * Which partitions a member of a ZooKeeper group releases in a rebalance. With `eager`, it releases all its
    * partitions. With `cooperative`, it releases only those that move to another member.
    *
-   * In a coordinator group with `group.protocol=classic`, `rebalance.protocol` has no effect. To get
-   * cooperative rebalancing in such a group, set `partition.assignment.strategy=cooperative-sticky`, and list
-   * no other strategy.
+   * For cooperative rebalancing in a coordinator group with `group.protocol=classic`, set
+   * `partition.assignment.strategy` to just `cooperative-sticky`. `rebalance.protocol` has no effect there.
    *
-   * With `group.protocol=consumer`, rebalances are always cooperative, so a rebalance listener is told only
-   * about the partitions that move. If you have a listener, confirm that it expects this by setting
-   * `rebalance.protocol=cooperative`. A member that has a listener but lacks this setting falls back to
-   * `group.protocol=classic`.
+   * To use a rebalance listener with `group.protocol=consumer`, set `rebalance.protocol=cooperative`.
+   * Otherwise the member falls back to the classic protocol. With `cooperative`, your listener is told only
+   * about the partitions that move.
    * - Allowed: "eager" or "cooperative"
    * - Default: eager
    */
@@ -648,9 +633,8 @@ export interface ConnectorConfig {
    * default, a Scala consumer waits only 8 s for another member to release a partition, and then its
    * rebalance fails.
    *
-   * In coordinator groups, the default of at most 25 s leaves some of Kubernetes' grace period of 30 s for
-   * committing and leaving the group. If the coordinator does not respond, a shutdown can take longer than 30
-   * s.
+   * In Kubernetes, keep this timeout below the pod's grace period (30 s by default), to leave time for the
+   * final commit. A shutdown can still overrun the grace period if the coordinator does not respond.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms), less than the value of
    *   `max.poll.interval.ms`
@@ -676,9 +660,8 @@ export interface ConnectorConfig {
   readonly 'ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
 
   /**
-   * A file with the certificates to trust instead of Node's default CAs. The file may contain just the
-   * intermediate CA that signed the certificates of the brokers. With Node versions before 20.18 and 22.9, it
-   * must contain the root CA.
+   * A file with the certificates to trust instead of Node's default CAs. It needs the brokers' root CA or,
+   * from Node 20.18 and 22.9 on, just their intermediate CA.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
@@ -703,8 +686,8 @@ export interface ConnectorConfig {
    * The format of the key store. You do not need to set it, because the format is detected from the file's
    * content.
    *
-   * Setting `ssl.keystore.type=PKCS12` has a side effect if you configure no trust store. The client then
-   * trusts the CA certificates in the key store, as well as Node's default CAs.
+   * With `ssl.keystore.type=PKCS12` and no trust store, the client trusts the CA certificates in the key
+   * store as well as Node's default CAs.
    * - Allowed: "JKS", "PKCS12" or "PEM"
    * - Default: none
    */
@@ -750,8 +733,7 @@ export interface ConnectorConfig {
 
   /**
    * The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. Entries such as SSLv3 are ignored.
-   * Node supports only a continuous range of versions, so if the list has a gap, the versions below the gap
-   * are ignored. For example, "TLSv1,TLSv1.2" allows only TLSv1.2.
+   * Leave no gap between versions: "TLSv1,TLSv1.2" lacks TLSv1.1, so it allows only TLSv1.2.
    * - Allowed: TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"
    * - Default: TLSv1.2,TLSv1.3
    */
@@ -759,8 +741,7 @@ export interface ConnectorConfig {
 
   /**
    * The cipher suites to use instead of Node's defaults, in order of preference. Unknown suites are skipped
-   * with a warning. A TLS version is disabled if the list has no suite for it, and at least one version must
-   * remain.
+   * with a warning. List at least one suite for each TLS version that you want to use.
    * - Allowed: names of cipher suites, from Java or OpenSSL, separated by commas
    * - Default: none
    */
@@ -775,11 +756,12 @@ export interface ConnectorConfig {
   readonly 'ssl.endpoint.identification.algorithm'?: 'https' | '';
 
   /**
-   * The SASL mechanism for logging in to brokers. If you omit it, the mechanism of the constructor option
-   * `sasl` is used. Without that option, GSSAPI is used, as in Java. See docs/reference/security.md.
+   * The SASL mechanism for logging in to brokers. The default is GSSAPI, as in Java. If you pass a login in
+   * the constructor option `sasl`, the default is the mechanism of that login. See
+   * docs/reference/security.md.
    * - Allowed: "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI" or "OAUTHBEARER"
    * - Default: none
-   * - If this setting is needed but missing, its librdkafka name `sasl.mechanisms` is read instead
+   * - You can also set it under its librdkafka name, `sasl.mechanisms`
    */
   readonly 'sasl.mechanism'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
 
@@ -810,9 +792,9 @@ export interface ConnectorConfig {
   readonly 'sasl.jaas.config'?: string;
 
   /**
-   * A JAAS file, which the constructor reads. In Java, this is a system property rather than a consumer
-   * setting. Its `Client` section is used to log in to ZooKeeper. Its `KafkaClient` section is used to log in
-   * to brokers, unless `sasl.jaas.config` or `sasl.username` is set.
+   * A JAAS file, like the Java system property of this name. Its `Client` section is the login for ZooKeeper,
+   * and its `KafkaClient` section is the login for brokers. `sasl.jaas.config` or `sasl.username` overrides
+   * the `KafkaClient` section.
    * - Allowed: the path of a JAAS file
    * - Default: none
    */

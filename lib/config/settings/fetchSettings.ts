@@ -33,7 +33,7 @@ export const FETCH_SETTINGS = {
     default: 540_000,
     min: -1,
     isLong: true,
-    doc: 'A connection to a broker is closed after this long without a request, and reopened when it is needed. Keep the value below the idle timeout of any load balancer or firewall in between. With -1 or 0, idle connections stay open. Values from 1 to 999 count as 1000, and values above 2147483647 as 2147483647.',
+    doc: 'How long an idle connection to a broker stays open. Keep it below the idle timeout of any load balancer or firewall in between. With -1 or 0, idle connections are never closed. Other values are raised to at least 1000, and capped at 2147483647.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'socket.receive.buffer.bytes': {
@@ -70,7 +70,7 @@ export const FETCH_SETTINGS = {
     doc: [
       'How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. The old Scala consumer ignores this setting.',
       '',
-      'In a ZooKeeper group, it is an error to set `fetch.max.bytes` below the limit for one partition, `fetch.message.max.bytes`. In a coordinator group, that is allowed, and the connector lowers `fetch.message.max.bytes` to match.',
+      'In a coordinator group, `fetch.max.bytes` also caps the limit for one partition, `fetch.message.max.bytes`.',
     ].join('\n'),
     source: 'kafka.consumer.ConsumerConfig',
   },
@@ -103,7 +103,7 @@ export const FETCH_SETTINGS = {
     type: 'choice',
     choices: ['read_uncommitted', 'read_committed'],
     default: 'read_uncommitted',
-    doc: 'With `read_committed` (Kafka 0.11 and later), the connector skips aborted transactions, and reads only up to the first open transaction. This also affects `auto.offset.reset=largest`: if a transaction is open, reading starts at its first message rather than at the end of the log. You therefore get all of its messages when it commits.',
+    doc: 'With `read_committed` (Kafka 0.11 and later), you get no messages from aborted transactions. Reading waits at the first open transaction until it ends. `auto.offset.reset=largest` also starts at that transaction, not at the end of the log.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'client.rack': {
@@ -118,7 +118,7 @@ export const FETCH_SETTINGS = {
     type: 'int',
     default: 2,
     min: 1,
-    doc: 'How many chunks to prefetch for each stream. A chunk is the data that one fetch returned for one partition. If you leave this setting unset, a stream that is read quickly may prefetch more chunks, up to 8 MiB.',
+    doc: 'How many chunks to prefetch for each stream. A chunk is the data that one fetch returned for one partition. If you leave this setting unset, a fast stream may prefetch more than the default, up to 8 MiB.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'queued.max.bytes': {
@@ -155,7 +155,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     // Version 1.0 of this package ignored `max.poll.records`, so a file that leaves it blank must keep working.
     emptyIsUnset: true,
-    doc: 'The maximum number of messages in a batch of `batches` or `forEachBatch`, if you do not pass `maxMessages`. If you pass a `minMessages` that is larger than this setting, `minMessages` becomes the maximum. Loops that deliver one message at a time are not affected.',
+    doc: 'The maximum number of messages in a batch of `batches` or `forEachBatch`. Their option `maxMessages` overrides this setting, and so does a larger `minMessages`.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.timeout.ms': {

@@ -64,7 +64,7 @@ export const GROUP_SETTINGS = {
     expected: 'one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."',
     problem: (text) => nameProblem(text, { mayBeEmpty: false }),
     kinds: ONLY_COORDINATOR,
-    doc: 'A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member that restarts within its session timeout keeps its partitions and causes no rebalance, unless its subscription has changed.',
+    doc: 'A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member can restart within its session timeout and keep its partitions, without a rebalance. It must subscribe to the same topics as before.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'session.timeout.ms': {
@@ -75,9 +75,9 @@ export const GROUP_SETTINGS = {
     min: 3,
     kinds: IN_COORDINATOR_GROUP,
     doc: [
-      "How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. The default is lower than Java's 45 s, because brokers before 0.10.1 usually allow at most 30 s.",
+      'How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s.',
       '',
-      "With `group.protocol=consumer`, the brokers' own session timeout decides when a member is removed. A member whose heartbeats fail stops delivering messages after that timeout. If you set `session.timeout.ms` to a lower value, it stops after that time instead. The default of `session.timeout.ms` does not shorten the time.",
+      'With `group.protocol=consumer`, the brokers set the session timeout (45 s by default). Setting a lower `session.timeout.ms` only makes this member stop delivering messages sooner when its heartbeats fail.',
     ].join('\n'),
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
@@ -88,7 +88,7 @@ export const GROUP_SETTINGS = {
     min: 1,
     below: 'session.timeout.ms',
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'How often to send a heartbeat to the coordinator. The member also learns of rebalances from the responses. Use at most a third of `session.timeout.ms`, so that the session survives a lost heartbeat. With `group.protocol=consumer`, the brokers set the interval.',
+    doc: 'How often to send a heartbeat to the coordinator. Use at most a third of `session.timeout.ms`, so that the session survives a lost heartbeat. With `group.protocol=consumer`, the brokers set the interval.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'max.poll.interval.ms': {
@@ -97,7 +97,7 @@ export const GROUP_SETTINGS = {
     default: 300_000,
     min: 1,
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'The longest time that your code may take before it asks a stream for the next message. A stream that exceeds it loses its partitions. It is also how long a rebalance waits for this member, but that wait is at least 1 s.',
+    doc: 'The longest time that your code may take before it asks a stream for the next message. If it takes longer, the stream loses its partitions. This setting is also how long a rebalance waits for this member to rejoin (at least 1 s).',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.id': {
@@ -105,7 +105,7 @@ export const GROUP_SETTINGS = {
     default: 'generated',
     expected: 'text that is allowed in the name of a ZooKeeper node',
     problem: idProblem,
-    doc: 'The unique name of this member. By default, it is generated from the host name, the time and a random number. If you set a fixed name in a ZooKeeper group, a member that restarts after a crash cannot join until its old ZooKeeper session has expired.',
+    doc: 'The unique name of this member. By default, it is generated from the host name, the time and a random number. In a ZooKeeper group, a fixed name slows down a restart after a crash: the member must wait for its old ZooKeeper session to expire.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'client.id': {

@@ -16,11 +16,7 @@ export const REBALANCE_SETTINGS = {
     default: 4,
     min: 1,
     inCoordinatorGroups: { default: 50 },
-    doc: [
-      "`createMessageStreams` waits for the member's first rebalance. If that rebalance fails this many times, the call stops waiting and resolves with your streams, without an error. The connector keeps retrying the rebalance in the background, with a backoff that doubles up to 30 s.",
-      '',
-      'The default is higher in coordinator groups, because they retry at shorter intervals, and a new coordinator takes seconds to start.',
-    ].join('\n'),
+    doc: "`createMessageStreams` waits for the member's first rebalance. After this many failed attempts, it stops waiting and resolves with your streams anyway. The connector keeps retrying in the background, with a backoff that doubles up to 30 s.",
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.backoff.ms': {
@@ -30,7 +26,7 @@ export const REBALANCE_SETTINGS = {
     default: { from: 'zookeeper.sync.time.ms', atLeast: 1 },
     min: 1,
     inCoordinatorGroups: { default: { from: 'retry.backoff.ms' } },
-    doc: 'How long to wait before retrying a failed rebalance. The retry comes sooner if the group changes, or if another member releases the partition that this member was waiting for. While servers are unavailable, the backoff is at most 500 ms.',
+    doc: 'How long to wait before retrying a failed rebalance. A change in the group can end the wait early. While servers are unavailable, the backoff is at most 500 ms.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'metadata.max.age.ms': {
@@ -39,7 +35,7 @@ export const REBALANCE_SETTINGS = {
     default: 30_000,
     min: 0,
     raisedTo: 1000,
-    doc: "How often to check for new topics, partitions and leaders. The default is shorter than Java's 5 minutes, so that messages in new partitions are read sooner. Values below 1000 count as 1000.",
+    doc: 'How often to check for new topics, partitions and leaders. Values below 1000 count as 1000.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'partition.assignment.strategy': {
@@ -91,9 +87,9 @@ export const REBALANCE_SETTINGS = {
     doc: [
       'Which partitions a member of a ZooKeeper group releases in a rebalance. With `eager`, it releases all its partitions. With `cooperative`, it releases only those that move to another member.',
       '',
-      'In a coordinator group with `group.protocol=classic`, `rebalance.protocol` has no effect. To get cooperative rebalancing in such a group, set `partition.assignment.strategy=cooperative-sticky`, and list no other strategy.',
+      'For cooperative rebalancing in a coordinator group with `group.protocol=classic`, set `partition.assignment.strategy` to just `cooperative-sticky`. `rebalance.protocol` has no effect there.',
       '',
-      'With `group.protocol=consumer`, rebalances are always cooperative, so a rebalance listener is told only about the partitions that move. If you have a listener, confirm that it expects this by setting `rebalance.protocol=cooperative`. A member that has a listener but lacks this setting falls back to `group.protocol=classic`.',
+      'To use a rebalance listener with `group.protocol=consumer`, set `rebalance.protocol=cooperative`. Otherwise the member falls back to the classic protocol. With `cooperative`, your listener is told only about the partitions that move.',
     ].join('\n'),
     source: 'this package',
   },
@@ -125,7 +121,7 @@ export const REBALANCE_SETTINGS = {
       '',
       'If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. By default, a Scala consumer waits only 8 s for another member to release a partition, and then its rebalance fails.',
       '',
-      "In coordinator groups, the default of at most 25 s leaves some of Kubernetes' grace period of 30 s for committing and leaving the group. If the coordinator does not respond, a shutdown can take longer than 30 s.",
+      "In Kubernetes, keep this timeout below the pod's grace period (30 s by default), to leave time for the final commit. A shutdown can still overrun the grace period if the coordinator does not respond.",
     ].join('\n'),
     source: 'this package',
   },

@@ -22,7 +22,7 @@ export const SASL_SETTINGS = {
       AWS_MSK_IAM: 'MSK accepts the same identities with OAUTHBEARER and the option sasl',
       kerberos: 'its mechanism is called GSSAPI',
     },
-    doc: 'The SASL mechanism for logging in to brokers. If you omit it, the mechanism of the constructor option `sasl` is used. Without that option, GSSAPI is used, as in Java. See docs/reference/security.md.',
+    doc: 'The SASL mechanism for logging in to brokers. The default is GSSAPI, as in Java. If you pass a login in the constructor option `sasl`, the default is the mechanism of that login. See docs/reference/security.md.',
     source: 'org.apache.kafka.common.config.SaslConfigs',
   },
   'sasl.username': {
@@ -52,7 +52,7 @@ export const SASL_SETTINGS = {
     emptyIsUnset: true,
     expected: 'the path of a JAAS file',
     problem: checkedWhenUsed,
-    doc: 'A JAAS file, which the constructor reads. In Java, this is a system property rather than a consumer setting. Its `Client` section is used to log in to ZooKeeper. Its `KafkaClient` section is used to log in to brokers, unless `sasl.jaas.config` or `sasl.username` is set.',
+    doc: 'A JAAS file, like the Java system property of this name. Its `Client` section is the login for ZooKeeper, and its `KafkaClient` section is the login for brokers. `sasl.jaas.config` or `sasl.username` overrides the `KafkaClient` section.',
     source: 'this package',
   },
   'sasl.kerberos.service.name': {

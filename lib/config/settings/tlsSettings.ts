@@ -26,7 +26,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     expected: 'the path of a JKS, PKCS12 or PEM file',
     problem: pathProblem,
-    doc: "A file with the certificates to trust instead of Node's default CAs. The file may contain just the intermediate CA that signed the certificates of the brokers. With Node versions before 20.18 and 22.9, it must contain the root CA.",
+    doc: "A file with the certificates to trust instead of Node's default CAs. It needs the brokers' root CA or, from Node 20.18 and 22.9 on, just their intermediate CA.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.truststore.certificates': {
@@ -57,7 +57,7 @@ export const TLS_SETTINGS = {
     doc: [
       "The format of the key store. You do not need to set it, because the format is detected from the file's content.",
       '',
-      "Setting `ssl.keystore.type=PKCS12` has a side effect if you configure no trust store. The client then trusts the CA certificates in the key store, as well as Node's default CAs.",
+      "With `ssl.keystore.type=PKCS12` and no trust store, the client trusts the CA certificates in the key store as well as Node's default CAs.",
     ].join('\n'),
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
@@ -112,7 +112,7 @@ export const TLS_SETTINGS = {
     expected: 'TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"',
     emptyIsUnset: true,
     problem: problemOf(parseTlsVersions),
-    doc: 'The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. Entries such as SSLv3 are ignored. Node supports only a continuous range of versions, so if the list has a gap, the versions below the gap are ignored. For example, "TLSv1,TLSv1.2" allows only TLSv1.2.',
+    doc: 'The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. Entries such as SSLv3 are ignored. Leave no gap between versions: "TLSv1,TLSv1.2" lacks TLSv1.1, so it allows only TLSv1.2.',
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.cipher.suites': {
@@ -121,7 +121,7 @@ export const TLS_SETTINGS = {
     expected: 'names of cipher suites, from Java or OpenSSL, separated by commas',
     emptyIsUnset: true,
     problem: problemOf(parseCipherSuites),
-    doc: "The cipher suites to use instead of Node's defaults, in order of preference. Unknown suites are skipped with a warning. A TLS version is disabled if the list has no suite for it, and at least one version must remain.",
+    doc: "The cipher suites to use instead of Node's defaults, in order of preference. Unknown suites are skipped with a warning. List at least one suite for each TLS version that you want to use.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.endpoint.identification.algorithm': {

@@ -78,7 +78,7 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     ...ZOOKEEPER_PROPERTY,
     type: 'boolean',
     default: true,
-    doc: 'Whether to log in to ZooKeeper, with DIGEST-MD5 or Kerberos, if the JAAS file has a section for it.',
+    doc: 'Whether to log in to ZooKeeper, with DIGEST-MD5 or Kerberos, using the login in the JAAS file (`java.security.auth.login.config`), if there is one.',
   },
   'zookeeper.sasl.clientconfig': {
     ...ZOOKEEPER_PROPERTY,

@@ -64,7 +64,7 @@ export const ZOOKEEPER_SETTINGS = {
     type: 'boolean',
     default: false,
     kinds: WITH_ZOOKEEPER,
-    doc: 'Whether to make the znodes that this member creates read-only for other identities, as the broker setting of the same name does. All members must then share an identity: a SASL login, a client certificate or `zookeeper.auth`.',
+    doc: 'Whether the znodes that this member creates are read-only for other ZooKeeper users. If it is true, all members must log in as the same user, with SASL, a client certificate or `zookeeper.auth`.',
     source: 'kafka.server.KafkaConfig',
   },
   ...ZOOKEEPER_SECURITY_SETTINGS,

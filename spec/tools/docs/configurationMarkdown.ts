@@ -21,8 +21,10 @@ const withCoordinator = new ZookeeperConsumerConnector({
 });
 \`\`\`
 
-Only the settings in the example above are required, and all others are optional. ZooKeeper groups have the same
-defaults as the JVM connector (Kafka's old Scala consumer), and
+A ZooKeeper group requires \`group.id\` and \`zookeeper.connect\`. A coordinator group requires \`group.id\`, \`group.membership\` and
+\`bootstrap.servers\`. All other settings are optional.
+
+ZooKeeper groups have the same defaults as the JVM connector (Kafka's old Scala consumer), and
 [coordinator groups](groups.md#which-kind-of-group-to-use) have mostly the same defaults as the Java consumer. You can also
 [load a properties file](../guide/production.md#load-a-properties-file) that was written for either client.
 
@@ -38,18 +40,20 @@ lists every invalid value and every conflict between settings.
 - Values are case-sensitive, except for booleans and for
   ${caseInsensitive().join(', ')}.
 - Some settings have a different name in the Java consumer. For example, \`auto.commit.enable\` is \`enable.auto.commit\` there.
-  You can use either name. If you set both to different values, you get a warning. The Java name then wins in a coordinator
-  group, and the other name wins in a ZooKeeper group.
+  You can use either name.
+- If you set both \`auto.commit.enable\` and its Java name \`enable.auto.commit\`, a coordinator group uses the Java name, and a
+  ZooKeeper group uses \`auto.commit.enable\`. Different values cause a warning. This holds for every setting with a Java name.
 - \`session.timeout.ms\` is not a second name for \`zookeeper.session.timeout.ms\`. The first is for coordinator groups, and the
   second is for ZooKeeper groups.
 - Most settings that have no effect cause a warning.
-- An invalid value in an \`ssl.*\` or \`sasl.*\` setting is an error even if you use neither TLS nor SASL. An unused setting may
-  be empty. If an unused setting names a file, such as a trust store, the file is not read.
+- An invalid value in an \`ssl.*\` or \`sasl.*\` setting is an error even if you use neither TLS nor SASL. You can leave
+  the unused ones empty.
 - A ZooKeeper group ignores the settings marked "Only for coordinator groups", and a coordinator group ignores those
   marked "Only for ZooKeeper groups". Their values are not checked.
 - A coordinator group ignores the settings for the ZooKeeper connection, such as \`zookeeper.connect\`, without a warning.
-- A properties file may be up to 1 MiB in size. As in Java, it is read as ISO-8859-1, so write other characters as escapes such as
-  \`\\u8ba2\`. A file that starts with a byte order mark is read as UTF-8, which Java does not support. UTF-16 is refused.
+- A properties file may be up to 1 MiB in size, and must not be UTF-16.
+- As in Java, a properties file is read as ISO-8859-1. Write other characters as escapes such as \`\\u8ba2\`, or save the file as
+  UTF-8 with a byte order mark (which Java cannot read).
 - In a properties file, a backslash starts an escape. In a Windows path, double each backslash, or use forward slashes, as in
   \`C:/kafka/trust.jks\`.
 
@@ -89,18 +93,16 @@ ${table(
   ],
 )}
 
-The connector's constructor replaces each placeholder with its value. It throws if the provider is unknown, or if the
-variable, file or key does not exist. This differs from Java, which leaves such a placeholder unchanged. The constructor
-does not throw if the placeholder is in a setting that the connector ignores.
+If a placeholder names a provider, variable, file or key that does not exist, the connector's constructor throws. (Java
+leaves the placeholder unchanged.) Placeholders in ignored settings cause no error.
 
 A provider reads files of up to 1 MiB.
 
-In three cases, a placeholder is left unchanged and causes a warning:
+Write \`\${env:HOME}\`, not \`\${HOME}\`: a placeholder without a provider stays unchanged, with a warning. Without
+\`config.providers\`, no placeholder is replaced, and you also get a warning.
 
-- A placeholder is left unchanged if it names no provider, as in \`\${NAME}\`.
-- All placeholders are left unchanged if \`config.providers\` is not set.
-- A password or other secret may contain text like \`\${abc:def}\` by chance. That text is left unchanged, unless \`abc\` is a
-  provider in \`config.providers\`.
+In a password or other secret, an unknown provider is not an error. A password such as \`\${abc:def}\` is used as it is, with a
+warning.
 `;
 
 const TAIL = `## Other properties

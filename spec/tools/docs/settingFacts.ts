@@ -20,7 +20,9 @@ export function settingFacts(setting: Setting): string[] {
     ...(javaName === undefined ? [] : [`Name in the Java consumer: \`${javaName}\``]),
     ...(librdkafkaName === undefined
       ? []
-      : [`If this setting is needed but missing, its librdkafka name \`${librdkafkaName}\` is read instead`]),
+      : [
+          `${librdkafkaName.startsWith('sasl.') ? 'You' : 'Where it is required, you'} can also set it under its librdkafka name, \`${librdkafkaName}\``,
+        ]),
   ];
 }
 

@@ -20,8 +20,8 @@ leaves the group.
 - Whenever a message was delivered twice, the reason was one of the [documented causes](delivery.md).
 - The brokers did not have to convert any message to an older format.
 
-The column "Format" shows the version of the message format that the brokers sent. The column "Fetch" shows the version
-of the Fetch requests that the connector used.
+The table shows the compression codecs that were tested, the version of the message format that the brokers sent, and the
+version of the Fetch requests that the connector used.
 `;
 
 const REPEAT = `To repeat the tests behind the two tables and update this page, run \`npm run matrix\` in a clone. To test only one
@@ -44,17 +44,16 @@ const OTHER_TESTS = `## Other tests
   permissions.
 - Moving from kafka-node is tested by replacing the members of a running group one at a time. This covers \`ConsumerGroup\`
   of kafka-node 5.0.0 on Kafka 0.10.2.2 and 3.9.1, and \`HighLevelConsumer\` of kafka-node 2.6.1 on Kafka 0.8.2.2.
-- ZooKeeper groups, and groups that are [migrating off ZooKeeper](migrating.md), are tested while their brokers move to
-  KRaft on Kafka 3.9.1 and are then upgraded to 4.4.0. The groups keep consuming throughout.
+- The tests move Kafka 3.9.1 brokers to KRaft, and then upgrade them to 4.4.0. ZooKeeper groups and
+  [migrating groups](migrating.md) keep consuming throughout.
 
 ## Kafka 0.9.0.1
 
-With Kafka 0.9.0.1, avoid starting many members at the same time. A starting member sends an ApiVersions request to find
-out the broker's version. A 0.9.0.1 broker does not know this request. It logs an error, and drops the requests of other
-clients that arrive at the same moment.
+With Kafka 0.9.0.1, avoid starting many members at the same time. Each start can make the broker log an error and drop
+requests from other clients.
 
-If a 0.9.0.1 broker drops a member's request to join the group, joining is delayed. The member sends the request again
-after 35 s, or after \`session.timeout.ms\` plus 5 s if that is longer.
+If a 0.9.0.1 broker drops a request to join the group, the member tries again after 35 s. With a \`session.timeout.ms\` above
+30 s, it waits for that timeout plus 5 s.
 `;
 
 const GROUPS = `## Coordinator groups
@@ -63,15 +62,14 @@ Coordinator groups are tested with each release in the table below, on two real 
 continuously while members join, leave and are killed. ✅ means that every message arrived, and that the only repeated
 messages were those that a killed member had not committed.
 
-On Kafka 4, the test is also run with a ZooKeeper group, and the column "ZooKeeper group" shows the result. Kafka 4 has
-no ZooKeeper, so the test starts a separate ZooKeeper server for the group. The results for earlier releases are under
-[ZooKeeper groups](#zookeeper-groups).
+The column "ZooKeeper group" shows the same test for a ZooKeeper group on Kafka 4, with a separate ZooKeeper server. For
+earlier releases, see [ZooKeeper groups](#zookeeper-groups).
 `;
 
 const KIPS = `## Supported KIPs
 
-This list shows the Kafka Improvement Proposals (KIPs) that the package implements, each under the oldest broker release
-with which the package can use it. With older brokers, the package works without that feature.
+The package implements these Kafka Improvement Proposals (KIPs). Each item starts with the Kafka release that the brokers
+need. With older brokers, the package works without that feature.
 
 - **0.9:** [cooperative rebalancing](groups.md#cooperative-rebalancing) (KIP-429)
 - **0.10.0:** timestamps (KIP-32), version negotiation (KIP-35)
@@ -81,20 +79,20 @@ with which the package can use it. With older brokers, the package works without
   - a size limit for a whole fetch response (KIP-74)
   - [cluster ids](delivery.md#replaced-cluster) (KIP-78)
   - looking up offsets by timestamp (KIP-79), for \`seek\`, \`auto.offset.reset=by_duration:…\` and \`zkconsumer\`
-- **0.11:** message headers (KIP-82) and \`isolation.level=read_committed\` (KIP-98). If a transaction marker follows the
-  last message, the connector commits past the marker, so that a fully read partition shows no lag (KIP-1094).
+- **0.11:** message headers (KIP-82), \`isolation.level=read_committed\` (KIP-98), and zero lag on a transactional topic
+  that has been fully read (KIP-1094)
 - **1.1:** [fetch sessions](brokers.md#many-partitions) (KIP-227)
 - **2.0:** waiting before the next request when a broker throttles the client (KIP-219)
 - **2.1:** zstd compression (KIP-110)
 - **2.2:** SASL re-authentication on an open connection (KIP-368)
-- **2.3:** [static members](groups.md#static-members) (KIP-345). With Kafka 3.2 or later, a static member that was the
-  group leader resumes that role after a restart (KIP-814).
+- **2.3:** [static members](groups.md#static-members) (KIP-345)
 - **2.4:** [detecting log truncation](delivery.md#truncated-log) with leader epochs (KIP-320), fetching from a nearby replica
   with \`client.rack\` (KIP-392), and the flexible encoding of requests (KIP-482)
-- **2.5:** waiting for transactional offset commits (KIP-447). If a producer has committed offsets for the group in a
-  transaction that is still open, a member reads the group's offsets only after that transaction has ended.
-- **2.8:** [topic ids](delivery.md#recreated-topic) (KIP-516), which reveal that a topic was deleted and created again.
-  Fetches include the id with Kafka 3.1 or later. Commits include it if the broker supports version 10 of OffsetCommit.
+- **2.5:** offsets that are committed in a transaction (KIP-447). A partition's new owner waits for that transaction to end
+  before it starts reading.
+- **2.8:** [topic ids](delivery.md#recreated-topic) (KIP-516), which reveal that a topic was deleted and created again
+- **3.1:** topic ids in fetch requests (KIP-516)
+- **3.2:** a static member stays the group leader after a restart (KIP-814)
 - **3.6:** tiered storage (KIP-405). When you [read a topic to its end](offsets.md#read-to-the-end-and-stop), the
   connector waits for messages that are slow to arrive from remote storage.
 - **4.0:** [\`group.protocol=consumer\`](groups.md#kafka-4s-group-protocol) (KIP-848), and working without the old request
@@ -108,21 +106,17 @@ Coordinator groups work on a KRaft cluster without any special settings.
 A ZooKeeper group also works with KRaft brokers, but it still needs ZooKeeper for its membership, and for any offsets that
 it stores there. Keep ZooKeeper running until you have [migrated the group](migrating.md) to Kafka's group coordinator.
 
-KRaft brokers do not register in ZooKeeper, so the members of a ZooKeeper group need \`bootstrap.servers\` to find them. Add
-that setting [before the brokers move to KRaft](migrating.md#a-cluster-that-moves-to-kraft). Without it, a member cannot
-fetch any messages, and emits \`fetch:failed\`. A member with \`bootstrap.servers\` tries those addresses first, and then any
-brokers that are registered in ZooKeeper.
+A ZooKeeper group needs \`bootstrap.servers\` to find KRaft brokers. Add that setting
+[before the brokers move to KRaft](migrating.md#a-cluster-that-moves-to-kraft). Without it, a member cannot fetch any
+messages, and emits \`fetch:failed\`.
 
 Kafka's old Scala connector finds brokers only through ZooKeeper, so it cannot read from KRaft brokers at all.
 
-KRaft brokers do not update the list of topics in ZooKeeper. So when no broker is registered in ZooKeeper
-(\`/brokers/ids\` is empty), the members of a ZooKeeper group poll the brokers for topics and partitions instead. If you
-add a partition to a topic, each member can take up to \`metadata.max.age.ms\` to notice it. Until all members have
-noticed it, the group may stop reading that topic.
+If you add a partition to a topic on a KRaft cluster, a ZooKeeper group may stop reading that topic until all members have
+noticed the change. This can take up to \`metadata.max.age.ms\`.
 
-On a KRaft cluster, a member of a ZooKeeper group can start only if it can connect to one of its \`bootstrap.servers\`. If
-all of them are unreachable or refuse the member, \`createMessageStreams\` rejects with \`BROKER_UNREACHABLE\` or
-\`BROKER_ERROR\`.
+On a KRaft cluster, a member of a ZooKeeper group must connect to one of its \`bootstrap.servers\` to start. If it cannot,
+\`createMessageStreams\` rejects with \`BROKER_UNREACHABLE\` or \`BROKER_ERROR\`.
 `;
 
 /** The text of docs/reference/compatibility.md; `releases` are those with available jars. */
@@ -142,7 +136,7 @@ export function compatibilityMarkdown(results: MatrixResults, releases: readonly
   return parts.join('\n');
 }
 
-const COLUMNS = ['', 'Kafka', 'ZooKeeper', 'Codecs', 'Format', 'Fetch'];
+const COLUMNS = ['Passed', 'Kafka', 'ZooKeeper', 'Codecs', 'Message format', 'Fetch version'];
 
 function releaseRow({ release, cell, reasons }: Verdict): string[] {
   const named = versionsIn(release);
