@@ -28,8 +28,8 @@ export type { SessionOptions, WatchOption, Znode, ZnodeKind, ZnodeStat } from '.
 
 /**
  * The client divides the requested session timeout among its attempts to connect to each ZooKeeper server. If the
- * requested timeout is below this minimum, the minimum is divided instead. Servers would not grant such a short timeout
- * anyway.
+ * connection timeout is shorter, it divides that instead. A requested session timeout below this minimum counts as the
+ * minimum. Servers would not grant such a short timeout anyway.
  */
 const MIN_ROUND_MS = 1_000;
 

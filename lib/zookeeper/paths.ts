@@ -40,8 +40,8 @@ export class GroupPaths {
   /** The parent of the stored offsets, with one child per topic. */
   readonly offsets: string;
   /**
-   * The znode that holds the state of the group's migration from ZooKeeper to the group coordinator, or back. All other
-   * znodes of the migration are its children.
+   * The znode that holds the state of the group's migration from ZooKeeper to the group coordinator, or back. The
+   * migration's other znodes are below it, except for the partition locks, which are below `owners`.
    */
   readonly migration: string;
   /**
@@ -80,8 +80,8 @@ export class GroupPaths {
 }
 
 /**
- * Converts the child names of a topic's znode to partitions. Names that are not partition numbers, such as the
- * `broker-partition` names of Kafka 0.7, are ignored.
+ * Converts the child names of a group's `owners/[topic]` or `offsets/[topic]` znode to partitions. Names that are not
+ * partition numbers, such as the `broker-partition` names of Kafka 0.7, are ignored.
  */
 export function partitionsNamed(topic: string, names: readonly string[]): TopicPartition[] {
   return names

@@ -86,7 +86,7 @@ export interface SocketDataGuard {
    * @returns the receiver for all responses that arrive before `proceed` is called
    */
   accepted(timeoutMs: number, proceed: () => void): Receiver | undefined;
-  /** Called after each response to a request, with its error code. */
+  /** Called after each response or watch notification on an established connection, with its error code. */
   frameRead(error: number): void;
   /**
    * Called if the server has refused to restore these watches on a new connection. node-zookeeper-client would ignore

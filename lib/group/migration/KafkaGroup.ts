@@ -69,7 +69,8 @@ export interface CoordinatedGroup {
   readonly isManaged: boolean;
   /**
    * True if the group has members with `group.protocol=consumer`. Migrating members then cannot be recognised, so
-   * `consumerId` is null for every member.
+   * `consumerId` is null for every member. Also true for a group that does not exist, if the broker knows
+   * ConsumerGroupDescribe.
    */
   readonly isConverted?: true;
   /** The group's members. Null during a rebalance, when the coordinator does not return their subscriptions. */
@@ -133,7 +134,7 @@ export class KafkaGroup {
 
   /**
    * Rejects unless this client is allowed to join the group and commit. It tests this with a heartbeat for a dummy
-   * member, which needs the same permission and changes nothing.
+   * member, which needs the same permission on the group and changes nothing. Permissions on topics are not tested.
    */
   async assertServed(): Promise<void> {
     const nobody = { group: this.#group, generationId: -1, memberId: 'nobody', instanceId: null };

@@ -22,7 +22,7 @@ export interface MarkedOffsetsOptions {
 
 /**
  * The offset store of a migrating member that consumes through the coordinator. If Kafka has deleted an offset, the
- * store uses the copy in ZooKeeper instead.
+ * store uses the copy in ZooKeeper instead, provided that ZooKeeper is connected.
  *
  * Before a partition starts, the store commits its offset once with a migration mark. This is a metadata string that
  * shows that the group has moved to the coordinator. The extra commit is needed because the application itself may

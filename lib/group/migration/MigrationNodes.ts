@@ -94,8 +94,9 @@ export class MigrationNodes {
   }
 
   /**
-   * Applies `change` to the migration state. Returns false, and writes nothing, if the znode has been modified since
-   * `state` was read. The caller must then read the state again.
+   * Applies `change` to the migration state. Returns false if the znode has been modified or deleted since `state` was
+   * read. The caller must then read the state again. After a lost response, the result can be false although the change
+   * was applied.
    */
   async update(state: RecordedState, change: Partial<MigrationState>): Promise<boolean> {
     const data = encodeState({ ...state, ...change });

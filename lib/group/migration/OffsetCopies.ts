@@ -37,7 +37,8 @@ export interface OffsetCopiesOptions {
 
 /**
  * Copies all offsets of a group between ZooKeeper and Kafka, no matter which member committed them. If a partition has
- * no offset in the source store, its offset in the target store is removed.
+ * no offset in the source store, its offset in the target store is removed. The exceptions are `kafkaToZookeeper` and
+ * `refresh`, which keep the offset in ZooKeeper, because Kafka may have expired its own.
  */
 export class OffsetCopies {
   readonly #options: OffsetCopiesOptions;

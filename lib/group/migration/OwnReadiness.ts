@@ -78,7 +78,7 @@ export class OwnReadiness {
     const isPermanent = error !== null && kindOfFailure(error) === 'permanent';
     if (isPermanent) logger.warn('this member is not ready to switch to the coordinator', { error });
     this.#readiness = { ...this.#readiness, problem: error?.message ?? null, isPermanent };
-    // Ignore a failure. It means that the session is lost, and the next session publishes the readiness again.
+    // Ignore a failure, because the next check or the next session publishes the readiness again.
     await this.#update().catch(() => undefined);
   }
 

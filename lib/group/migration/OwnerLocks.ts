@@ -21,8 +21,9 @@ export interface HeldPartition extends TopicPartition {
 
 /**
  * Locks partitions during a migration by creating persistent owner znodes. A lock can be created only after the last
- * owner has committed and released the partition. While it exists, no member of any release can consume the partition
- * through ZooKeeper. Only the steward, the member that performs the migration, changes locks.
+ * owner has released the partition or lost its session, or after `seize` has deleted its znode. While it exists, no
+ * member of any release can consume the partition through ZooKeeper. Only the steward, the member that performs the
+ * migration, changes locks.
  */
 export class OwnerLocks {
   readonly #session: ZookeeperSession;
@@ -59,7 +60,8 @@ export class OwnerLocks {
   }
 
   /**
-   * Deletes the owner znodes of these partitions and locks them. The owners notice the loss in their next rebalance.
+   * Deletes the owner znodes of these partitions and locks them. An eager owner notices the loss in its next rebalance.
+   * A cooperative owner notices it at once, because it watches its znodes.
    */
   async seize(held: readonly HeldPartition[]): Promise<void> {
     if (held.length === 0) return;

@@ -33,7 +33,7 @@ export interface PhaseWatchOptions
   readonly home: Store;
   readonly kafka: KafkaGroup;
   readonly cluster: Cluster;
-  /** Called when `PhaseWatch.phase` or `PhaseWatch.error` has changed. */
+  /** Called when the phase changes, when a switch is cancelled, and after each failure that sets `PhaseWatch.error`. */
   readonly onChange: () => void;
 }
 
@@ -45,7 +45,10 @@ export interface PhaseWatchOptions
 export class PhaseWatch {
   /** The current phase, or null while it is unknown. */
   phase: MigrationPhase | null = null;
-  /** The error of the latest attempt to read the phase from ZooKeeper, or null if it succeeded. */
+  /**
+   * The latest failure to read the phase from ZooKeeper or to record a migration step. It is reset to null when the
+   * migration state is next read.
+   */
   error: ConnectorError | null = null;
   readonly #context: Context;
   readonly #options: PhaseWatchOptions;

@@ -18,9 +18,10 @@ import { OwnerLocks, withRoomToGrow, type HeldPartition } from './OwnerLocks';
 import { blocked, readsThrough, type MigrationState } from './phases';
 
 /*
- * The state machine of a migration. Commands only set the goal. One member, called the steward, moves the group through
- * the phases towards that goal, and every member does what `ROLES` says for the current phase. During the phases in
- * brackets, the group is paused: no member consumes.
+ * The state machine of a migration. `migrate switch` and `migrate back` set the goal. One member, called the steward,
+ * moves the group through the phases towards that goal, and every member does what `ROLES` says for the current phase.
+ * If no migrating member is running, `migrate back` acts as the steward itself. During the phases in brackets, the
+ * group is paused: no member consumes.
  *
  *   switch            zookeeper → joining → [switching] → coordinator
  *   back              coordinator → [returning] → [unlocking] → zookeeper
@@ -82,7 +83,8 @@ export interface StewardOptions extends OffsetCopiesOptions {
 type Outcome = Partial<MigrationState> | string | null;
 
 /**
- * Performs the steps of a migration. Only one member does so at a time: the one whose session owns the `steward` znode.
+ * Performs the steps of a migration. Only one member or command does so at a time: the one whose session owns the
+ * `steward` znode.
  */
 export class Steward {
   readonly #options: StewardOptions;
@@ -107,7 +109,8 @@ export class Steward {
 
   /**
    * Performs one migration step. Returns how many ms the caller should wait before the next step. A change of the
-   * migration state should end that wait early. Rejects if a ZooKeeper request fails.
+   * migration state should end that wait early. A failed step is handled by `#afterFailure`. This method rejects only
+   * if the signal is aborted, or if the new state or the status text cannot be written to ZooKeeper.
    */
   async step(state: RecordedState): Promise<number> {
     const { nodes, signal } = this.#options;
@@ -222,7 +225,7 @@ export class Steward {
         if (goal === 'coordinator') return { phase: 'unlocking' };
         // This step may delete the group's offsets in Kafka before it writes them again. If it fails in between,
         // members without `group.membership=migrating` would start with no offsets. So if any such member is
-        // registered, keep the partitions locked after a failure.
+        // registered, keep the partitions locked after a failure, provided that all of them could be locked.
         visit.keepsLocks = await nodes.hasOldMembers();
         const held = await this.#lock(visit);
         visit.keepsLocks &&= held.length === 0;
@@ -244,8 +247,8 @@ export class Steward {
 
   /**
    * Decides what to do after a migration step has failed. Normally the step is retried later, and if it had paused the
-   * group, the members resume consuming until then. A permanent error cancels the migration instead, because an
-   * operator has to act first.
+   * group, the members resume consuming until then. A permanent error cancels the switch instead, because an operator
+   * has to act first. The exceptions are the phase `unlocking`, and a group that is already on the side of its goal.
    */
   #afterFailure({ phase, goal }: MigrationState, visit: Visit, error: ConnectorError): Outcome {
     visit.hasFailed = true;
@@ -267,8 +270,9 @@ export class Steward {
   }
 
   /**
-   * Enters a phase in which no member consumes. That phase needs the list of partitions, so this method reads the list
-   * first. A failed read then does not pause the group for nothing.
+   * Enters a phase in which no member consumes, unless the backoff after a failed pause is still running. That phase
+   * needs the list of partitions, so this method reads the list first. A failed read then does not pause the group for
+   * nothing.
    */
   async #pause(phase: MigrationPhase): Promise<Outcome> {
     if (performance.now() < this.#notBeforeMs) return this.#lastFailure;
@@ -293,8 +297,8 @@ export class Steward {
   }
 
   /**
-   * Returns true if the migration has paused the group for too long. The limit grows with each failed attempt, because
-   * other members may have a longer `rebalance.drain.timeout.ms` than this one.
+   * Returns true if the migration has paused the group for too long. Except in `returning`, the limit grows with each
+   * failed attempt, because other members may have a longer `rebalance.drain.timeout.ms` than this one.
    */
   #isOverdue({ phase, sinceMs }: Visit): boolean {
     const { config } = this.#options;

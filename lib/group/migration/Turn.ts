@@ -64,9 +64,10 @@ export class MemberInTurn extends Member {
 }
 
 /**
- * A `Handover` that starts and revokes partitions only if its member's `Turn` is not `waiting`. During a migration, a
- * connector has two members, one in the ZooKeeper group and one in the coordinator group. They take turns to consume,
- * and the waiting member must not touch the other member's partitions.
+ * A `Handover` that lets its driver claim partitions only while the member's `Turn` is `reading`. While the `Turn` is
+ * `waiting`, it reports no partitions, and neither revokes nor drops any. During a migration, a connector has two
+ * members, one in the ZooKeeper group and one in the coordinator group. They take turns to consume, and the waiting
+ * member must not touch the other member's partitions.
  */
 class HandoverInTurn extends Handover {
   readonly #turn: Turn;

@@ -53,7 +53,7 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
   } catch (error) {
     // The coordinator could not be queried. Unless the caller has already consumed through the coordinator, assume that
     // the group is still in ZooKeeper if either of these holds:
-    // - The brokers refuse this client permanently. The group cannot have migrated in that case.
+    // - The brokers refuse this client permanently. Such a client cannot consume through the coordinator.
     // - The group has data in ZooKeeper. Such a group must be able to start without a working coordinator.
     const isRefused = ConnectorError.is(error) && kindOfFailure(error) === 'permanent';
     if (!hasMoved && (isRefused || isInZookeeper)) return 'zookeeper';

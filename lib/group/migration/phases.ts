@@ -9,7 +9,10 @@ export type GroupSide = 'zookeeper' | 'coordinator';
 /** The content of the group's `migration` znode. `Steward` describes how it changes. */
 export interface MigrationState {
   readonly phase: MigrationPhase;
-  /** Where the group should end up. Commands only change this field, and the members then carry out the migration. */
+  /**
+   * Where the group should end up. `migrate switch` and `migrate back` set this field, and the members then carry out
+   * the migration. The members set it back if they cancel the switch.
+   */
   readonly goal: GroupSide;
   /** Where the group's authoritative offsets currently are. Offsets in any other store may be out of date. */
   readonly store: Store;

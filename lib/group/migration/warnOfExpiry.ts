@@ -18,7 +18,8 @@ export async function warnOfExpiry(context: Context, cluster: Cluster): Promise<
   const { config, logger, signal } = context;
   const group = config['group.id'];
   const { versions } = cluster.metadata;
-  // Skip migrating members, which get a separate warning with different advice.
+  // Check only connectors that never join at the coordinator. Migrating members get a separate warning with different
+  // advice.
   const isOutside = config['group.membership'] === 'zookeeper' || config['group.membership'] === 'none';
   if (!isOutside || group === '' || config['offsets.storage'] !== 'kafka') return;
   if (versions && !hasGroupExpiry(versions)) return;

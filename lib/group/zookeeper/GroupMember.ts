@@ -61,7 +61,7 @@ export interface Plan {
   readonly unread: readonly AssignedPartition[];
   /**
    * The assignment of all members. With the `range` assignor, it covers only this member's topics. Internal topics that
-   * nobody consumes are left out.
+   * this member must not consume (see `unread`) are left out.
    */
   readonly assignment: Assignment;
   /** The topics, partitions and subscribers from which the assignment was computed. */
@@ -275,7 +275,7 @@ export class GroupMember {
 
   /**
    * Returns the partition ids of each topic. A topic that the brokers refuse to describe is omitted, so that it does
-   * not block the other topics.
+   * not block the other topics. Rejects instead if the error is retriable.
    */
   async #partitionsOf(topics: Iterable<string>): Promise<Map<string, readonly number[]>> {
     const { logger, signal } = this.#context;

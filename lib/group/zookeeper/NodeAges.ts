@@ -126,7 +126,7 @@ export class NodeAges {
     if (folder !== null || config['offsets.storage'] !== 'kafka') return folder;
     const owners = await session.exists(this.#paths.ownersOf(topic));
     // If the topic's `owners` znode is older than all current members, the group has consumed the topic in an earlier
-    // run. With auto-commit, that run must have committed offsets, even if Kafka has deleted them since.
+    // run. With auto-commit, assume that the earlier run committed offsets, even if Kafka has deleted them since.
     if (config['auto.commit.enable'] && isBefore(owners, firstReader)) return owners;
     const all = partitions.map((partition) => ({ topic, partition }));
     return [...(await offsets.store.read(all, signal)).values()].some(isPosition) ? owners : null;

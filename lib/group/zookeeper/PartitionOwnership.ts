@@ -25,13 +25,13 @@ interface OwnNode extends AssignedPartition {
    * the symbol is reused if a ZooKeeper watch shows that no other member owned the partition in between.
    */
   readonly watched: symbol;
-  /** True if no other member has owned the partition since our previous claim. */
+  /** True if a watch has shown that no other member owned the partition between our last release and this claim. */
   readonly isKept: boolean;
   /** True if we keep a watch on the znode, to notice if someone else deletes or changes it. */
   isGuarded: boolean;
   /**
    * Identifies the ZooKeeper connection on which we last verified that this znode is ours. A session numbers its
-   * connections, so a different number shows that it has reconnected since.
+   * connections, so a different number shows that it has reconnected since. It is set only while `isGuarded` is true.
    */
   checkedOn?: number;
 }
@@ -157,8 +157,8 @@ export class PartitionOwnership {
    * Deletes our owner znodes. Znodes that no longer exist or now belong to another session are left alone.
    *
    * The method also watches some of the deleted paths, so that our next claim can tell whether another member has owned
-   * the partition in between. It watches the partitions that `matters` selects, and those that had no other owner
-   * between our last two claims.
+   * the partition in between. It watches the partitions that `matters` selects, and those whose watch after the
+   * previous release showed no other owner (`isKept`).
    *
    * @param staying - the partitions whose znodes are not deleted
    */
@@ -217,8 +217,8 @@ export class PartitionOwnership {
   }
 
   /**
-   * Handles a watch event for an owner znode, and must be called for each one. Returns true if the znode was blocking
-   * our claim.
+   * Handles a watch event for an owner znode, and must be called for each one. Returns true if the znode may have been
+   * blocking our claim.
    */
   watchFired(path: string): boolean {
     const isOwnDeletion = this.#deleting.get(path) === this.#session.connection;

@@ -202,8 +202,9 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Step 3 of a rebalance: computes the assignment. If any partition was stopped, the group's state is read from
-   * ZooKeeper again, because it may have changed while the partitions were being stopped and released.
+   * Step 3 of a rebalance: computes the assignment. The group's state is read from ZooKeeper again, because it may have
+   * changed while partitions were being stopped and released. A cooperative member that has stopped no partition reuses
+   * the assignment from the start of the attempt.
    */
   #assign({ member, kept }: Attempt, { partitions }: StoppedPartitions): Promise<Plan> {
     const fresh = partitions.size === 0 ? kept : null;
