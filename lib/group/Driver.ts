@@ -33,7 +33,10 @@ export interface Driver extends Pick<
   GroupMembership,
   'sessionState' | 'lastHeartbeatMs' | 'absentTopics' | 'absentPartitions'
 > {
-  /** True if partitions that stay with this member keep being consumed during a rebalance. */
+  /**
+   * True if partitions that stay with this member keep being consumed during a rebalance, and the rebalance listener is
+   * skipped if no partition moves. `StandaloneDriver` keeps its partitions running too, but sets this to false.
+   */
   readonly isCooperative: boolean;
   /** The member's current generation. Null or undefined unless the member is in a coordinator group. */
   readonly generation?: GenerationIdentity | null;

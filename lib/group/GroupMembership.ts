@@ -29,7 +29,10 @@ export interface GroupMembershipOptions {
 export interface MigrationProgress {
   /** The current phase, or null while it is unknown. */
   readonly phase: MigrationPhase | null;
-  /** The kind of group through which the member consumes in this phase. Null while the whole group is paused. */
+  /**
+   * The kind of group through which the member consumes in this phase. Null while the whole group is paused, or the
+   * phase is unknown.
+   */
   readonly readsThrough: 'zookeeper' | 'coordinator' | null;
   /** The error that keeps the member from reading the current phase, or null if there is none. */
   readonly error: ConnectorError | null;

@@ -70,7 +70,7 @@ export interface FinishedAttempt {
  * decides which partitions to pass in; all other partitions keep running.
  *
  * Offsets are committed before a partition is released, and the next owner reads them only after it has claimed the
- * partition. This order ensures that no message is lost or repeated.
+ * partition. So if that commit succeeds, the next owner continues where this member has stopped.
  */
 export class Handover {
   readonly #context: Context;
@@ -169,8 +169,9 @@ export class Handover {
   }
 
   /**
-   * Stops fetching the partitions, waits for their messages in progress, commits, and calls the application's rebalance
-   * listener. This member still owns the partitions until `release` is called.
+   * Stops fetching the partitions, waits for their messages in progress, and commits if `auto.commit.enable` is set.
+   * Then calls the application's rebalance listener, except during a shutdown. This member still owns the partitions
+   * until `release` is called.
    */
   async stop(
     partitions: ReadonlySet<TopicPartition>,
@@ -210,7 +211,7 @@ export class Handover {
    * fails, the partitions are released again. If the listener times out, the rebalance finishes, but the partitions
    * deliver nothing until the listener has returned.
    *
-   * @returns false if `signal` was aborted before the offsets were read. Nothing has changed in that case.
+   * @returns false if `signal` was aborted before the partitions were claimed. Nothing has changed in that case.
    */
   async assign({ owners, signal, findEvidence, ...claim }: NewClaim): Promise<boolean> {
     const { partitions } = claim;
@@ -276,8 +277,9 @@ export class Handover {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
         const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
         // There are two opinions on whether the partition was added after the group began to consume the topic: `more`
-        // from the driver, and `own` from `OldPartitions`. If `more` says that it was added, ignore `own`, because
-        // `OldPartitions` can overlook an addition.
+        // from the driver, and `own` from `OldPartitions`. If `more` says that it was added, ignore `own`.
+        // `OldPartitions` can overlook an addition, and its repeated timestamp look-up (`provesOld`) must not overrule
+        // the driver.
         return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
       }),
     );

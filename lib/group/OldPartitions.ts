@@ -47,15 +47,15 @@ export class OldPartitions {
   readonly #config: ResolvedConfig;
   readonly #cluster: Cluster;
   /**
-   * The partition count of each topic. Null before the first call of `record`. A topic that is not in the map was
-   * created after that call.
+   * The partition count of each topic. Null before the first call of `record`. A topic that is not in the map is
+   * treated as created after that call, so all its partitions count as added.
    */
   #counts: Map<string, number> | null = null;
   /** The topics whose partition counts `checkCommits` has not checked yet. */
   readonly #unchecked = new Set<string>();
   /**
-   * The partitions of unknown age, by {@link keyOf}. A timestamp look-up should have shown whether each one existed
-   * when the group began to consume its topic, but the partition's leader did not respond. These partitions count as
+   * The partitions of unknown age, by {@link keyOf}. A timestamp look-up should have shown whether each one has
+   * messages from before the group's last commit, but the partition's leader did not respond. These partitions count as
    * newly added for now. Each entry has a function that repeats the look-up.
    */
   readonly #secondLooks = new Map<string, TopicPartition & Pick<StartEvidence, 'provesOld'>>();

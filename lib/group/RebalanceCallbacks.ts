@@ -140,7 +140,7 @@ export class RebalanceCallbacks {
 
   /**
    * Runs a method of the rebalance listener, so that `isCaller` is true inside that method. This enables an
-   * AsyncLocalStorage, which slows down every promise in the process. So skip the call if the listener lacks the
+   * AsyncLocalStorage, which slows down every promise in the process. So callers check first that the listener has the
    * method.
    */
   async #call(method: () => unknown): Promise<void> {

@@ -84,7 +84,8 @@ export class RebalanceRuns {
    * promise rejects after that time, or if the servers refuse this member permanently.
    *
    * Then it runs the first rebalance. The promise resolves when an attempt succeeds, or when `rebalance.max.retries`
-   * attempts have failed. In the second case, the attempts continue in the background.
+   * attempts have failed. In the second case, the attempts continue in the background. The promise rejects if an
+   * attempt fails with a permanent error before then.
    */
   async join(register: () => Promise<void>, limitMs: number): Promise<void> {
     this.#callWait = new CallWait(this.context.config);

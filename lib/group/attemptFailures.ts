@@ -8,7 +8,7 @@ import {
   NOT_COORDINATOR,
 } from '../kafka/protocol/errorCodes';
 
-/** The maximum backoff between failed rebalance attempts. */
+/** The maximum backoff between failed rebalance attempts, unless `rebalance.backoff.ms` is higher. */
 const MAX_BACKOFF_MS = 30_000;
 /**
  * After rebalance attempts have been failing for this long, even routine failures are logged as warnings. A healthy

@@ -19,7 +19,7 @@ export function rangeAssignor(order: SubscriberOrder): Assignor {
 
 /**
  * The range assignor whose subscribers are consumer threads. In a ZooKeeper group, it divides the partitions among the
- * threads of all members. In a coordinator group, it divides one member's partitions among that member's threads.
+ * threads of all members. In a coordinator group, it divides an eager member's partitions among that member's threads.
  */
 export const THREAD_RANGE = rangeAssignor(compareThreadIds);
 

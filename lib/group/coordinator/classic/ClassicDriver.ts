@@ -69,8 +69,8 @@ interface Assigned extends Pick<
 }
 
 /**
- * The driver for `group.protocol=classic` (JoinGroup, SyncGroup). The coordinator collects all members, and one of them,
- * the leader, assigns the partitions.
+ * The driver for `group.protocol=classic` (JoinGroup, SyncGroup). The coordinator collects all members, and one of
+ * them, the leader, assigns the partitions.
  */
 export class ClassicDriver extends CoordinatorDriver {
   readonly isCooperative: boolean;
@@ -149,6 +149,10 @@ export class ClassicDriver extends CoordinatorDriver {
    * Called when a topic was deleted and recreated. If the group has been converted to KIP-848, this member drops its
    * partitions of the topic and rejoins. In such a group, the brokers assign partitions by topic id, so other members
    * may already own the new topic's partitions. In any other group, this method does nothing.
+   *
+   * This member learns of the conversion only from its next assignment. If a topic is recreated just after the
+   * conversion, this member and a KIP-848 member can therefore read the same partition until this member's next
+   * heartbeat.
    */
   topicRecreated(topic: string): void {
     const last = this.#lastAssigned;
@@ -396,8 +400,8 @@ export class ClassicDriver extends CoordinatorDriver {
 
   /**
    * Reads the other members' subscriptions with DescribeGroups. Each subscription says how many partitions the topics
-   * had when that member started. This member needs those counts to recognise partitions that were added later, and the
-   * group leader does not always pass them on.
+   * had when the group began to consume them, as far as that member knows. This member needs those counts to recognise
+   * partitions that were added later, and the group leader does not always pass them on.
    *
    * Returns false if a new rebalance has begun, because DescribeGroups returns no subscriptions during a rebalance.
    */

@@ -96,8 +96,9 @@ export class GroupLeader {
   }
 
   /**
-   * Returns the partitions of these topics. If a topic cannot be described, its previously assigned partitions are
-   * used.
+   * Returns the partitions of these topics. For a topic that cannot be described, it returns the partitions in
+   * `#assigned`, so `mustAssignAgain` sees no change. In a new rebalance, `resign` has cleared `#assigned`, so no
+   * partition of such a topic is assigned.
    */
   async #partitionsOf(topics: Iterable<string>, signal: AbortSignal): Promise<Partitions> {
     const partitions = new Map<string, readonly number[]>();

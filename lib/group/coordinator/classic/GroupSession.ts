@@ -108,12 +108,14 @@ interface Generation {
  */
 export class GroupSession implements CommittingMember {
   /**
-   * The id of the last generation that this member joined, or -1 if the member has been removed from the group since.
+   * The id of the last generation that this member joined, or -1 if there is none, or if the member has lost its
+   * session since.
    */
   lastGenerationId = -1;
   /**
-   * Tracks how long the session is guaranteed to stay alive. Each successful response extends the lease, counting from
-   * when the request was sent. That errs on the safe side, because the coordinator counts from the request's arrival.
+   * Tracks how long the session is guaranteed to stay alive. Responses to Heartbeat and SyncGroup extend the lease,
+   * counting from when the request was sent. That errs on the safe side, because the coordinator counts from the
+   * request's arrival.
    */
   readonly lease = new SessionLease({
     over: () => this.#leaseIsOver(),
@@ -124,7 +126,7 @@ export class GroupSession implements CommittingMember {
   readonly #requests: MemberRequests;
   /**
    * The member id, or empty if there is none. It is kept across generations and reconnects, until the coordinator
-   * rejects it.
+   * rejects it, a dynamic member leaves, or the cluster is replaced.
    */
   #memberId = '';
   /**
@@ -157,7 +159,7 @@ export class GroupSession implements CommittingMember {
     });
   }
 
-  /** The state of the session. Null before the first assignment, and after the session is lost. */
+  /** The state of the session. Null before the first assignment, and after the member has left or lost its session. */
   get state(): SessionState | null {
     return this.#report.state;
   }
@@ -447,6 +449,9 @@ export class GroupSession implements CommittingMember {
    * PreparingRebalance but not in CompletingRebalance, and the response is the same in both states. Seeing
    * PreparingRebalance proves that a renewal will follow. Either the next heartbeat arrives in that state, or the state
    * ends first, and the coordinator then renews the session itself.
+   *
+   * In CompletingRebalance, no renewal can be proven before Kafka 3.2. So if the group leader crashes while it computes
+   * the assignment, the leases of the other cooperative members can run out, and they then lose their partitions.
    */
   async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
     const { config } = this.#context;
@@ -501,8 +506,8 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Records that the group was stable when a request was sent. The time only moves forward, because heartbeats and joins
-   * may use separate connections, so their responses can arrive out of order.
+   * Records that the group was stable when a request was sent. The time only moves forward, because heartbeats and
+   * joins may use separate connections, so their responses can arrive out of order.
    */
   #recordSettled(sentAt: Moment): void {
     if (sentAt.ms > this.#settledAt.ms) this.#settledAt = sentAt;

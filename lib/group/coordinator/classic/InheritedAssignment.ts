@@ -22,9 +22,9 @@ export class InheritedAssignment {
   readonly #session: GroupSession;
   readonly #metadata: MetadataCache;
   /**
-   * True if the previous process with this `group.instance.id` subscribed to different topics. The value is not
-   * recomputed after a failed join, because that join may have overwritten the previous subscription at the
-   * coordinator.
+   * True if the previous process with this `group.instance.id` subscribed to different topics, or if one of the topics
+   * is assigned to no member. Once true, the value is not recomputed after a failed join, because that join may have
+   * overwritten the previous subscription at the coordinator.
    */
   #hasOtherTopics = false;
   /** The member id under which the last assignment was received. */

@@ -234,8 +234,9 @@ export class MemberRequests {
 
   /**
    * Calls `onLost` when a pending JoinGroup or SyncGroup request seems lost. To find out, it polls with DescribeGroups.
-   * The request counts as lost once the group has left `states`, or no longer lists this member. If the request never
-   * reached the coordinator, the member disappears from the list after the session timeout.
+   * The request counts as lost once the group has left `states`, or no longer lists this member, or if DescribeGroups
+   * fails. If the request never reached the coordinator, the member disappears from the list after the session timeout.
+   * A request without a member id counts as lost after `intervalMs`, without any polling.
    *
    * The caller must not resend the request before `onLost` is called. The broker would replace the pending request with
    * the new one. It would then never answer the old request, and never close the old connection.
@@ -285,6 +286,9 @@ function tooOld(name: MemberRequest): ConnectorError {
 
 /** Advice for the user on how to fix each permanent error, by error code. */
 const ADVICE: Readonly<Record<number, (config: ResolvedConfig) => string>> = {
+  // This error can also occur although all members support a common assignor. A coordinator that has just moved to
+  // another broker knows only the assignor that the group is using. It learns the members' other assignors in the next
+  // rebalance.
   [INCONSISTENT_GROUP_PROTOCOL]: (config) =>
     `no assignor is common to all members: this one offers ${config['partition.assignment.strategy'].join(', ')}. Add one that the ` +
     'others have to its partition.assignment.strategy. To change the strategy of a running group, first restart all members with ' +

@@ -37,7 +37,8 @@ export class PartitionReports {
    *
    * The result includes a member only if its own counts would make it start a partition at the wrong offset. User data
    * is kept to that minimum because it blocks consumers with `group.protocol=consumer`: brokers do not let them join
-   * while any assignment contains user data.
+   * while any assignment contains user data. The brokers then report "an unsupported custom assignor is in use". That
+   * lasts until a rebalance in which no member needs a correction, which is normally the next one.
    */
   async corrections(
     userData: ReadonlyMap<string, Buffer>,

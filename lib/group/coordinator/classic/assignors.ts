@@ -19,8 +19,8 @@ export interface SubscribedMember extends Claims {
 export type Partitions = ReadonlyMap<string, readonly number[]>;
 
 /**
- * The name of kafkajs's only default assignor, a variant of `roundrobin`. Members offer it last, so that a group uses
- * it only if its members have no other assignor in common.
+ * The name of kafkajs's only default assignor, a variant of `roundrobin`. Eager members offer it last, so that a group
+ * uses it only if its members have no other assignor in common.
  */
 export const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 export const STICKY = 'sticky';

@@ -13,7 +13,8 @@ import type { GroupSession } from './GroupSession';
 import type { MemberResponse } from './MemberRequests';
 
 /**
- * Added to the rebalance timeout to allow for network latency. The coordinator answers JoinGroup within that timeout.
+ * Added to the rebalance timeout to allow for network latency. The coordinator answers JoinGroup within that timeout,
+ * unless another member has a longer one.
  */
 const MARGIN_MS = 5_000;
 /**
@@ -62,7 +63,7 @@ export interface JoinedGeneration {
   readonly mayNeedSecondRound: boolean;
   /**
    * True if this member's assignment may be incomplete. With `cooperative-sticky`, the group leader withholds moving
-   * partitions until a second rebalance round. Always false if this member is the leader.
+   * partitions until a second rebalance round. False if this member or the brokers computed the assignment.
    */
   readonly mayBePartial: boolean;
   /**

@@ -7,8 +7,8 @@ import type { PartitionCounts } from '../../OldPartitions';
 export interface PartitionReport {
   readonly known: PartitionCounts;
   /**
-   * True if the member has had an assignment before. If false, `known` holds only the partition counts that the member
-   * saw at startup.
+   * True if the member has had an assignment before. If false, `known` holds the partition counts that the member saw
+   * at startup, possibly lowered to match the committed offsets.
    */
   readonly hasJoinedBefore: boolean;
 }
@@ -49,8 +49,8 @@ export function decodeReport(bytes: Buffer): PartitionReport | null {
  */
 export function mergeReports(reports: readonly PartitionReport[]): PartitionReport {
   const older = reports.filter(({ hasJoinedBefore }) => hasJoinedBefore);
-  // For each topic, prefer the partition counts of members that have had an assignment before. A new member knows only
-  // the counts that it saw at its own startup.
+  // For each topic, prefer the partition counts of members that have had an assignment before. A new member can only
+  // estimate the counts, from what it saw at startup and from the committed offsets.
   return {
     known: new Map([...smallestIn(reports), ...smallestIn(older)]),
     hasJoinedBefore: older.length > 0,

@@ -24,18 +24,25 @@ export interface Offer {
   readonly report: Buffer;
   /** The partitions that this member keeps consuming while it joins. */
   readonly owned: readonly TopicPartition[];
-  /** The last generation that this member joined, or -1 if it has been removed from the group since. */
+  /** The last generation that this member joined, or -1 if there is none, or if it has lost its session since. */
   readonly generation: number;
   /** This member's previous assignment, even if it has released those partitions. */
   readonly last: Claims;
   /**
    * The version number to write into the subscription. A member changes it to force a rebalance, because the
    * coordinator reacts to any change of the subscription's bytes. See `InheritedAssignment`.
+   *
+   * `cooperative-sticky` ignores this field and always uses version 2. Its bytes change anyway, because they include
+   * the generation.
    */
   readonly version: 0 | 1;
 }
 
-/** Returns the protocols for a JoinGroup request. */
+/**
+ * Returns the protocols for a JoinGroup request, in the configured order. Each member votes for the first of its
+ * protocols that all members support. So a group switches to `cooperative-sticky` in the first rolling restart with
+ * `cooperative-sticky,range`, but not with the reverse order.
+ */
 export function protocolsOf(config: ResolvedConfig, offer: Offer): { name: string; metadata: Buffer }[] {
   const names = config['partition.assignment.strategy'];
   // A cooperative member does not offer the kafkajs assignor, which supports only eager rebalancing. A group leader

@@ -22,7 +22,7 @@ export type MemberRequest =
  * - `accept`: treat the request as successful.
  * - `retry`: resend the request after a backoff.
  * - `use the new id`: join again at once with the member id in the response.
- * - `rejoin`: join the next generation. The member keeps its partitions until it has joined.
+ * - `rejoin`: join the next generation. The member still owns its partitions, so it can commit them first.
  * - `rejoin without partitions`: a new generation has formed without this member, so its partitions are lost.
  * - `join as a new member`: the coordinator has removed this member, so its partitions and its member id are lost.
  * - `stop`: another process uses the same `group.instance.id`. Rejoining would only fence that process.

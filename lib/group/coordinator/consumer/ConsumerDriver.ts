@@ -37,7 +37,7 @@ export class ConsumerDriver extends CoordinatorDriver {
   readonly #streamAssignor = new StreamAssignor(true);
   /**
    * The cached topics to subscribe to, or null if they must be evaluated again. They are cached so that releasing a
-   * partition never depends on a metadata request.
+   * partition does not normally have to wait for a metadata request.
    */
   #wanted: Promise<WantedTopics> | null = null;
   /** The topics that this member sends to the coordinator as its subscription. */
@@ -89,8 +89,8 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /**
-   * Makes one rebalance attempt, and falls back to the classic protocol if the brokers refuse KIP-848. A refusal only
-   * happens during a join, when the member has no partitions, so switching drivers is safe.
+   * Makes one rebalance attempt, and falls back to the classic protocol if the brokers refuse KIP-848. They can refuse
+   * it at any join, not only at the first. A joining member has no partitions, so switching drivers is safe.
    */
   override async rebalance(trigger: RebalanceTrigger): Promise<AttemptResult> {
     try {

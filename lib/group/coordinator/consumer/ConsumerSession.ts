@@ -462,8 +462,8 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * Sends the leave request. Rejects unless the coordinator acknowledges it, or responds that it does not know this
-   * member.
+   * Sends the leave request. Rejects if there is no response, or if a temporary error outlasts the retries. Any other
+   * response, such as UNKNOWN_MEMBER_ID, counts as success.
    */
   async #sendLeave(memberEpoch: number, signal: AbortSignal): Promise<void> {
     // Send no topics and no assignor, because the request would fail if the coordinator refused one of them.

@@ -40,11 +40,11 @@ export class MemberSubscription {
   }
 
   /**
-   * Returns the topics to subscribe to. Warns about missing topics, and about streams that the application does not
-   * read.
+   * Returns the topics to subscribe to. Warns about missing topics, and about topics of which the application reads no
+   * stream.
    *
-   * @param isAwaited - true if the group is waiting for this member to rejoin. To save time, topics that are already
-   *   known to exist are then not looked up again.
+   * @param isAwaited - true if the group is waiting for this member to rejoin. To save time, topics subscribed to by
+   *   name are then not looked up again, unless the subscription has changed or one of them was missing.
    * @throws ConnectorError REGISTRATION_INVALID if the filter cannot be evaluated
    */
   async wanted(isAwaited = false): Promise<WantedTopics> {

@@ -5,7 +5,10 @@ import type { SessionLease } from '../../../common/SessionLease';
 
 export const REMOVED = 'the coordinator has removed this member from the group';
 
-/** Tracks the state of the coordinator session for the application, and emits an event for each change. */
+/**
+ * Tracks the state of the coordinator session for the application. Emits an event for each change, except when the
+ * member leaves the group.
+ */
 export class SessionReport {
   /** The state of the session. Null while this member is not in the group. */
   state: Extract<SessionState, 'connected' | 'suspended'> | null = null;

@@ -54,9 +54,9 @@ export async function deal(
 }
 
 /**
- * Takes `count` partitions away from one member: the same fraction of each topic, highest partition ids first. A member
- * deals its partitions to its streams round-robin, so consecutive partitions belong to different streams. Each stream
- * therefore loses about the same number.
+ * Takes `count` partitions away from one member: the same fraction of each topic, highest partition ids first. A
+ * cooperative member deals its partitions to its streams round-robin, so consecutive partitions belong to different
+ * streams. Each stream therefore loses about the same number.
  *
  * On a tie, the topic that has lost the fewest partitions so far (`released`) is chosen. The receiving members then get
  * a mix of topics.
