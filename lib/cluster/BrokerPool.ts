@@ -33,8 +33,8 @@ export interface BrokerPoolOptions {
   readonly spareMs: number;
   /**
    * The timeout for connecting and for each request. It is set only by short-lived clients, which exist for a single
-   * API call. If it is set, the pool never retries a broker that has failed. The API call therefore waits for each
-   * failing broker only once.
+   * API call. If it is set, a shared connection that has failed is not opened again. The look-ups of the API call
+   * therefore wait for each failing broker only once.
    */
   readonly serverTimeoutMs?: number | undefined;
 }

@@ -55,7 +55,10 @@ export interface ClusterListener {
    * forgotten.
    */
   replaced(): void;
-  /** Called when a topic was deleted and recreated, as shown by a new topic id or a new znode. */
+  /**
+   * Called when a topic was deleted and recreated, as shown by a new topic id or a new znode. Also called if a
+   * recreation is only assumed, because the cache has evicted deleted topics.
+   */
   topicRecreated(topic: string): void;
 }
 
@@ -260,7 +263,7 @@ export class Cluster {
 
   /**
    * Returns the zxid that created each partition's znode; see {@link ZookeeperRegistry.partitionsCreatedBy}. Returns
-   * null if the brokers run in KRaft mode, where partitions have no znodes.
+   * null if ZooKeeper is not in use, or if no broker is registered there and `bootstrap.servers` is set.
    */
   async partitionsCreatedBy(
     partitions: readonly TopicPartition[],
@@ -428,7 +431,7 @@ export class Cluster {
    * Adds the hint `kafka09` to an endpoint. The hint tells the connection that the broker may run Kafka 0.9 and does
    * not run 0.8. The connection cannot detect 0.9 reliably unless 0.8 is ruled out. The hint has two values:
    *
-   * - `possible`: the client does not use ZooKeeper, and such a client never connects to 0.8 brokers.
+   * - `possible`: the client does not use ZooKeeper, and 0.8 brokers are supported only through ZooKeeper.
    * - `likely`: the broker's registration in ZooKeeper has format version 2, which Kafka 0.9 writes.
    */
   #withAge(broker: BrokerEndpoint): BrokerEndpoint {

@@ -156,7 +156,8 @@ export class GroupCoordinator {
         return await this.#sendOn(kept, request, limits);
       } catch (error) {
         // The connection may have died while it was idle, so retry on a new one if the deadline has not passed. A
-        // request that timed out has used up its deadline, so its error is thrown without a retry.
+        // request that timed out has normally used up its deadline, and is not retried. But one with `checkAfterMs`
+        // times out early if the check of the coordinator fails, so it can be retried.
         const isDead = isUnreachable(error) && deadline.leftMs > MIN_MS;
         if (!isDead || deadline.signal.aborted) throw error;
       }

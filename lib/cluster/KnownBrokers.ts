@@ -69,8 +69,8 @@ export class KnownBrokers {
   }
 
   /**
-   * Stores the broker list of a metadata response. Once one of these brokers is connected, the shared connections to
-   * all other addresses are closed.
+   * Stores the broker list of a metadata response. If one of these brokers is already connected, the shared connections
+   * to all other addresses are closed.
    */
   advertise(addresses: readonly BrokerAddress[]): void {
     this.#advertised = new Map(addresses.map((one) => [one.id, knownBroker(one, this.#configured)]));

@@ -15,7 +15,10 @@ const DELETED_AFTER_MS = 3_000;
  */
 const UNCONFIRMED_ID_MS = 3_000;
 const MAX_FORMER_IDS = 8;
-/** If all brokers report older metadata than our cached state for this long, the cached state is discarded as wrong. */
+/**
+ * If all brokers that are asked report older metadata than our cached state for this long, the cached state is
+ * discarded as wrong.
+ */
 const OVERRULED_AFTER_MS = 10_000;
 
 /** The metadata of one topic, as reported by several brokers. */
@@ -252,8 +255,8 @@ export class KnownTopic {
   }
 
   /**
-   * Returns true once all brokers have contradicted the cached state for `OVERRULED_AFTER_MS`. The timer restarts if a
-   * broker fails to respond, because that broker might agree with the cached state.
+   * Returns true once all brokers that were asked have contradicted the cached state for `OVERRULED_AFTER_MS`. The
+   * timer restarts if a broker fails to respond, because that broker might agree with the cached state.
    */
   #isOverruled(isComplete: boolean): boolean {
     this.#contradictedSinceMs = isComplete ? (this.#contradictedSinceMs ?? performance.now()) : null;

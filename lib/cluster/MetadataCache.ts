@@ -11,8 +11,8 @@ import type { TopicIdentity } from './TopicIdentity';
 import type { ExistingTopic } from './ZookeeperRegistry';
 
 /**
- * The number of brokers to ask for metadata. `THOROUGH_VIEWS` applies to a refresh with the option `thorough`.
- * `CONTRADICTED_VIEWS` applies if the first response contradicts the cache.
+ * The number of brokers to ask for metadata. `THOROUGH_VIEWS` applies to the first refresh, and to one with the option
+ * `thorough`. `CONTRADICTED_VIEWS` applies if the first response contradicts the cache.
  */
 const THOROUGH_VIEWS = 2;
 const CONTRADICTED_VIEWS = 3;

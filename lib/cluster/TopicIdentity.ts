@@ -25,7 +25,8 @@ export const CONFIRMED_MS = 1_000;
  * - `unchecked`: the topic is suspect, and the attempt to check it in ZooKeeper failed.
  * - `disputed`: the only broker that describes the topic reports an unfamiliar topic id.
  * - `deleted`: the topic has been missing for a while. It may still reappear.
- * - `gone`: the topic was recreated, or its cluster was replaced. This status is final.
+ * - `gone`: the topic was recreated, its cluster was replaced, or the cache has evicted it after its deletion. This
+ *   status is final.
  */
 type Status = (typeof LIVING)[number] | 'gone';
 
@@ -55,7 +56,9 @@ type Transition = readonly [from: readonly Status[], to: Status];
  * their `ClusterListener`. Requests that are already in flight check `isGone`.
  */
 export class TopicIdentity {
-  /** The topic id. Null before Kafka 2.8; existing topics get an id when the brokers are upgraded. */
+  /**
+   * The topic id. Null while unknown, and before Kafka 2.8. Existing topics get an id when the brokers are upgraded.
+   */
   id: string | null = null;
   #status: Status = 'current';
   #recreation: 'none' | 'assumed' | 'known';

@@ -28,7 +28,7 @@ export interface ExistingTopic {
    *
    * - `lasting`: the topic has a znode, and is not marked for deletion.
    * - `to be deleted`: the topic is marked for deletion. It continues to exist if `delete.topic.enable` is off.
-   * - `assumed`: ZooKeeper is not in use, so the topic is only assumed to exist.
+   * - `assumed`: ZooKeeper was not asked, so the topic is only assumed to exist.
    */
   readonly state: 'lasting' | 'to be deleted' | 'assumed';
 }

@@ -24,8 +24,8 @@ const BOOTSTRAP_LIMIT_MS = 10_000;
 type Pool = Pick<BrokerPool, 'take' | 'giveBack'>;
 
 /**
- * Checks at startup that this client can use the brokers. Rejects with BROKER_ERROR if the problem is permanent, such
- * as a missing listener or a refused login.
+ * Checks that this client can use the brokers. Called when a member connects, which also happens for each new ZooKeeper
+ * session. Rejects with BROKER_ERROR if the problem is permanent, such as a missing listener or a refused login.
  *
  * Unreachable brokers are tolerated if they are registered in ZooKeeper, because they may come back. If no broker is
  * registered, one of `bootstrap.servers` must be reachable, because nothing else can list the partitions.

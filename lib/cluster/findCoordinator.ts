@@ -33,9 +33,9 @@ export async function findCoordinator(
     throw failure;
   }, options);
   const found = await asking.catch((error: unknown) => {
-    // If one server returned a permanent error and another a temporary one, throw the temporary error, so that the
-    // caller retries. The permanent error may come from a server that cannot handle FindCoordinator, such as a
-    // controller.
+    // If the request to one server failed with BROKER_ERROR, and another server responded with a temporary error code,
+    // throw the temporary error, so that the caller retries. The BROKER_ERROR may come from a server that cannot handle
+    // FindCoordinator, such as a controller.
     const isPermanent = ConnectorError.is(error) && error.code === 'BROKER_ERROR';
     throw isPermanent ? (temporary ?? error) : error;
   });

@@ -20,7 +20,7 @@ const AHEAD_MS = 50;
 const MAX_AHEAD_BYTES = 8 * 1024 * 1024;
 /**
  * A stream's reading speed is measured only on chunks (fetch results) of at least this size. Smaller chunks give
- * unreliable measurements. Chunks are this large only when there is a backlog.
+ * unreliable measurements. Chunks are normally this large only when there is a backlog.
  */
 const MIN_CHUNK_BYTES = 256 * 1024;
 

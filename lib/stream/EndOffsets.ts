@@ -27,8 +27,8 @@ type Leaders = Pick<Cluster, 'lookUpOffsets'>;
 /**
  * Looks up and tracks the offsets at which a loop with the `until` option stops.
  *
- * A partition delivers no messages until its end offset is known. So if the application produces messages from inside
- * the loop, they come after the end offset, and the loop does not read them.
+ * A partition delivers no messages until its end offset is known. So if the application produces messages to the
+ * partition that it is reading, they come after the end offset, and the loop does not read them.
  */
 export class EndOffsets {
   readonly #settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel };

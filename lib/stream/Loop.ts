@@ -279,8 +279,8 @@ export abstract class Loop<K, V> {
    * Called when the loop has nothing to deliver. Starts the timer for `consumer.timeout.ms`, or throws if that timer
    * has expired.
    *
-   * @param hasDelayed - returns true if the loop is holding back messages for later delivery. An expired timer is then
-   *   restarted, and nothing is thrown.
+   * @param hasDelayed - returns true if the loop is holding back messages for later delivery. Unless the stream is
+   *   paused, an expired timer is then restarted, and nothing is thrown.
    * @throws ConnectorError CONSUMER_TIMEOUT
    */
   protected checkTimeout(hasDelayed: () => boolean): void {

@@ -88,7 +88,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   #isSettled = false;
   #isLeftOut = false;
   /**
-   * True while `addMessageStreams` has not yet returned this stream to the application. The connector sets this field.
+   * True while the call that creates this stream, such as `addMessageStreams`, has not yet returned it to the
+   * application. The connector sets this field.
    */
   isWithheld = false;
   #closed: LoopSource<K, V>['closed'] = null;

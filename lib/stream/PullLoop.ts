@@ -80,7 +80,10 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     }
   }
 
-  /** Ends the loop. The message or batch that was delivered last is not marked as processed. */
+  /**
+   * Ends the loop. The message or batch that was delivered last is not marked as processed until the application starts
+   * another loop on the stream.
+   */
   return(): Promise<IteratorResult<Item, undefined>> {
     this.#leave('done');
     return Promise.resolve(DONE);

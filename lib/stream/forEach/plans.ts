@@ -132,7 +132,7 @@ export function batchPlan<K, V>(
     deliversBatches: true,
     failsFirstOnly: false,
     call,
-    // `order: 'key'` is not possible, because a batch contains many keys.
+    // `order: 'key'` behaves like `order: 'partition'`, because a batch contains many keys.
     order: options.order === 'none' ? 'none' : 'partition',
     maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
     maxMessages: maxMessagesOf(options, settings),

@@ -20,7 +20,8 @@ const POOL = 1 - FETCHED - BATCHES;
 /**
  * A fetch that needs more than its partitions' own shares of the memory may borrow from a common pool. All fetches
  * together may borrow at most this fraction of `queued.max.bytes`, because most of the pool must remain for
- * decompressed record batches.
+ * decompressed record batches. The exception is a partition without fetched data, which always gets its minimum fetch
+ * size.
  */
 const LOANS = 1 / 4;
 /** The maximum total size of the reusable response buffers, as a fraction of `queued.max.bytes`. */

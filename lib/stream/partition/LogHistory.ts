@@ -26,8 +26,8 @@ export class LogHistory {
 
   /**
    * The identity of the topic that the offsets belong to, which distinguishes it from other topics that have had the
-   * same name. Null while unknown. For example, a seek in a deleted or recreated topic leaves the identity unknown
-   * until the partition's leader has been found.
+   * same name. Null while unknown. For example, a seek in a recreated topic leaves the identity unknown until the
+   * partition's leader has been found.
    */
   get topic(): TopicIdentity | null {
     return this.#topic;

@@ -91,7 +91,7 @@ export class PartitionReader {
 
   /**
    * The offset after the last message that the application has received. Unlike `deliveredOffset`, it includes batches
-   * that `forEachBatch` is still processing.
+   * that `forEachBatch` is still processing with `autoMark`.
    */
   get receivedOffset(): number | null {
     return this.#workEndOffset ?? this.#deliveredOffset;

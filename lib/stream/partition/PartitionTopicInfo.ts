@@ -63,7 +63,7 @@ const IGNORED_IN: Readonly<Partial<Record<PartitionState, readonly PartitionStat
   // because a shutdown or rebalance may make this request for every partition that the member knows.
   draining: ['draining', 'stopped', 'releasing', 'lost', 'released'],
   // Ignore a transition to `stopped` if the partition is already in that state, or in `releasing` or `released`. This
-  // is normal, because a rebalance or shutdown stops its partitions without checking their current states.
+  // is normal, because a rebalance or shutdown may stop a partition that has been stopped or given up before.
   stopped: ['stopped', 'releasing', 'released'],
 };
 
@@ -169,8 +169,8 @@ export class PartitionTopicInfo implements TopicPartition {
     if (this.isDraining) this.reader.discard();
     else if (!this.isRunning) {
       // Reading has stopped, so apply any pending offset reset, and make the next fetch start after the last delivered
-      // message. Skip this in the state `draining`, because the position can still move while the application finishes
-      // its messages.
+      // message. Skip this while `isDraining` is true, because the position can still move while the application
+      // finishes its messages.
       this.#applyRewind();
       this.#fetchAgain();
     }
@@ -343,7 +343,10 @@ export class PartitionTopicInfo implements TopicPartition {
     this.fetch.bind(topic);
   }
 
-  /** If the topic was deleted or recreated, forgets all offsets, the fetched data, and the messages in progress. */
+  /**
+   * If the topic was recreated or its cluster was replaced, forgets all offsets, the fetched data, and the messages in
+   * progress.
+   */
   forgetIfGone(): void {
     const { topic } = this.reader.history;
     if (topic?.isGone !== true) return;

@@ -11,7 +11,7 @@ const NUMBERS_PER_MESSAGE = 7;
 
 /**
  * Messages of one partition, packed into two typed arrays that can be transferred to another thread without copying.
- * Cloning the message objects would be slow, and would copy the whole fetch response that their Buffers are views of.
+ * Cloning the message objects would be slow, and would copy the larger buffers that their keys and values are views of.
  */
 export interface PackedMessages {
   readonly topic: string;
