@@ -112,8 +112,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * Validates all settings. It does not connect yet.
    *
    * @param config - the settings. `group.id` and `zookeeper.connect` are required. With `group.membership=coordinator`,
-   * `bootstrap.servers` is required instead of `zookeeper.connect`. With `group.membership=none`, either address is
-   * enough, and `group.id` is optional.
+   *   `bootstrap.servers` is required instead of `zookeeper.connect`. With `group.membership=migrating`, both are
+   *   required. With `group.membership=none`, either address is enough, and `group.id` is optional.
    * @param options - see {@link ConnectorOptions}
    * @throws ConnectorError CONFIG_INVALID with all problems in `context.faults`
    */
@@ -179,8 +179,9 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * topic, in which index n is consumer thread n.
    *
    * It resolves when the first rebalance has succeeded and the start position of each partition is known, so no message
-   * produced after that is skipped. If the rebalance keeps failing, it resolves after `rebalance.max.retries` attempts,
-   * and the connector keeps retrying in the background.
+   * produced after that is skipped. If a start position is still missing after a few seconds, it logs a warning and
+   * resolves anyway. If the rebalance keeps failing, it resolves after `rebalance.max.retries` attempts, and the
+   * connector keeps retrying in the background.
    *
    * It can be called only once; use `addMessageStreams` to add topics later. An empty map joins the group without
    * consuming. If `shutdown()` is called while this call is pending, it resolves with streams that end immediately.
@@ -248,8 +249,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
 
   /**
    * Removes topics from a running member. This starts a rebalance. The rebalance first waits for the application to
-   * finish processing its current messages from these topics. It then commits the offsets and releases the partitions.
-   * Finally, the topics' streams end normally, and this call resolves.
+   * finish processing its current messages from these topics. It then commits the offsets (if `auto.commit.enable` is
+   * true) and releases the partitions. Finally, the topics' streams end normally, and this call resolves.
    *
    * If the rebalance fails `rebalance.max.retries` times, the streams end without a commit, and a warning is logged. Do
    * not await this call while you process a message, or in the rebalance listener, because the rebalance may be waiting
@@ -327,7 +328,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
 
   /**
    * Commits offsets. Without an argument, it commits the offset after the last delivered message of each partition, as
-   * the Scala connector does. With an argument, it commits exactly the given offsets.
+   * the Scala connector does. With an argument, it commits the given offsets. Either way, an offset moves past any
+   * directly following offsets that are known to hold no message, such as transaction markers.
    *
    * Do not call it without an argument while other streams are being read with `for await`, `batches` or `toReadable`.
    * It would also commit the messages that those streams are still processing, and a crash would lose them. Use

@@ -15,7 +15,7 @@ import type { Streams } from './Streams';
 
 /** The backoff between attempts to commit an offset that could not be stored. */
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
-/** How long `createMessageStreams` waits until the start offsets of its partitions are known. */
+/** How long `createMessageStreams` and `addMessageStreams` wait until the start offsets are known. */
 const POSITIONS_LIMIT_MS = 5_000;
 const ONCE = { retryOnFailure: false };
 
@@ -33,8 +33,8 @@ export class AutomaticCommits {
   /** False if only the application may choose start offsets (`auto.offset.reset=none`). */
   readonly #mayChoose: boolean;
   /**
-   * Both are triggered when a partition's position has changed. The method `storeFirstPositions` waits on `#found`, and
-   * the method `untilPositioned` waits on `#changed`.
+   * `positionsChanged` wakes both of these. The method `storeFirstPositions` waits on `#found`, and the method
+   * `untilPositioned` waits on `#changed`.
    */
   readonly #found = new Wakeup();
   readonly #changed = new Wakeup();
@@ -89,8 +89,9 @@ export class AutomaticCommits {
 
   /**
    * Replaces committed offsets that do not point at a message. An offset in a truncated part of the log moves back to
-   * the point of truncation. An offset in a gap, such as a transaction marker, moves past the gap. If automatic commits
-   * are off, only partitions that the application has committed are corrected.
+   * the point of truncation, or is cleared with `auto.offset.reset=none`. An offset in a gap, such as a transaction
+   * marker, moves past the gap. If automatic commits are off, only partitions that the application has committed are
+   * corrected.
    */
   async correctStored(partitions: Iterable<TopicPartition>): Promise<void> {
     const owned = this.#partitions

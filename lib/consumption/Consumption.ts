@@ -30,7 +30,7 @@ export interface Loss {
  *
  * This class does not decide which partitions to consume. The rebalance code (`Handover`) does. To begin consuming
  * partitions, that code calls `claim` and then `start`. To give them up, it calls `stop` and then `release`. If they
- * are lost, it calls `abandon`. Each call affects only the partitions that it names.
+ * are lost, it calls `abandon`. Other partitions keep running during these calls.
  */
 export class Consumption {
   readonly budget: MemoryBudget;
@@ -256,7 +256,7 @@ export class Consumption {
    * Waits until partitions are assigned, or until `attempt` (the current rebalance attempt) has ended. Used when the
    * application calls commit or seek while this member owns no partitions.
    *
-   * The application may make such a call from its message handler or its rebalance listener. A rebalance normally waits
+   * The application's message handler or its rebalance listener may be awaiting such a call. A rebalance normally waits
    * for that code to return, which would be a deadlock here. So while this method is pending, the rebalance does not
    * wait for that code.
    */

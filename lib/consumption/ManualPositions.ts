@@ -28,8 +28,8 @@ export interface ManualPositionsOptions {
   readonly consumption: Consumption;
   readonly codecs: Codecs;
   /**
-   * Resolves when the current rebalance attempt has ended (see `GroupMembership.rebalanceSettled`). Rejects if the connector has
-   * ended.
+   * Resolves when the current rebalance attempt has ended (see `GroupMembership.rebalanceSettled`). Rejects if the
+   * connector has ended.
    */
   readonly attempt: () => Promise<void>;
   readonly hasStreams: () => boolean;
@@ -170,8 +170,8 @@ export class ManualPositions {
   }
 
   /**
-   * Waits for the next assignment. Inside the rebalance listener it returns at once, because the rebalance is waiting
-   * for the listener.
+   * Waits for the next assignment, or for the end of the current rebalance attempt. Inside the rebalance listener it
+   * returns at once, because the rebalance is waiting for the listener.
    */
   async #untilClaimed(): Promise<void> {
     if (!this.#options.isListener()) await this.#consumption.untilClaimed(this.#options.attempt());

@@ -94,7 +94,8 @@ type Outcomes = ReadonlyMap<PartitionTopicInfo, unknown>;
 /**
  * Writes offsets to the offset store, one commit at a time. It follows three rules:
  *
- * - An unchanged offset is written again only to keep it from expiring.
+ * - An unchanged offset is written again only if the store expires offsets, has lost the offset, or may hold another
+ *   one because a commit has failed.
  * - While this member owns a partition, the committed offset never decreases, except after a seek or offset reset.
  * - If a topic has been deleted and recreated, the offsets of the old topic are dropped. Committing them would make the
  *   next owner skip the first messages of the new topic.
@@ -102,7 +103,7 @@ type Outcomes = ReadonlyMap<PartitionTopicInfo, unknown>;
 export class OffsetCommits {
   readonly #events: Events;
   readonly #groupId: string;
-  /** Runs one commit at a time, so that an earlier commit can never overwrite a later one. */
+  /** Runs one commit at a time, so that commits reach the store in order. `KafkaOffsetStore` describes an exception. */
   readonly #queue = new PQueue({ concurrency: 1 });
   /**
    * The next write. All commit requests that arrive during the current write are merged into this one. Without merging,

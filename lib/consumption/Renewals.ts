@@ -56,7 +56,8 @@ type IsDue = (partition: PartitionTopicInfo, found: FoundOffset) => boolean;
  *
  * Kafka has no conditional commit, and the application may commit through another client, such as a transactional
  * producer. If such a commit came between the renewal's read and its write, the renewal would undo it. To prevent that,
- * no message of the partition is processed from the read until the write has ended.
+ * no message of the partition is processed from the read until the write has ended. The exception is a slow
+ * coordinator: a waiting message is then delivered anyway (see `MAX_HOLD_MS`).
  */
 export class Renewals {
   readonly #context: Context;
@@ -274,8 +275,8 @@ export class Renewals {
   }
 
   /**
-   * Reads the committed offsets, and writes back those for which `isDue` returns true. Returns false if that fails, or
-   * if there is nothing to renew.
+   * Reads the committed offsets, and writes back those for which `isDue` returns true. Returns false if that fails.
+   * Also returns false without a request if the list is empty, or if there is no store that expires offsets.
    */
   async #exchange(partitions: readonly PartitionTopicInfo[], isDue: IsDue): Promise<boolean> {
     const { config, logger } = this.#context;
@@ -305,8 +306,8 @@ export class Renewals {
 
 /**
  * Returns true if the partition's committed offset may be renewed periodically (written again, so that it does not
- * expire). That is not allowed during a rebalance. The application's rebalance listener may then be committing through
- * another client, and a renewal could overwrite that commit.
+ * expire). That is not allowed while a rebalance is assigning or revoking the partition. The application's rebalance
+ * listener may then be committing through another client, and a renewal could overwrite that commit.
  */
 function mayRenew({ state }: PartitionTopicInfo): boolean {
   return state === 'reading' || state === 'listenerFailed';

@@ -39,8 +39,8 @@ export async function readPositions(
  * Keeps trying to read the committed offsets that could not be read during the rebalance. Each affected partition waits
  * until its offset is known. Other partitions are consumed in the meantime. Never rejects.
  *
- * Two kinds of error are passed to the streams. A missing permission is reported once per topic and stream. An invalid
- * committed offset is reported once per partition. Other errors may be temporary, so they are only logged.
+ * A missing permission is reported to the application once per topic and stream. Any other permanent error, such as an
+ * invalid committed offset, is reported once and stops the partition. Temporary errors are only logged.
  *
  * @param onPosition - called when one of the waiting partitions can be fetched
  */

@@ -301,7 +301,7 @@ export class BrokerFetcher {
    *
    * - From version 11 on, a follower may serve fetches. A broker that has lost the leadership then reports no error,
    *   unless the request has a leader epoch. So a fetch from a leader may use version 11 only if the leader epochs are
-   *   known.
+   *   known. A `fallback` fetcher never uses it, so that it cannot be redirected.
    * - From version 13 on, a request identifies topics by id. So all topic ids must be known.
    */
   #maxVersion(): number {
@@ -379,8 +379,8 @@ export class BrokerFetcher {
 
   /**
    * Handles the partitions for which the broker has returned errors. After a retriable error, the partition's leader is
-   * looked up again; any other error stops the partition. All errors from a follower count as retriable, because the
-   * leader may succeed.
+   * looked up again. After a missing permission, the partition is tried again later. Any other error stops the
+   * partition. All errors from a follower count as retriable, because the leader may succeed.
    */
   #handleErrors(failures: Failures): void {
     const givenBack: AssignedPartition[] = [];

@@ -20,7 +20,7 @@ import { holdsBack } from './pacing';
 
 /**
  * The longest time to wait for a response that a broker is delaying to enforce a quota. Brokers put no limit on that
- * delay, so the client needs one. The value is taken from the Java consumer's `request.timeout.ms`.
+ * delay, so the client needs one. The value is the default of the Java consumer's `request.timeout.ms` in Kafka 1.1.
  */
 const MAX_HOLD_MS = 305_000;
 /** The timeout for the request that checks whether an unresponsive broker is still alive. */

@@ -127,7 +127,7 @@ export class EndOfLogProbe {
       ending = ending.filter((assigned) => {
         const { offset = null, errorCode = UNSUPPORTED_VERSION } = offsets.get(assigned.key) ?? {};
         // If ListOffsets has found no offset, or the broker does not support the query, assume that the partition has
-        // no messages left. After any other error, keep waiting. The query is repeated after the next empty fetch.
+        // no messages left. After any other error, keep waiting. The query is repeated after the next empty probe.
         if (offset === null) return errorCode === NONE || errorCode === UNSUPPORTED_VERSION;
         const hasMore = (assigned.partition.fetch.offset ?? 0) < (time === 'newest' ? offset + 1 : offset);
         if (hasMore) waiting.push(assigned);

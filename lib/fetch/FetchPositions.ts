@@ -120,8 +120,9 @@ export class FetchPositions {
    * Runs one round of the check for log truncation (KIP-320). Returns the validations that need another round.
    *
    * For each partition, it asks the leader where the leader epoch of the last fetched message ends. If the epoch ends
-   * below the fetch offset, the log was truncated, and the offset is moved back. Another round is needed if the new
-   * offset lies in an earlier epoch.
+   * below the fetch offset, the log was truncated, and the offset is moved back (with `auto.offset.reset=none`, the
+   * partition fails instead). Another round is needed if the message before the new offset has an even earlier epoch
+   * than the one in the leader's response.
    */
   async #validate(
     validations: readonly Validation[],

@@ -174,8 +174,8 @@ export class FetcherPartitions {
    *
    * - Before version 3, a request cannot limit the size of the whole response. This method therefore chooses only as
    *   many partitions as fit into the size limit. All chosen partitions count as served.
-   * - From version 3 on, this method chooses all partitions. The broker serves them in order until the response is
-   *   full. Only the partitions that return messages count as served.
+   * - From version 3 on, this method chooses all partitions that have space. The broker serves them in order until the
+   *   response is full. Only the partitions that return messages count as served.
    */
   choose(
     candidates: readonly AssignedPartition[],

@@ -8,7 +8,9 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 import { isUnauthorized } from './fetchErrors';
 import type { StalledPartitions } from './StalledPartitions';
 
-/** The maximum backoff between look-ups while partitions have no leader. */
+/**
+ * The maximum backoff between look-ups while partitions have no leader, unless `refresh.leader.backoff.ms` is higher.
+ */
 const MAX_PAUSE_MS = 1_000;
 
 export interface LeaderFinderSettings {

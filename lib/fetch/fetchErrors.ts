@@ -46,8 +46,9 @@ export function fetchFailure(code: number, broker: string): ConnectorError {
 
 /**
  * Returns the error for a partition's error code in a fetch response. Most codes are retriable (the leader has moved,
- * or the broker is starting or stopping), and the partition's leader is then looked up again. The other codes stop the
- * partition, and its stream throws the error.
+ * or the broker is starting or stopping), and the partition's leader is then looked up again. For the other codes, the
+ * partition's stream throws the error. They also stop the partition, except for a missing permission, which may still
+ * be granted.
  */
 export function partitionFailure(
   { topic, partition }: TopicPartition,

@@ -25,8 +25,9 @@ import { partitionFailure } from './fetchErrors';
  */
 const FETCH_SIZES = [1 << 10, 1 << 14, 1 << 17, 1 << 20, 1 << 24];
 /**
- * The maximum size of one fetch response in a search for messages. At most `REQUESTS_PER_BROKER` requests are in
- * flight, so the two constants together limit the memory that a search uses.
+ * The size limit for one fetch response in a search for messages. Together with `REQUESTS_PER_BROKER`, the number of
+ * requests in flight, it limits the memory that a search uses. A response can still be larger if its first batch is, or
+ * if the broker is too old to limit whole responses (before Fetch version 3).
  */
 const RESPONSE_BYTES = 1 << 20;
 const REQUESTS_PER_BROKER = 2;

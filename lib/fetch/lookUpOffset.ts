@@ -23,7 +23,10 @@ interface Position {
 
 export type FoundOffset = Position | ConnectorError;
 
-/** The error for a log that cannot be searched by time, because the timestamps of its messages are missing or unreadable. */
+/**
+ * The error for a log that cannot be searched by time, because the timestamps of its messages are missing or
+ * unreadable.
+ */
 export class TimestampsUnavailable extends ConnectorError {}
 
 /**

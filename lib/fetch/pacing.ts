@@ -33,7 +33,8 @@ const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_RESPONSE_MS = 500;
 /**
  * How long the broker may wait for messages when a fetch omits some of the fetcher's partitions. The time is short,
- * because the omitted partitions cannot be fetched until this fetch returns.
+ * because the omitted partitions cannot be fetched until this fetch returns. If they are omitted because their streams
+ * are full, the time grows with each empty response. The probes of `EndOfLogProbe` also wait this long.
  */
 export const SHORT_WAIT_MS = 10;
 /**
@@ -48,11 +49,14 @@ const STARVED_WAIT_SHARE = 1 / 3;
  * If an empty response arrives in less than this time, the fetcher pauses before its next fetch, to avoid a busy loop.
  */
 const MIN_ROUND_MS = 10;
-/** The backoff after empty responses that arrive immediately. Its maximum is the default of `fetch.wait.max.ms`. */
+/**
+ * The backoff after empty responses that arrive immediately. Its maximum is the default of `fetch.wait.max.ms` in a
+ * ZooKeeper group.
+ */
 const EMPTY_BACKOFF = { firstMs: MIN_ROUND_MS, maxMs: 100 };
 /**
- * Limits how often a fetcher sends requests in a fetch session. The minimum interval between two fetches, in
- * milliseconds, is the number of partitions in the session divided by this value.
+ * Limits how often a fetcher sends requests in a fetch session, unless it is working off a backlog. The minimum
+ * interval between two fetches, in milliseconds, is the number of partitions in the session divided by this value.
  *
  * The limit protects the broker. A session makes fetches cheap for the client, so the client could send many more of
  * them. But the broker still has to visit every partition of the session for each fetch.

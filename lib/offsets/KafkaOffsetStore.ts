@@ -31,8 +31,9 @@ import {
 } from './OffsetStore';
 
 /**
- * The maximum number of offsets in one OffsetCommit request. Each request becomes one record batch in the offsets
- * topic, and brokers limit a batch to 1 MB.
+ * The maximum number of offsets that admin tools and migrations put into one OffsetCommit request. Each request becomes
+ * one record batch in the offsets topic, and brokers limit a batch to 1 MB by default. `KafkaOffsetStore` itself does
+ * not split a commit.
  */
 export const OFFSETS_PER_COMMIT = 1_000;
 /**
@@ -118,8 +119,8 @@ interface Exchange<P, A> {
   readonly assertAllowed: (pending: readonly P[]) => void;
   readonly request: (pending: readonly P[]) => KafkaRequest<readonly A[]>;
   /**
-   * Returns the result for a partition that is missing from the response. Some servers omit partitions for which there
-   * is nothing to report.
+   * Returns the result for a partition that is missing from the response. Some servers, such as Azure Event Hubs, omit
+   * partitions for which there is nothing to report. The Java consumer tolerates that too.
    */
   readonly omitted: (at: TopicPartition) => A;
   /** Returns the result for a partition whose topic has been deleted. */
@@ -129,6 +130,13 @@ interface Exchange<P, A> {
 /**
  * Stores offsets in Kafka, through the group coordinator (Kafka 0.8.2 and later). The brokers expire them after
  * `offsets.retention.minutes`.
+ *
+ * Kafka has no conditional commit, so a delayed commit can arrive after a newer one and move the offset back. Messages
+ * are then repeated if the member crashes before its next commit. There are two causes:
+ *
+ * - A commit times out but is still on its way, and arrives after this member's next commit.
+ * - A member sends a commit and dies, and the commit arrives after the next owner's. A coordinator that manages the
+ *   group rejects such a commit. With `dual.commit.enabled`, the larger offset in ZooKeeper wins.
  */
 export class KafkaOffsetStore implements OffsetStore {
   readonly forgets = true;
@@ -162,7 +170,8 @@ export class KafkaOffsetStore implements OffsetStore {
 
   /**
    * Reads committed offsets. Retries up to `offsets.commit.max.retries` times, and then rejects with
-   * BROKER_UNREACHABLE. Rejects with BROKER_ERROR for permanent errors.
+   * BROKER_UNREACHABLE. Rejects with BROKER_ERROR for a permanent error of the whole request. Two kinds of error are
+   * returned in place of an offset instead: a permanent error of one partition, and one that `isPending` accepts.
    */
   read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     return this.#coordinator.inTurn((turn) =>
@@ -513,8 +522,8 @@ function isObsolete({ identity, isNoLongerOwned }: Wanted): boolean {
 }
 
 /**
- * Throws if this member has lost any of the partitions, or if one of their topics may have been recreated. The commit
- * is then retried without the affected partitions.
+ * Throws if this member has lost any of the partitions, or if one of their topics may have been recreated. If the
+ * commit has attempts left, it is retried without the affected partitions.
  */
 function assertNoneLost(pending: readonly NewPosition[]): void {
   const lost = pending.filter(isObsolete);

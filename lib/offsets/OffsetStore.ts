@@ -50,9 +50,9 @@ export interface WriteOptions {
    */
   readonly retryOnFailure: boolean;
   /**
-   * Checks whether the topics being committed have been deleted or recreated. A store calls this before a write that
-   * may have been delayed, because the caller's own check may be outdated by then. No request is sent if the last check
-   * is recent.
+   * Checks whether the topics being committed have been deleted or recreated. The ZooKeeper store calls this before
+   * each write, because the caller's own check is outdated if the write has had to wait. No request is sent if the last
+   * check is recent.
    */
   readonly confirmTopics?: () => Promise<void>;
 }
@@ -67,8 +67,8 @@ export interface OffsetStore {
   /** True if the committed offsets may have been copied from ZooKeeper, in which case they have no leader epochs. */
   readonly mayHaveCopies?: boolean;
   /**
-   * Reads the committed offsets of these partitions. Rejects if the store is unavailable. Also rejects promptly if the
-   * signal is aborted.
+   * Reads the committed offsets of these partitions. Rejects if the store is unavailable. A read from Kafka also
+   * rejects promptly if the signal is aborted. A read from ZooKeeper ignores the signal.
    */
   read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions>;
   /**

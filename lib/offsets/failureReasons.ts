@@ -9,7 +9,9 @@ import {
   UNSTABLE_OFFSET_COMMIT,
 } from '../kafka/protocol/errorCodes';
 
-/** Why an OffsetFetch or OffsetCommit request has failed for a partition. `KafkaOffsetStore` reacts to these reasons. */
+/**
+ * Why an OffsetFetch or OffsetCommit request has failed for a partition. `KafkaOffsetStore` reacts to these reasons.
+ */
 export type FailureReason =
   /** The request was not sent, because one of its partitions was lost or may belong to a recreated topic. */
   | 'partitions lost'
@@ -29,8 +31,8 @@ export type FailureReason =
   | 'request refused';
 
 /**
- * The error for a commit that was not sent because this member has lost some of its partitions. The commit is then
- * retried without those partitions.
+ * The error for a commit that was not sent because this member has lost some of its partitions. If the commit has
+ * attempts left, it is retried without those partitions.
  */
 export class PartitionsLost extends ConnectorError {
   constructor(lost: readonly TopicPartition[]) {
