@@ -9,8 +9,8 @@ const failures: string[] = [];
 export const libraryFailures: readonly string[] = failures;
 
 /**
- * Loads an optional npm package on first use. Such a package does the same job as one of the connector's JavaScript
- * implementations, but faster. Loading can fail, because the package needs a native module or a WebAssembly file.
+ * Loads a library on first use. The library is optional in the sense that the connector has a slower way to do the same
+ * job. Loading can fail, because a library needs a native module, a WebAssembly file or internals of node:zlib.
  */
 export class Library<Api> {
   readonly #name: string;

@@ -23,8 +23,8 @@ export function resultOf(bytes: Buffer, allocate?: Allocate): Buffer {
 const SCRATCH_BYTES = 256 * 1024;
 
 /**
- * The output buffer that is reused when the decompressed size is not known in advance. Results are always copied out of
- * it.
+ * The output buffer that the JavaScript decoders for lz4 and zstd reuse for small outputs. Results are always copied
+ * out of it.
  */
 let scratch: Buffer | null = null;
 

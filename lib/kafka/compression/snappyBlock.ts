@@ -29,7 +29,9 @@ export function snappyBlockSize(input: Buffer, start: number, end: number): numb
   return size;
 }
 
-/** Decompresses the raw block in `input[start..end)` to `output[from..to)`, where `to - from` is its `snappyBlockSize`. */
+/**
+ * Decompresses the raw block in `input[start..end)` to `output[from..to)`, where `to - from` is its `snappyBlockSize`.
+ */
 export function decodeSnappyBlock(
   input: Buffer,
   start: number,

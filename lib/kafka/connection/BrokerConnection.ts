@@ -72,7 +72,8 @@ export class BrokerConnection {
   /**
    * Connects to a broker, negotiates request versions, and authenticates. If the host has several IP addresses, this
    * method logs in only at the first address that responds. Parallel logins are avoided because brokers limit the rate
-   * of logins, and because a few failed logins can lock the user's account.
+   * of logins, and because a few failed logins can lock the user's account. Kafka 0.9 with Kerberos is an exception: it
+   * responds to nothing before the login, so each address that is tried gets one.
    */
   static async connect(broker: BrokerEndpoint, given: BrokerConnectionOptions): Promise<BrokerConnection> {
     const options = { addresses: new HostAddresses(), ...given };
@@ -135,8 +136,9 @@ export class BrokerConnection {
       await open(broker, options),
     );
     try {
-      // ApiVersions got no response, which can mean either an old broker or an IP address that does not work. Confirm
-      // that a broker listens here, by logging in or by sending an empty ListOffsets request.
+      // ApiVersions got no response, which can mean either an old broker or an IP address that does not work. A login
+      // confirms that a broker listens here. Without SASL, an empty ListOffsets request confirms it, but that is sent
+      // only if the host has other addresses.
       await connection.#logInIfRequired(options);
       if (options.hasAlternatives && !security.sasl)
         await connection.request(listOffsetsRequest([], 'read_uncommitted'), { ...(signal && { signal }) });
@@ -149,7 +151,7 @@ export class BrokerConnection {
   }
 
   /**
-   * Connects to a broker that is known to run Kafka 0.9 or later. Kafka 0.9 ignores ApiVersions. To recognize that
+   * Connects to a broker that is expected to run Kafka 0.9 or later. Kafka 0.9 ignores ApiVersions. To recognize that
    * release, the client sends a second request: if the second request is answered first, the broker runs 0.9. Waiting
    * for ApiVersions to time out would be unreliable, because a network problem could make a newer broker look like 0.9.
    */

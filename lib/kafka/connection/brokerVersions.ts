@@ -28,7 +28,10 @@ export interface BrokerEndpoint {
    * 0.8, 2 means 0.9, and 3 or higher means 0.10 or later.
    */
   readonly registrationVersion?: number;
-  /** How probable it is that the broker runs Kafka 0.9. Set only if the broker is known to be newer than 0.8. */
+  /**
+   * How probable it is that the broker runs Kafka 0.9. Set only if 0.8 is ruled out, either by the broker's
+   * `registrationVersion` or because the client does not use ZooKeeper and so needs 0.9 or later.
+   */
   readonly kafka09?: 'possible' | 'likely';
 }
 

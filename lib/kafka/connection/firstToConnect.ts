@@ -56,8 +56,8 @@ export async function firstToConnect<A, T>(race: Race<A, T>): Promise<T> {
 
 /**
  * Combines the connection errors from all addresses into one error. The combined error has the code BROKER_ERROR if any
- * of the errors has that code, which means that a broker has refused the client. BROKER_ERROR takes precedence over
- * BROKER_UNREACHABLE, because a refusal is permanent.
+ * of the errors has that code, for example because of a rejected certificate. BROKER_ERROR takes precedence over
+ * BROKER_UNREACHABLE, because such an error is usually permanent.
  */
 function joined(errors: readonly unknown[]): unknown {
   const known = errors.filter((error) => ConnectorError.is(error));

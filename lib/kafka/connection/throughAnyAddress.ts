@@ -116,7 +116,7 @@ function raceAddresses<T extends { close(): void }>(
       for (let retries = 0; ; retries += 1) {
         await delay(backoff(retries, RETRY_BACKOFF), ending);
         // Stop retrying. The caller should see only the errors of the first attempts, and not this one. So throw a
-        // plain Error: `firstToConnect` reports only ConnectorErrors.
+        // plain Error: `firstToConnect` prefers ConnectorErrors, and otherwise reports the error of its first attempt.
         if (ending.aborted) throw new Error('the first attempts have ended');
         const connection = await tryAll([...unreachable], ending).catch(() => null);
         if (connection !== null) return connection;

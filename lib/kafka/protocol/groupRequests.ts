@@ -158,7 +158,10 @@ export interface JoinedMember {
 export interface JoinGroupResponse {
   readonly errorCode: number;
   readonly generationId: number;
-  /** The name of the assignor that the coordinator has chosen. Empty if the broker computes the assignment itself. */
+  /**
+   * The name of the assignor that the coordinator has chosen. In a group that uses the protocol of KIP-848, it is this
+   * member's first assignor, although the broker computes the assignment itself.
+   */
   readonly protocolName: string;
   /** The member id of the group leader. Empty if the broker computes the assignment itself. */
   readonly leaderId: string;

@@ -62,7 +62,7 @@ export interface OffsetQuery extends TopicPartition {
 export interface ListedOffset extends PartitionResponse {
   /** The offset that was found. Null if the broker found none or returned an error, and Infinity if it exceeds 2^53. */
   readonly offset: number | null;
-  /** The timestamp of the message that a lookup by timestamp has found. For other lookups it is -1. */
+  /** The timestamp of the message that a lookup by timestamp or for `newest` has found. For other lookups it is -1. */
   readonly timestampMs: number;
   readonly leaderEpoch: number;
 }

@@ -8,8 +8,8 @@ export const OFFSET_FOR_LEADER_EPOCH = {
   key: 23,
   name: 'OffsetForLeaderEpoch',
   flexibleSince: 4,
-  // Versions before 3 are not used. A broker that supports only those versions accepts this request only from other
-  // brokers, not from consumers.
+  // Versions before 3 are not used. A broker that supports only those versions requires the permissions of a replica
+  // for this request, which consumers normally lack.
   clientVersions: { min: 3, max: 4 },
   request: struct({
     replicaId: field(int32, { since: 3, fallback: -2 }),

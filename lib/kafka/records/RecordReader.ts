@@ -33,14 +33,16 @@ const LAST_BITS_32 = 0x0f;
 const LAST_POWER_64 = 63;
 const LAST_BITS_64 = 1;
 /**
- * The value that `shortVarint` returns if a varint has more than two bytes. Callers need not check for this value
- * explicitly. They already reject negative sizes and decreasing offsets, and a large negative value fails those checks.
+ * The value that `shortVarint` returns if a varint has more than two bytes. The fast path already rejects negative
+ * sizes and decreasing offsets, and a large negative value fails those checks. Only the timestamp delta, which may be
+ * negative, must be compared with this value.
  */
 const LONG = -(2 ** 29);
 
 /**
- * Reads the records of a batch (format 2) one by one. A record consists of its length, attributes (int8, unused), timestamp
- * delta, offset delta, key length, key, value length, value, number of headers, and headers. All other numbers are varints.
+ * Reads the records of a batch (format 2) one by one. A record consists of its length, attributes (int8, unused),
+ * timestamp delta, offset delta, key length, key, value length, value, number of headers, and headers. All other
+ * numbers are varints.
  */
 export class RecordReader implements MessageRun {
   #source: SetBytes;

@@ -44,13 +44,14 @@ export interface MessageSetScan {
 }
 
 /**
- * Scans fetched data by reading only the offset and size of each entry. Never throws.
+ * Scans fetched data by reading the header of each entry, without parsing its messages. Never throws.
  *
  * The scan stops and sets `damaged` at an entry that has one of these faults:
  *
  * - Its size is impossible.
  * - Its offset is negative or beyond 2^53-2.
  * - It is a batch that starts before the previous entry ends.
+ * - It is a batch whose last offset cannot be determined.
  *
  * A damaged entry is never skipped silently: `nextOffset` stays before it, so it is fetched again until the application
  * seeks past it. Always pass all of `records` to `MessageCursor`. The cursor delivers the messages before the damaged
@@ -129,8 +130,8 @@ function lastOffsetOf(source: SetBytes, at: number, end: number, highWatermark: 
 }
 
 /**
- * Returns the last offset of a message or batch of which only the beginning was fetched, or -1 if the available bytes
- * do not show that offset.
+ * Returns the last offset of a message or batch of which only the beginning was fetched. If the header of a batch is
+ * incomplete, it returns the batch's first offset instead. The result is negative if the bytes show no valid offset.
  */
 export function lastOffsetOfCut(cut: Buffer): number {
   if (cut.length < ENTRY_HEADER_BYTES) return -1;

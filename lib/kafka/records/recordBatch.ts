@@ -78,8 +78,8 @@ export function checkedLastOffset(source: SetBytes, at: number, end: number, fro
  * Estimates the last offset of a corrupt batch. The value in the batch header may be too high, so it is capped twice:
  * below the first offset of the next batch, and at the offset that the record count implies.
  *
- * The second cap is skipped if it is below the read position `from`. In that case, compaction must have removed
- * records, so the batch really spans more offsets than it has records.
+ * The second cap is skipped if it is below the read position `from`. In that case, either the count is corrupt, or
+ * compaction has removed records and the batch really spans more offsets than it has records.
  */
 function lastOffsetOfDamaged(source: SetBytes, at: number, end: number, from: number): number {
   const { view } = source;

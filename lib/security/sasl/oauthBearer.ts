@@ -78,7 +78,8 @@ class BearerTokens {
   readonly #getToken: () => unknown;
   #cached: { readonly token: OAuthToken; readonly renewAt: number; readonly expiresAt: number } | null = null;
   /**
-   * The pending call of the application's token function, which concurrent logins share. Null if no call is pending.
+   * The pending call of the application's token function, which concurrent logins share. Null if no call is pending, or
+   * once a login has stopped waiting for the call.
    */
   #renewal: Promise<OAuthToken> | null = null;
 

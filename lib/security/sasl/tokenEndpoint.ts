@@ -11,8 +11,9 @@ import type { OAuthToken } from './OAuthToken';
 import type { SaslLogin } from './SaslExchange';
 
 /**
- * The timeout for getting a token from the OAuth server, including retries. It is shorter than the timeout of the whole
- * SASL login. The user therefore sees why the token request failed, and not just that the login has timed out.
+ * The timeout for getting a token from the OAuth server, including retries. It is shorter than the time that a login
+ * waits for its SASL mechanism. The user therefore sees why the token request failed, and not just that the login has
+ * timed out.
  */
 const TIMEOUT_MS = 9000;
 /**
