@@ -10,11 +10,17 @@ import { ArgumentProblems } from './util/ArgumentProblems';
 export interface EmbeddedPartition {
   /** Partition number, starting at 0. */
   readonly partition: number;
-  /** Id of the leading broker; -1 if no replica is running. */
+  /**
+   * Id of the leading broker, or -1 if no running replica can be elected. Stopping the last running broker changes no
+   * leader, because no controller is left to notice.
+   */
   readonly leader: number;
   /** Ids of the brokers that have a replica. The first id is the preferred leader. */
   readonly replicas: readonly number[];
-  /** Ids of the in-sync replicas: the brokers that are running and could become the leader. */
+  /**
+   * Ids of the in-sync replicas, which can become the leader. While the partition has a leader, these are its running
+   * replicas. A partition without a leader may still list the stopped brokers that were last in sync.
+   */
   readonly isr: readonly number[];
   /** The log start offset, which is the offset of the first message that can be read. */
   readonly startOffset: number;

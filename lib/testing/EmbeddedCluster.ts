@@ -156,9 +156,9 @@ export class EmbeddedCluster implements AsyncDisposable {
    * Appends messages directly to the partition logs, without a Produce request. This works even if a partition has no
    * leader. Consumers with a pending fetch receive the messages.
    *
-   * If one message is rejected, normally none is written. The exception is a message in format 0 or 1 that becomes too
-   * large when the log recompresses it. Other partitions may already have been written by then, and the error message
-   * lists those partitions.
+   * If one message is rejected, normally none is written. The exception is a compressed batch in message format 0 that
+   * becomes too large when the log recompresses it. Earlier batches may already have been written by then, and the
+   * error message lists their partitions.
    *
    * @returns the partition and offset of each message
    * @throws TypeError for invalid arguments, RangeError for an unknown topic or partition, and for messages that are
@@ -204,8 +204,8 @@ export class EmbeddedCluster implements AsyncDisposable {
 
   /**
    * Cuts a broker off from the rest of the cluster, but not from clients. The other brokers consider it dead and take
-   * over its partitions and groups. The isolated broker does not notice: it still acts as the leader, and serves the
-   * metadata and logs that it had at the time of the call.
+   * over its partitions and groups. The isolated broker stops coordinating those groups. But it still acts as the
+   * leader of its partitions, and serves the metadata and logs that it had at the time of the call.
    * @throws TypeError for invalid arguments, RangeError for an unknown broker, Error if the broker is not running
    */
   isolateBroker(id: number): void {
@@ -257,8 +257,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 
   /**
-   * Expires a ZooKeeper session. Its ephemeral znodes are deleted immediately, and its client is told that the session
-   * has expired.
+   * Expires a ZooKeeper session. Its ephemeral znodes are deleted and its connection is closed immediately. Its client
+   * learns of the expiry when it reconnects.
    * @param id - a session id from `sessions()`, such as "0x15c0ffee"
    * @throws TypeError for invalid arguments, RangeError for an unknown session
    */
@@ -287,7 +287,7 @@ export class EmbeddedCluster implements AsyncDisposable {
 
   /**
    * All ZooKeeper writes that sessions have requested, in order, including writes that failed. At least the last
-   * 100,000 writes are kept, unless their data exceeds 64 million characters.
+   * 100,000 writes are kept, unless their paths and data exceed 32 million characters.
    */
   get operations(): readonly RecordedOperation[] {
     return this.#servers.operations;

@@ -41,6 +41,9 @@ export interface EmbeddedClusterOptions {
   /**
    * Properties for all brokers, or a function that is called whenever a broker starts and returns its properties. The
    * defaults are those of the Kafka release, except for group.initial.rebalance.delay.ms, which is 0.
+   *
+   * Only advertised.*, broker.rack and max.incremental.fetch.session.cache.slots can differ between brokers. For all
+   * other properties, the values of broker 1 apply to the whole cluster.
    */
   readonly brokerProperties?:
     | EmbeddedBrokerProperties
@@ -63,7 +66,10 @@ export interface EmbeddedZookeeperProperties {
   readonly tickTime?: number | string;
   /** The shortest session timeout that a client can negotiate. Default: twice `tickTime`. */
   readonly minSessionTimeout?: number | string;
-  /** The longest session timeout that a client can negotiate. Default 40000 (real ZooKeeper uses 20 * `tickTime`). */
+  /**
+   * The longest session timeout that a client can negotiate. Default: 40000, or `minSessionTimeout` if that is longer.
+   * Real ZooKeeper uses 20 * `tickTime`.
+   */
   readonly maxSessionTimeout?: number | string;
 }
 

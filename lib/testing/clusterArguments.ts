@@ -146,7 +146,10 @@ export function zookeeperTimes(
 export interface BrokerChanges {
   /** The port to listen on, from 1 to 65535. Default: the broker's previous port. */
   readonly port?: number;
-  /** New properties for the broker. They replace the cluster's `brokerProperties` entirely, without merging. */
+  /**
+   * New properties for the broker. They replace the cluster's `brokerProperties` entirely, without merging. As with
+   * that option, most properties are read from broker 1 only, and apply to the whole cluster.
+   */
   readonly properties?: EmbeddedBrokerProperties;
 }
 

@@ -159,8 +159,8 @@ function refusalOfSize(
 
 /**
  * Returns the error message for a batch that passed the validation in `produceInto` but was then rejected by the log.
- * This can happen with compressed batches in message formats 0 and 1. The log recompresses such a batch with new
- * offsets, and the result may exceed the size limit.
+ * This can happen with compressed batches in message format 0. The log recompresses such a batch with new offsets, and
+ * the result may exceed the size limit.
  */
 function lateRefusal(
   topic: string,

@@ -34,8 +34,8 @@ const TIMESTAMPS: Kind = {
 const VERSION: Kind = { pattern: /^\d+(\.\d+)+(-IV\d+)?$/, expected: 'a Kafka version, such as "0.10.2"' };
 
 /**
- * The topic properties, grouped by the release that introduced them. Only six have an effect on embedded brokers:
- * max.message.bytes, message.format.version, message.timestamp.after.max.ms, message.timestamp.type,
+ * The topic properties, grouped by the first imitated release that has them. Only six have an effect on embedded
+ * brokers: max.message.bytes, message.format.version, message.timestamp.after.max.ms, message.timestamp.type,
  * min.insync.replicas and unclean.leader.election.enable. The others are only stored, because embedded brokers never
  * flush, compact or expire messages.
  */

@@ -14,8 +14,8 @@ export interface RequestFailure {
   /** Name of the request in Kafka's protocol, such as "Fetch". */
   readonly api: keyof typeof HANDLERS;
   /**
-   * The error to return, as a number or a name such as "NOT_LEADER_OR_FOLLOWER". It is written to every error code
-   * field of the response.
+   * The error to return, as a number or a name such as "NOT_LEADER_OR_FOLLOWER". Depending on the request, the response
+   * reports it at the top level, or for each topic, partition or group.
    */
   readonly errorCode: number | Exclude<KafkaErrorName, 'NONE'>;
   /** If set, only requests to this broker fail. */

@@ -9,7 +9,10 @@ export interface ConnectionFilter {
   readonly server?: 'zookeeper' | 'broker';
   /** Matches only connections to the ZooKeeper server with this number or the broker with this id. Both start at 1. */
   readonly number?: number;
-  /** Matches the client.id of a Kafka client, or the session id of a ZooKeeper client, such as "0x15c0ffee". */
+  /**
+   * Matches the client.id of a Kafka client, or the session id of a ZooKeeper client, such as "0x15c0ffee". A new
+   * connection matches only once the server has read its first request.
+   */
   readonly client?: string | RegExp;
 }
 
@@ -39,8 +42,8 @@ export interface CountedFault extends NetworkFault {
 }
 
 /**
- * The delay of each request or response in milliseconds, either fixed or drawn at random from a range. The random
- * values are reproducible, because they depend only on the cluster's seed.
+ * The delay of each request or response in milliseconds, either fixed or drawn at random from a range. The cluster's
+ * seed determines the sequence of random values, from which all connections draw in the order of their traffic.
  */
 export type DelayRange =
   | number

@@ -41,9 +41,7 @@ export class JoinWait {
   #isInitial = false;
   #hasNewMember = false;
 
-  /**
-   * True during a new group's initial rebalance delay, in which the group waits even if all known members have joined.
-   */
+  /** True during the initial rebalance delay, in which the group waits even if all known members have joined. */
   get isInitial(): boolean {
     return this.#isInitial;
   }
@@ -54,8 +52,8 @@ export class JoinWait {
   }
 
   /**
-   * Starts the delay before a new group's first rebalance. The delay lasts `delayMs`. If a new member joins during that
-   * time, another delay follows, up to `timeoutMs` in total. The `passed` callback is called at the end.
+   * Starts the initial rebalance delay of a new or empty group. The delay lasts `delayMs`. If `memberJoined` is called
+   * during that time, another delay follows, up to `timeoutMs` in total. The `passed` callback is called at the end.
    */
   startInitial(delayMs: number, timeoutMs: number, passed: () => void): void {
     this.#isInitial = true;

@@ -89,8 +89,8 @@ const KNOWN: Readonly<Record<string, Default>> = {
 };
 
 /**
- * Broker properties that are accepted but ignored, because embedded brokers have no disk storage, no replica lag and no
- * threads.
+ * Broker properties that are accepted but ignored. They configure things that embedded brokers do not have, such as
+ * disk storage, replica lag, threads and transactions.
  */
 const WITHOUT_EFFECT: readonly string[] = [
   'auto.leader.rebalance.enable',

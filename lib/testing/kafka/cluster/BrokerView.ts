@@ -92,7 +92,7 @@ export class BrokerView implements KafkaState {
 
   /**
    * Replaces the broker's metadata. Pending Fetch requests may be waiting for data from partitions of the old metadata,
-   * so this method wakes them up.
+   * so this method makes them check whether they can be answered with the new metadata.
    */
   #replace(own: Metadata | null): void {
     const before = this.topics;

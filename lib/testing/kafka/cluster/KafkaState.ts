@@ -13,7 +13,7 @@ export interface LiveBroker {
 
 export interface PartitionState {
   readonly partition: number;
-  /** The broker id of the leader, or -1 while no replica is alive. */
+  /** The broker id of the leader, or -1 while no live replica can be elected. */
   readonly leader: number;
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
@@ -23,8 +23,8 @@ export interface PartitionState {
   /** The time of the last append to the log, or of its creation, in milliseconds since 1970. */
   readonly lastWriteMs: number;
   /**
-   * Registers a listener that is called when the leader changes or the topic is deleted. Returns a function that
-   * removes the listener.
+   * Registers a listener that is called when the leader epoch changes, when the topic is deleted, and when a broker's
+   * view of the topic is replaced (see BrokerView). Returns a function that removes the listener.
    */
   onLeaderChange(listener: () => void): () => void;
 }
@@ -38,7 +38,7 @@ export interface TopicState {
   readonly partitions: readonly PartitionState[];
   /** Returns an independent snapshot of the topic, including its logs. */
   copy(): TopicState;
-  /** Wakes up all Fetch requests that are waiting for data from a partition of this topic. */
+  /** Makes the Fetch requests that wait for data from this topic check again whether they can be answered. */
   notify(): void;
 }
 
@@ -50,7 +50,10 @@ export interface KafkaState {
   readonly controllerId: number;
   readonly liveBrokers: readonly LiveBroker[];
   readonly topics: ReadonlyMap<string, TopicState>;
-  /** Returns the value of a broker property such as "message.max.bytes", or the release's default if it is not set. */
+  /**
+   * Returns the value of a broker property such as "message.max.bytes", or the release's default if it is not set. The
+   * value is always that of broker 1, whichever broker asks.
+   */
   property(name: string): string;
   /**
    * Auto-creates a topic (see auto.create.topics.enable), and returns the error code for the response. The topic gets

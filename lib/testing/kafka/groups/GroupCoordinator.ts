@@ -53,9 +53,9 @@ export class GroupCoordinator {
   }
 
   /**
-   * Returns the error code with which a broker rejects SyncGroup, Heartbeat or LeaveGroup for a group, or null if it
-   * accepts them. A broker rejects them if it is not the group's coordinator. Some Kafka releases also reject them if
-   * the group id is empty.
+   * Returns the error code with which a broker rejects SyncGroup, Heartbeat, LeaveGroup or OffsetDelete for a group, or
+   * null if it accepts them. A broker rejects them if it is not the group's coordinator. Some Kafka releases also
+   * reject them if the group id is empty.
    */
   refusalOfMembers(groupId: string, brokerId: number): number | null {
     if (groupId === '' && this.traits.refusesEmptyId) return INVALID_GROUP_ID;
@@ -63,8 +63,9 @@ export class GroupCoordinator {
   }
 
   /**
-   * Returns a group, or undefined if it does not exist. This method also handles coordinator changes. If another broker
-   * has become the group's coordinator since the last call, the group is first restored from its stored state.
+   * Returns a group, or undefined if it does not exist. This method also handles coordinator changes. Any new leader
+   * epoch of the group's __consumer_offsets partition counts as one, even if the leader is the same. A classic group is
+   * then restored from its stored state, and a KIP-848 group restarts its members' timeouts.
    */
   find(groupId: string): Group | ConsumerGroup | undefined {
     const group = this.#groups.get(groupId);

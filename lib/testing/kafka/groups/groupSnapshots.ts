@@ -5,7 +5,10 @@ import { NO_BYTES } from './classic/GroupMember';
 
 /** A member of a group that a broker coordinates. */
 export interface DescribedMember {
-  /** The member id. In a classic group, the coordinator builds it from the client.id and a unique suffix. */
+  /**
+   * The member id. In a classic group, the coordinator builds it from the client.id (or the group.instance.id of a
+   * static member) and a unique suffix.
+   */
   readonly memberId: string;
   /** The group.instance.id of a static member (KIP-345), or null for a dynamic member. */
   readonly groupInstanceId: string | null;

@@ -29,7 +29,7 @@ interface Handling<Q, R> {
    * Throws a RangeError where a real broker would close the connection.
    */
   respond(request: Q, context: RequestContext): R | null | Promise<R | null>;
-  /** Returns an error response that has `errorCode` in every error code field. */
+  /** Returns a response that reports `errorCode` for everything that the request asks for. */
   fail(request: Q, errorCode: number, context: RequestContext): R;
   /**
    * Returns the error response for a failure that a test has injected with `failNextRequest`. If a handler omits this

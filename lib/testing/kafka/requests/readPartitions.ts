@@ -53,7 +53,8 @@ export function partitionOf(
 }
 
 /**
- * Returns true if a Fetch request can be answered now, because `minBytes` are available or a partition has an error.
+ * Returns true if a Fetch request can be answered now. That is the case if `minBytes` are available, if the request has
+ * no partitions, or if a partition has an error, a preferred read replica or a diverging epoch to report.
  */
 export function hasEnough(
   wanted: readonly WantedPartition[],

@@ -22,7 +22,7 @@ export interface GroupOptions {
   readonly traits: GroupTraits;
   /** Used to generate member ids. */
   readonly random: RandomNumbers;
-  /** Returns how long a new group waits for more members after the first member has joined, in milliseconds. */
+  /** Returns how long a new or empty group waits for more members after the first has joined, in milliseconds. */
   readonly initialDelayMs: () => number;
   /**
    * The leader epoch of the __consumer_offsets partition that stores this group. The broker that leads the partition in

@@ -47,7 +47,10 @@ export class GroupMember {
   sessionTimeoutMs = 0;
   rebalanceTimeoutMs = 0;
   assignment: Buffer = NO_BYTES;
-  /** True until the member's first JoinGroup has completed. Until then, the member cannot send heartbeats. */
+  /**
+   * True until the member's first JoinGroup has completed. Unlike other members, a new member can time out while it
+   * waits for a JoinGroup response (see `GroupTraits.newMemberTimeoutMs`).
+   */
   isNew = true;
   #protocols: readonly GroupProtocol[] = [];
   readonly #session = new Deadline();

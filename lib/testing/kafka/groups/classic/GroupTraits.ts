@@ -11,11 +11,13 @@ export interface GroupTraits {
   readonly keepsOffsetsInUse: boolean;
   /** True if null metadata of a committed offset is returned as null rather than as "". */
   readonly keepsNullMetadata: boolean;
-  /** True if a new group waits for group.initial.rebalance.delay.ms so that more members can join. */
+  /** True if a new or empty group waits for group.initial.rebalance.delay.ms so that more members can join. */
   readonly delaysFirstGeneration: boolean;
   /** The name under which the group's state is reported while the group waits for the leader's assignment. */
   readonly nameOfCompleting: 'AwaitingSync' | 'CompletingRebalance';
-  /** True if SyncGroup, Heartbeat and LeaveGroup reject an empty group id. JoinGroup always rejects it. */
+  /**
+   * True if SyncGroup, Heartbeat, LeaveGroup and OffsetDelete reject an empty group id. JoinGroup always rejects it.
+   */
   readonly refusesEmptyId: boolean;
   /** The generation id in a JoinGroup error response. */
   readonly refusedGeneration: number;

@@ -30,8 +30,18 @@ export interface ConsumerGroupOptions {
 
 /**
  * A group that uses the consumer protocol (KIP-848). Each change of members or subscriptions increments the group
- * epoch. The next request from any member then triggers the computation of a new target assignment for all members.
- * Each member converges on its target independently, through its own requests.
+ * epoch. The next ConsumerGroupHeartbeat or JoinGroup from any member then triggers the computation of a new target
+ * assignment for all members. Each member converges on its target independently, through its own requests.
+ *
+ * This class follows Kafka 4.0.0. Kafka 4.4.0 differs in these details:
+ * - The epoch of a new group starts at 2, not at 1.
+ * - The group epoch increases when a member requests another assignor.
+ * - A member that is still in the group may join again with member epoch 0. Here it may be fenced.
+ * - A commit with an outdated member epoch is accepted if the member has owned the partition ever since that epoch (see
+ *   memberEpochs.ts).
+ * - With more members than partitions, `uniform` leaves the partitions with their owners when a member joins (see
+ *   assignors.ts).
+ * - ConsumerGroupDescribe also lists the partitions that a member still has to release.
  */
 export class ConsumerGroup {
   readonly type = 'consumer';
