@@ -133,8 +133,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Checks that each partition has exactly one live owner, and that this owner is the one that the assignor chose. It
-   * also reports stale znodes.
+   * Checks that each partition has exactly one live owner, and reports stale znodes. In a ZooKeeper group, it also
+   * checks that each owner is the one that the assignor would choose.
    *
    * @throws ConnectorError GROUP_NOT_FOUND
    */
@@ -144,7 +144,8 @@ export class GroupAdmin {
 
   /**
    * Computes new offsets for a stopped group, and returns them. If `execute` is true, it also writes them to every
-   * store (ZooKeeper, Kafka) that holds offsets of the group, and reads them back to check them.
+   * store (ZooKeeper, Kafka) that holds offsets of the group or that its members will read. It then reads them back to
+   * check them.
    *
    * @throws ConnectorError GROUP_ACTIVE, COMMIT_FAILED
    */

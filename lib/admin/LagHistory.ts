@@ -17,8 +17,8 @@ const WINDOW_MS = 120_000;
 const OUTAGE_MS = 3_600_000;
 
 /**
- * Lag samples of the last `WINDOW_MS`, oldest first. Two parallel arrays take much less memory than an object per
- * sample.
+ * Lag samples, oldest first: those of the last `WINDOW_MS`, and normally one before them. Two parallel arrays take much
+ * less memory than an object per sample.
  */
 interface Samples {
   readonly times: readonly number[];

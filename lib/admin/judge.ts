@@ -1,6 +1,9 @@
 import type { Verdict } from './types';
 
-/** All verdicts, from worst to best. A group gets the worst verdict of its partitions. */
+/**
+ * All verdicts, from worst to best. A group gets the worst verdict of its partitions. Only topics that have a
+ * subscriber, or in which a commit has been observed, count.
+ */
 export const VERDICTS: readonly Verdict[] = [
   'stalled',
   'falling-behind',
@@ -12,8 +15,9 @@ export const VERDICTS: readonly Verdict[] = [
 ];
 
 /**
- * The verdicts that report a problem. A group without members normally gets the verdict `stopped`, but `stopped` never
- * replaces one of these. Otherwise, a crash of the last member would hide the problem.
+ * The verdicts that report a problem. A group without members normally gets the verdict `stopped`, but it keeps one of
+ * these if a commit has been observed in the affected topic. Otherwise, a crash of the last member would hide the
+ * problem.
  */
 const PROBLEMS: readonly (Verdict | null)[] = ['stalled', 'falling-behind', 'behind'];
 
@@ -81,8 +85,8 @@ interface Commit {
 
 interface Track {
   /**
-   * Whether the group keeps up in this partition. Null if the partition has neither a committed offset nor a
-   * subscriber. Such a partition does not affect the verdict on the group.
+   * Whether the group keeps up in this partition. Null if the partition has unread messages, but no committed offset,
+   * and has never been seen with a subscriber. Such a partition does not affect the verdict on the group.
    */
   readonly verdict: Verdict | null;
   readonly offset: number | null;

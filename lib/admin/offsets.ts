@@ -156,8 +156,8 @@ function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord):
 
 /**
  * Warns if a reset overwrites offsets that its result does not show. The result shows the current offsets only for the
- * store that `offsets.storage` names (ZooKeeper or Kafka). But the reset writes to both stores, and the other one may
- * hold different offsets.
+ * store that `offsets.storage` names (ZooKeeper or Kafka). But the reset also writes to the other store if that holds
+ * offsets, and those may be different.
  */
 function warnOfHiddenChanges(
   { storage, logger }: ClusterAccess,

@@ -95,8 +95,8 @@ export async function targetOffsets(
 }
 
 /**
- * Returns a function that gives a partition's offset at `place`. If `place` is a timestamp that is later than the
- * partition's last message, the function gives the end offset.
+ * Returns a function that gives a partition's offset at `place`. If `place` is a date, and no message is at or after
+ * that time, the function gives the end offset.
  */
 export async function offsetsAt(
   access: ClusterAccess,

@@ -20,8 +20,9 @@ const DEFAULT_TIMEOUT_MS = 15_000;
 const SILENT_SERVERS = 3;
 
 /**
- * Settings that only group members need. They are ignored, so that any consumer's properties file is accepted, even one
- * with an assignor that a connector would reject.
+ * Settings for group members. They are not passed to `setUpClient`, so that any consumer's properties file is accepted,
+ * even one with an assignor that a connector would reject. `setUpAdmin` itself reads two of them: `offsets.storage` and
+ * `auto.commit.interval.ms`.
  */
 const IGNORED_SETTINGS = Object.entries<Setting>({
   ...GROUP_SETTINGS,
@@ -68,8 +69,8 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
 }
 
 /**
- * Parses `auto.commit.interval.ms`. An invalid value gives undefined rather than an error, because admin calls do not
- * need it.
+ * Parses `auto.commit.interval.ms`. An invalid value gives undefined rather than an error, because the setting is only
+ * a hint for judging whether a group keeps up.
  */
 function commitIntervalIn(value: unknown): number | undefined {
   const ms = Number(value);

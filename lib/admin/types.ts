@@ -71,7 +71,7 @@ export interface GroupSummary {
   readonly lag: number | null;
   /**
    * The largest `lagSeconds` of the group's partitions: how long the oldest unread message has waited. Null if no
-   * timestamps are available.
+   * partition's value is known, or if some are unknown and the rest are 0.
    */
   readonly lagSeconds: number | null;
   /**
@@ -343,8 +343,9 @@ export interface WaitOptions {
  */
 export interface MigrationMember {
   /**
-   * The member's ZooKeeper consumer id. A member that joined the coordinator group without `group.membership=migrating`
-   * has no such id, so this is its member id instead.
+   * The member's ZooKeeper consumer id. If the member is only in the coordinator group, and its consumer id is unknown,
+   * this is its member id instead. That applies to members without `group.membership=migrating`, and to all members
+   * once the coordinator group uses KIP-848.
    */
   readonly consumerId: string;
   /** True if the member is registered in ZooKeeper. */

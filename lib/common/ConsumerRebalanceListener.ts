@@ -22,8 +22,9 @@ export interface PartitionOwner {
  */
 export interface ConsumerRebalanceListener {
   /**
-   * Called before this member releases its partitions. Fetching has stopped, and with `auto.commit.enable`, the offsets
-   * have been committed. No other member owns the partitions yet, so `commitOffsets` can still commit offsets.
+   * Called before this member releases its partitions. Fetching has stopped, and with `auto.commit.enable`, the
+   * connector has tried to commit the offsets. No other member owns the partitions yet, so `commitOffsets` can still
+   * commit offsets.
    *
    * The callback runs in every rebalance that changes something, with these exceptions:
    *

@@ -50,7 +50,7 @@ export class HostAddresses {
   readonly #logger: Logger;
   /** The DNS lookups in progress for this client, by host name. */
   readonly #running = new Map<string, LookUp>();
-  /** The most recent DNS result for each host name. */
+  /** The result of the most recent successful DNS lookup for each host name. */
   readonly #known = new Map<string, Known>();
 
   constructor(logger: Logger = silentLogger) {
@@ -59,8 +59,8 @@ export class HostAddresses {
 
   /**
    * Resolves the server's host name, and returns one `Server` for each IP address, in the order in which to try them.
-   * If the DNS lookup is slow or fails, cached addresses are used. If there are none, this method waits for the lookup,
-   * and rejects if it fails.
+   * If the DNS lookup is slow or fails, cached addresses are used, unless the lookup says that the name does not exist
+   * (ENOTFOUND). If there are none, this method waits for the lookup, and rejects if it fails.
    */
   async of(server: Server, signal: AbortSignal): Promise<Server[]> {
     const { host } = server;

@@ -3,7 +3,7 @@ import { MAX_INT, type MonotonicMs } from './delay';
 /**
  * A `ResponseTimer` divides its timeout into this many steps, and runs one timer per step. If the event loop is
  * blocked, that uses up at most one step, however long it lasts. With more steps, a request would survive more such
- * stalls in a row, but a dead connection would take longer to detect.
+ * stalls in a row, but it would also take more of them to detect a dead connection.
  */
 const STEPS = 8;
 

@@ -15,7 +15,7 @@ const MIN_JUMP_MS = 50;
 const CHECKS_PER_TIMEOUT = 16;
 
 export interface SessionLeaseEvents {
-  /** Called when the lease has expired. The call may be late if the event loop is busy. */
+  /** Called when the lease has expired by the monotonic clock. The call may be late if the event loop is busy. */
   over(): void;
   /**
    * Called when the lease has expired by the wall clock but not by the monotonic clock, which means that the system

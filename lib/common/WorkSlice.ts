@@ -2,8 +2,8 @@ import { performance } from 'node:perf_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /**
- * How long a response may be processed before yielding to the event loop. Without yielding, a response with many
- * partitions would block the event loop for 20 ms or more.
+ * How long work may run before it yields to the event loop. Without yielding, a fetch response with many partitions,
+ * for example, would block the event loop for 20 ms or more.
  */
 const MAX_RUN_MS = 3;
 

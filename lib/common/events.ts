@@ -12,12 +12,12 @@ export type RebalanceStep =
 export type RebalanceTrigger =
   | 'created' // The application has created its streams.
   | 'members-changed' // The children of /consumers/[group]/ids changed, or the coordinator has started a rebalance.
-  | 'topic-changed' // The data of /brokers/topics/[topic] changed, or a topic filter is used and the topic list changed.
+  | 'topic-changed' // A topic's partitions changed, a topic was recreated, or a filter's list of topics changed.
   | 'session-lost' // The session was lost, so the member must join the group again.
   | 'streams-changed' // The application stopped or started reading a stream (coordinator groups only).
   | 'subscription-changed' // The application added or removed streams.
   | 'migration' // The phase of a migration changed.
-  | 'interval'; // The member checks periodically whether it still owns the right partitions.
+  | 'interval'; // The periodic check of the assignment, or a retry of a rebalance listener that failed late.
 
 /** How far a group has moved from ZooKeeper to the coordinator. docs/reference/migrating.md explains each phase. */
 export type MigrationPhase =
@@ -89,7 +89,7 @@ export interface ConnectorEvents {
   'rebalance:finished': MovedPartitions & {
     /** The reason for the rebalance. */
     readonly trigger: RebalanceTrigger;
-    /** How long the rebalance took, in milliseconds. */
+    /** How long the successful attempt took, in milliseconds. Earlier, failed attempts are not included. */
     readonly durationMs: number;
     /** The partitions that the member owns now. */
     readonly owned: readonly TopicPartition[];
@@ -124,8 +124,9 @@ export interface ConnectorEvents {
     readonly offsets: readonly NextOffset[];
   };
   /**
-   * The offset at which to read a partition was chosen by `auto.offset.reset`, because no offset was stored or the
-   * stored offset is no longer in the log.
+   * The connector has chosen where to read a partition, because no offset was stored or the offset is no longer in the
+   * log. It normally follows `auto.offset.reset`. But a partition that may have been added since the group began to
+   * read the topic starts at its first message.
    */
   'offset:reset': TopicPartition & {
     /** The offset that was out of range, or null if no offset was stored. */
@@ -138,7 +139,7 @@ export interface ConnectorEvents {
   /**
    * The partition's log was truncated, for example by an unclean leader election. Some messages that this group has
    * already read no longer exist. The position moves back from the offset `from` to the offset `to`, where the old and
-   * the new log diverge.
+   * the new log diverge. With `auto.offset.reset=none`, the partition stops with `partition:failed` instead.
    */
   'partition:truncated': TopicPartition & {
     /** The position before the truncation was detected. */

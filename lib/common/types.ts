@@ -254,7 +254,8 @@ export interface ForEachBatchOptions<K = Buffer, V = Buffer>
   extends ForEachOptions<MessageBatch<K, V>, MessageBatch>, BatchOptions {
   /**
    * Decides what happens if the handler returns without having called `markProcessed`. If true, the whole batch counts
-   * as processed. If false, the batch is delivered again. Default: true.
+   * as processed. If false, the batch is delivered again. This option does not apply to the rest of a partly marked
+   * batch, which always needs `markProcessed`. Default: true.
    */
   autoMark?: boolean;
 }

@@ -16,8 +16,8 @@ export interface Monitored {
   readonly cluster: () => Pick<Cluster, 'hasUnusedZookeeper'> | null;
   readonly state: () => ConnectorState;
   /**
-   * Returns the time at which the current call of the rebalance listener's `beforeStartingFetchers` began, or null if
-   * no such call is in progress.
+   * Returns since when the rebalance listener's `beforeStartingFetchers` has been running or failing, or null if it is
+   * doing neither.
    */
   readonly listenerSinceMs: () => MonotonicMs | null;
 }

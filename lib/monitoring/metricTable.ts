@@ -1,4 +1,7 @@
-/** The name and meaning of each metric. Rates are per second; rates, averages and maxima cover the last 30 seconds. */
+/**
+ * The name and meaning of each metric. Rates are per second, and cover the last 30 seconds. Averages and maxima of
+ * times and fetch sizes cover the 30 seconds up to the latest measurement (see `Meter`).
+ */
 export const METRICS = {
   'records-lag-max': 'The largest number of unread messages in an owned partition.',
   'records-lag-sum': 'The unread messages in all owned partitions.',

@@ -69,9 +69,9 @@ export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generato
 /**
  * Yields the symptoms from which the health check detects stuck streams.
  *
- * Every stream that has messages to process and is not paused gets a symptom, even a healthy stream. The symptom's
- * `subject` changes whenever the application makes progress, which restarts the symptom's duration. So only the symptom
- * of a stuck stream lasts long enough to be reported.
+ * A stream that has messages to process gets a symptom even if it is healthy, unless it is paused or its loop is
+ * waiting for a message. The symptom's `subject` changes whenever the application makes progress, which restarts the
+ * symptom's duration. So only the symptom of a stuck stream lasts long enough to be reported.
  */
 export function* streamSymptoms(
   streams: Iterable<ConnectorStream>,

@@ -53,11 +53,13 @@ export class Coordinators {
   }
 
   /**
-   * Returns the coordinator of a group, or null if the brokers do not know the group.
+   * Returns the coordinator of a group, or null if ListGroups shows that the brokers do not know the group.
+   * FindCoordinator, which is used otherwise, names a coordinator even for an unknown group.
    *
    * If the metadata does not list `__consumer_offsets`, this method uses ListGroups instead of FindCoordinator.
    * FindCoordinator would make the brokers create that topic, and a read-only call must not change the cluster. The
-   * lookup cannot simply be skipped, because the topic may exist and only be hidden by ACLs.
+   * lookup cannot simply be skipped, because the topic may exist and only be hidden by ACLs. If the list is incomplete
+   * and lacks the group, FindCoordinator is sent after all.
    */
   async of(group: string): Promise<BrokerEndpoint | null> {
     if (this.#hasOffsetsTopic && this.#listing === undefined) return this.find(group);
@@ -73,7 +75,8 @@ export class Coordinators {
    * ListGroups omitted a group: the group may not exist, or the client may lack permission.
    *
    * It sends DescribeGroups to an arbitrary broker. That works because a broker checks the permission first, even if it
-   * is not the group's coordinator.
+   * is not the group's coordinator. If the metadata lists `__consumer_offsets`, it returns null without asking, because
+   * FindCoordinator then reports a missing permission.
    */
   async refusalOf(group: string): Promise<ConnectorError | null> {
     if (this.#hasOffsetsTopic || !this.#canList) return null;

@@ -45,7 +45,7 @@ export interface KafkaScope extends Scope {
 
 /**
  * Reads the members and offsets of the groups, from all coordinators in parallel. A group that the brokers do not know
- * maps to null.
+ * maps to null. So does a stable group that does not read `scope.topic`, if that is set.
  */
 export async function readKafkaGroups(
   access: ClusterAccess,

@@ -95,8 +95,9 @@ export function assertStoresAgree(positions: readonly Positions[]): void {
 }
 
 /**
- * Determines whether the group's membership is managed in ZooKeeper, by the coordinator, or both. A group without
- * members counts as a coordinator group if the coordinator has ever managed members for it.
+ * Determines whether the group's membership is managed in ZooKeeper, by the coordinator, or both. For a group without
+ * members, the state of its migration decides. If it has no migration, it counts as a ZooKeeper group only if it has
+ * znodes and the coordinator has never managed members for it.
  */
 export function kindOf(record: GroupRecord): 'zookeeper' | 'coordinator' | 'both' {
   const { zookeeper, kafka, hasNodes } = record;

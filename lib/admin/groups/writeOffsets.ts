@@ -21,9 +21,9 @@ const BACKOFF_MS = 200;
 /**
  * Writes the offsets of a stopped group, and reads them back to check them.
  *
- * The write is unsafe if a member joins in the meantime. The coordinator refuses the commit in that case. So Kafka is
- * written first, and a refusal leaves both stores unchanged. ZooKeeper has no such protection, so this function checks
- * again after the write that the group has no members.
+ * The write is unsafe if a member joins in the meantime. If it joins through the coordinator, the coordinator refuses
+ * the commit. So Kafka is written first, and a refusal leaves ZooKeeper unchanged. ZooKeeper has no such protection, so
+ * this function checks again after the write that the group has no members.
  */
 export async function writeOffsets(
   access: ClusterAccess,

@@ -73,7 +73,7 @@ export interface Scope {
   readonly isOverview: boolean;
   /** True to read the contents of the owner znodes, which doubles the number of requests to ZooKeeper. */
   readonly readsOwners: boolean;
-  /** If set, only the data of this topic is read. */
+  /** If set, the offsets and owners of other topics may be left out. */
   readonly topic?: string | undefined;
 }
 

@@ -87,7 +87,7 @@ export async function switchTo(
 
 /**
  * Waits while the members switch between ZooKeeper and the coordinator. It rereads only the migration znodes. Reading
- * the whole group would slow the switch down, and consumption is paused during a switch.
+ * the whole group would slow the switch down, and consumption is paused in some phases of a switch.
  */
 async function whileUnderWay(
   setup: AdminSetup,
