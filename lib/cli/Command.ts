@@ -19,7 +19,7 @@ export interface Invocation {
   readonly settings: Readonly<Record<string, unknown>>;
   readonly admin: (options?: AdminOptions) => GroupAdmin;
   readonly terminal: Terminal;
-  /** Aborted on Ctrl-C, or when printing fails because the process that reads standard output has closed the pipe. */
+  /** Aborted on SIGINT (Ctrl-C) or SIGTERM, and when `terminal.closedPipe` is aborted. */
   readonly signal: AbortSignal;
 }
 

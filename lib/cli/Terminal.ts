@@ -58,7 +58,10 @@ export class Terminal {
     for (const output of [stdout, stderr]) output.on('error', () => undefined);
   }
 
-  /** Aborted when printing fails because the process that reads standard output has closed the pipe. */
+  /**
+   * Aborted when printing text fails because the process that reads standard output has closed the pipe. A direct call
+   * of `write` rejects instead, and does not abort this signal.
+   */
   get closedPipe(): AbortSignal {
     return this.#closedPipe.signal;
   }

@@ -63,8 +63,8 @@ export async function runCommandLine(
   const terminal = new Terminal(streams);
   try {
     // Abort the command if the reader of standard output closes the pipe, so that `--watch` does not run forever.
-    // Without `--watch`, a command has finished its work by the time it prints, so the abort does not change its exit
-    // code.
+    // Apart from `--watch` and `monitor`, a command has finished its work by the time it prints text, so the abort does
+    // not change its exit code.
     return await untilAnyAborted([signal, terminal.closedPipe], (ending) => run(args, terminal, ending));
   } catch (error) {
     if (signal.aborted && error === signal.reason) return EXIT.interrupted;

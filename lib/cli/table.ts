@@ -17,7 +17,7 @@ export interface Column<Row> {
   readonly overflow?: 'above' | 'shortened' | 'below';
   /**
    * Allows omitting the column if the table is too wide for the terminal. `first` omits it before the table is narrowed
-   * in any other way, but only if the column has the same value in every row. `last` omits it as a last resort.
+   * in any other way, but only if its non-empty cells all have the same value. `last` omits it as a last resort.
    */
   readonly dropped?: 'first' | 'last';
   readonly isNumber?: true;

@@ -74,7 +74,7 @@ function kindIn(properties: ReadonlyMap<string, unknown>): MemberKind | undefine
 }
 
 /**
- * Returns true if a setting is required but not set.
+ * Returns true if a setting is not set, although it is required, or is a SASL setting that `security.protocol` uses.
  *
  * A librdkafka alias is accepted only for such a missing setting, because the alias may be meant for another client.
  * For example, `metadata.broker.list` is librdkafka's name for `bootstrap.servers`, but it is also a setting of the

@@ -110,7 +110,7 @@ export function configAtCoordinator(config: ResolvedConfig): ResolvedConfig {
   fillDefaults(settings, new Map(values), values);
   // Every migrating member offers cooperative-sticky, so that the members of the coordinator group have an assignment
   // strategy in common. They might otherwise have none, because a ZooKeeper group can mix eager and cooperative
-  // members. A member that is configured with an eager strategy lists that strategy first.
+  // members. A member with `rebalance.protocol=eager` lists its own strategy first.
   const eager = isCooperative(config) ? [] : config['partition.assignment.strategy'];
   return Object.freeze({
     ...config,

@@ -50,8 +50,8 @@ export class AccessCheck {
   /**
    * True if the Host header names this server. The check prevents DNS rebinding, in which a web site points its own
    * host name at this server and reads the responses in a visitor's browser. That attack needs a host name, so IP
-   * addresses do not have to be on the list of allowed names. The port is not checked, because tunnels and containers
-   * change it.
+   * addresses do not have to be on the list of allowed names. A server on a loopback address accepts only loopback
+   * addresses in this way. The port is not checked, because tunnels and containers change it.
    */
   #isOwn(header: string): boolean {
     const [, inBrackets, plain = ''] = /^(?:\[([^\]]+)]|([^:]+))(?::\d*)?$/.exec(header.toLowerCase()) ?? [];

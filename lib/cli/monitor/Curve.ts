@@ -14,7 +14,8 @@ export interface Span extends TimeAxis {
 /**
  * Returns the time range of a lag chart after the monitor has run for `ageMs`. The chart has up to `capacity` points.
  * At first they are about `intervalMs` apart, so that the chart is useful within minutes. Whenever the chart is full,
- * the distance between points doubles, until the chart covers an hour.
+ * the distance between points doubles, until the chart covers an hour. The distance never exceeds an hour divided by
+ * `capacity`, even if `intervalMs` is longer.
  */
 export function spanAt(nowMs: number, ageMs: number, capacity: number, intervalMs: number): Span {
   let stepMs = HISTORY_MS / capacity;
@@ -45,8 +46,8 @@ export class Curve {
   record(span: Span, lag: number | null): void {
     const previous = this.#moveTo(span);
     const last = span.length - 1;
-    // If reading the cluster took longer than one time step, some points were skipped. Fill them with the current lag,
-    // so that the gap does not look like an outage.
+    // If two readings of the cluster are more than one time step apart, some points were skipped. Fill them with the
+    // current lag, so that the gap does not look like an outage.
     if (lag !== null && this.#isUnbroken) this.#lags.fill(lag, Math.max(0, previous + 1), last);
     if (lag !== null) this.#raise(last, lag);
     this.#isUnbroken = lag !== null;

@@ -147,8 +147,8 @@ const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
 
 /**
  * This package's security settings. An unknown property that looks like a misspelling of one of them causes an error
- * rather than a warning. Required settings are not listed, because misspelling one already causes an error about the
- * missing setting.
+ * rather than a warning, if the situation applies and the setting itself is not set. Required settings are not listed,
+ * because misspelling one already causes an error about the missing setting.
  */
 const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: RegExp])[] = [
   ['security.protocol', 'brokers without TLS', /^(SASL_)?PLAINTEXT$/i],

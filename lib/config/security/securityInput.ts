@@ -23,7 +23,10 @@ export interface SecurityInput {
   hintFor(name: ConfigKey): string;
   /** Returns the name of the setting as messages should show it. */
   nameOf(name: ConfigKey): string;
-  /** Returns a copy with empty lists of problems and warnings, for reloading the key and trust stores. */
+  /**
+   * Returns a copy with empty lists of problems and warnings, for reloading the key and trust stores. Passwords that
+   * come from a config provider are read again.
+   */
   again(): SecurityInput;
   /**
    * True if a key store or trust store may be read from a pipe. It is false when the stores are reloaded, because

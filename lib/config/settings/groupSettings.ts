@@ -70,6 +70,7 @@ export const GROUP_SETTINGS = {
   'session.timeout.ms': {
     type: 'int',
     unit: 'ms',
+    // The default is lower than Java's 45 s, because brokers before Kafka 0.10.1 usually allow at most 30 s.
     default: 10_000,
     // The minimum is 3, because the default heartbeat interval is a third of this value and must be at least 1.
     min: 3,
@@ -129,9 +130,9 @@ export const GROUP_SETTINGS = {
 const MAX_NAME_LENGTH = 32_767;
 
 /**
- * Returns what is wrong with a group id or client id, or undefined if it is valid. Kafka's brokers and JVM consumers
- * allow only certain characters in these names. A group id is also the name of a znode, so it must not be empty, "." or
- * "..".
+ * Returns what is wrong with a name, or undefined if it is valid. The Scala consumer allows only certain characters in
+ * a group id or client id, and the Java consumer allows the same ones in a `group.instance.id`. The id of a ZooKeeper
+ * group is also the name of a znode, so it must not be empty, "." or "..".
  */
 function nameProblem(text: string, options: { readonly mayBeEmpty: boolean }): string | undefined {
   const problem = lengthProblem(text);

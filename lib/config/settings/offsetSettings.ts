@@ -91,6 +91,8 @@ export const OFFSET_SETTINGS = {
     default: 10_000,
     min: 1,
     javaName: 'default.api.timeout.ms',
+    // The default is the session timeout, because a member that cannot reach the coordinator for that long loses its
+    // partitions anyway.
     inCoordinatorGroups: { default: { from: 'session.timeout.ms' } },
     doc: 'The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit times out, a rebalance or shutdown continues without it. In a coordinator group, raising it above the session timeout does not help.',
     source: 'kafka.consumer.ConsumerConfig',

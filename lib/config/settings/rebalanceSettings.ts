@@ -15,6 +15,8 @@ export const REBALANCE_SETTINGS = {
     type: 'int',
     default: 4,
     min: 1,
+    // Coordinator groups get more attempts, because their backoff is shorter, and a new coordinator takes seconds to
+    // start.
     inCoordinatorGroups: { default: 50 },
     doc: "`createMessageStreams` waits for the member's first rebalance. After this many failed attempts, it stops waiting and resolves with your streams anyway. The connector keeps retrying in the background, with a backoff that doubles up to 30 s.",
     source: 'kafka.consumer.ConsumerConfig',
@@ -32,6 +34,7 @@ export const REBALANCE_SETTINGS = {
   'metadata.max.age.ms': {
     type: 'int',
     unit: 'ms',
+    // The default is shorter than Java's 5 minutes, so that messages in new partitions are read sooner.
     default: 30_000,
     min: 0,
     raisedTo: 1000,
@@ -113,6 +116,7 @@ export const REBALANCE_SETTINGS = {
     default: 2000,
     min: 0,
     inCoordinatorGroups: {
+      // The cap of 25 s leaves some of Kubernetes' grace period of 30 s for committing and leaving the group.
       default: { from: 'max.poll.interval.ms', dividedBy: 3, atMost: 25_000 },
       below: 'max.poll.interval.ms',
     },

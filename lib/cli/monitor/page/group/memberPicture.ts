@@ -68,7 +68,8 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
 
 /**
  * Groups the partitions by the member that owns them. Unowned partitions have the key null. The input lists a partition
- * twice if its offsets in ZooKeeper and Kafka differ, but the result lists it only once.
+ * twice if its offsets in ZooKeeper and Kafka differ, but the result lists it only once. Rows with the mark
+ * `stale-offset` are left out.
  */
 function partitionsByMember(partitions: readonly Partition[]): Map<string | null, Partition[]> {
   const byMember = new Map<string | null, Partition[]>();
