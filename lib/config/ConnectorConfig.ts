@@ -62,8 +62,9 @@ export interface ConnectorConfig {
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
    * least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s.
    *
-   * With `group.protocol=consumer`, the brokers set the session timeout (45 s by default). Setting a lower
-   * `session.timeout.ms` only makes this member stop delivering messages sooner when its heartbeats fail.
+   * With `group.protocol=consumer`, the brokers set the session timeout (45 s by default). The default of
+   * `session.timeout.ms` does not shorten it. If you set a lower value yourself, this member only stops
+   * delivering messages sooner when its heartbeats fail.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -291,7 +292,8 @@ export interface ConnectorConfig {
    * - Allowed: host1:port1,host2:port2 (IPv6 addresses in brackets)
    * - Default: none
    * - Default in coordinator groups: none, this setting is required
-   * - Where it is required, you can also set it under its librdkafka name, `metadata.broker.list`
+   * - In a coordinator group, you can also set it under its librdkafka name, `metadata.broker.list`.
+   *   ZooKeeper groups, `GroupAdmin` and `zkconsumer` do not read that name
    */
   readonly 'bootstrap.servers'?: string;
 
@@ -491,7 +493,7 @@ export interface ConnectorConfig {
    * - `none` does not start. The partition stops with an error until you call `seek`.
    *
    * A partition that is added while the group is reading its topic starts at its first message, even with
-   * `largest` or `by_duration`. See docs/reference/delivery.md.
+   * `largest` or `by_duration`. With `none`, it stops with an error. See docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
    * - Default: largest

@@ -47,7 +47,7 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ],
   [
     'sasl.oauthbearer.*',
-    'This does not apply to the settings that have their own section on this page. The ignored ones configure token validation or login with a JWT assertion, and this client supports neither. If you need a JWT assertion, get the token in your own function, and pass `sasl: oauthBearer(yourFunction)` as a constructor option.',
+    'Only those with their own section on this page are used. To log in with a JWT assertion, fetch the token yourself, and pass the constructor option `sasl: oauthBearer(yourFunction)`.',
   ],
 ]);
 

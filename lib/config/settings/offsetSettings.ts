@@ -53,7 +53,7 @@ export const OFFSET_SETTINGS = {
       '- `by_duration:` goes back in time. For example, `by_duration:PT1H` starts at the messages from one hour ago.',
       '- `none` does not start. The partition stops with an error until you call `seek`.',
       '',
-      'A partition that is added while the group is reading its topic starts at its first message, even with `largest` or `by_duration`. See docs/reference/delivery.md.',
+      'A partition that is added while the group is reading its topic starts at its first message, even with `largest` or `by_duration`. With `none`, it stops with an error. See docs/reference/delivery.md.',
     ].join('\n'),
     source: 'kafka.consumer.ConsumerConfig',
   },

@@ -18,12 +18,15 @@ export function settingFacts(setting: Setting): string[] {
     ...(givenThere === given ? [] : [`Default in coordinator groups: ${givenThere}`]),
     ...(only === undefined ? [] : [`Only for ${only === 'zookeeper' ? 'ZooKeeper' : 'coordinator'} groups`]),
     ...(javaName === undefined ? [] : [`Name in the Java consumer: \`${javaName}\``]),
-    ...(librdkafkaName === undefined
-      ? []
-      : [
-          `${librdkafkaName.startsWith('sasl.') ? 'You' : 'Where it is required, you'} can also set it under its librdkafka name, \`${librdkafkaName}\``,
-        ]),
+    ...(librdkafkaName === undefined ? [] : [librdkafkaFact(librdkafkaName)]),
   ];
+}
+
+function librdkafkaFact(name: string): string {
+  const alias = `can also set it under its librdkafka name, \`${name}\``;
+  return name.startsWith('sasl.')
+    ? `You ${alias}`
+    : `In a coordinator group, you ${alias}. ZooKeeper groups, \`GroupAdmin\` and \`zkconsumer\` do not read that name`;
 }
 
 /** The one kind of group that a setting applies to; undefined if it applies to both. */
