@@ -11,6 +11,8 @@ export class MessageReadable extends Readable {
   readonly #loop: AsyncIterableIterator<unknown>;
   /** True if the consumer of this `Readable` has requested a message and has not received it yet. */
   #hasRequested = false;
+  /** True if `emit` has already scheduled its extra `readable` event for the latest message. */
+  #hasRepeated = false;
 
   constructor(loop: AsyncIterableIterator<unknown>) {
     super({ objectMode: true, highWaterMark: 0 });
@@ -19,6 +21,7 @@ export class MessageReadable extends Readable {
 
   override _read(): void {
     this.#hasRequested = true;
+    this.#hasRepeated = false;
     this.#loop.next().then(
       ({ value, done }) => {
         // Do not signal the end of the data (`push(null)`) if the loop has ended because of destroy(). A pipeline would
@@ -41,10 +44,15 @@ export class MessageReadable extends Readable {
    * Emits `readable` once more if a listener has emptied the buffer without requesting another message. That happens
    * when a listener calls `read()` only once per event. This stream never reads ahead, so without the extra event, the
    * listener would never be called again.
+   *
+   * There is at most one extra event per message. A listener may be busy or gone, and repeating the event until it
+   * reads would block the event loop for ever.
    */
   override emit(event: string | symbol, ...args: unknown[]): boolean {
     const isHeard = super.emit(event, ...args);
-    if (event === 'readable' && this.readableLength === 0 && !this.#hasRequested && !this.destroyed) {
+    if (event !== 'readable' || this.#hasRepeated) return isHeard;
+    if (this.readableLength === 0 && !this.#hasRequested && !this.destroyed) {
+      this.#hasRepeated = true;
       process.nextTick(() => this.emit('readable'));
     }
     return isHeard;

@@ -185,6 +185,37 @@ describe('MessageReadable', () => {
     readable.destroy();
   });
 
+  it.each(['on', 'once'] as const)(
+    'stops emitting "readable" if a listener added with %s() reads only one message, and continues at the next read()',
+    async (addListener) => {
+      const { stream, a } = parts();
+      feed(a, 3);
+      const readable = stream.toReadable();
+      const emit = readable.emit.bind(readable);
+      let events = 0;
+      // Count in emit(), because a listener would change how the stream behaves. Destroying the stream keeps an endless
+      // series of events from freezing the test.
+      readable.emit = (event: string | symbol, ...args: unknown[]): boolean => {
+        if (event === 'readable') events += 1;
+        if (events === 100) readable.destroy();
+        return emit(event, ...args);
+      };
+      const offsets: number[] = [];
+      readable[addListener]('readable', () => {
+        if (offsets.length === 0) offsets.push((readable.read() as Message).offset);
+      });
+      await waitFor(() => offsets.length === 1, { description: 'the first message' });
+      await turn();
+      expect(events).toBeLessThanOrEqual(2);
+      expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([1, 0]);
+
+      expect(readable.read()).toBeNull();
+      await waitFor(() => readable.readableLength === 1, { description: 'the second message' });
+      expect(readable.read()).toMatchObject({ offset: 1 });
+      readable.destroy();
+    },
+  );
+
   it('ends with its signal', async () => {
     const controller = new AbortController();
     const { stream, a } = parts();
