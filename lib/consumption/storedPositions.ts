@@ -1,5 +1,6 @@
 import { backoff } from '../common/backoff';
 import { delay } from '../common/delay';
+import type { ConnectorError } from '../common/errors';
 import { keyOf, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
@@ -50,9 +51,12 @@ export async function readPendingPositions(
   source: Source,
   onPosition: () => void,
 ): Promise<void> {
+  const readErrors = new Map<PartitionTopicInfo, ConnectorError>();
   // A partition no longer needs its committed offset if a seek has set its position, or if a rebalance has stopped it.
-  const isOpen = ({ failure, isRunning }: PartitionTopicInfo): boolean =>
-    failure !== null && isRunning && !signal.aborted;
+  // A seek clears the error from reading the offset. Check for that exact error, because the partition may have failed
+  // for another reason since the seek.
+  const isOpen = (partition: PartitionTopicInfo): boolean =>
+    partition.failure === readErrors.get(partition) && partition.isRunning && !signal.aborted;
   const reported = new Set<string>();
   let warnAtMs = performance.now() + WARN_AFTER_MS;
   let pending = partitions;
@@ -61,6 +65,7 @@ export async function readPendingPositions(
     pending = pending.filter((partition) => {
       const { failure: error, threadId, topic } = partition;
       if (error === null) return false;
+      readErrors.set(partition, error);
       if (!isPending(error)) partition.fail(error);
       else if (isTemporary(error)) waiting.push(partition);
       else if (!reported.has(`${topic}/${threadId}`)) {
