@@ -155,7 +155,10 @@ export class MigrationNodes {
   async triggerRebalance(): Promise<void> {
     const path = this.paths.id(`steward-${this.session.id}`);
     const data = encodeRegistration({ pattern: 'static', subscription: new Map(), timestampMs: Date.now() });
+    const { connection } = this.session;
     await Promise.all([this.session.create(path, data, 'ephemeral'), this.session.remove(path)]);
+    // After a reconnect, the two requests are retried independently, so the create may have been applied last.
+    if (this.session.connection !== connection) await this.session.remove(path);
   }
 
   /**
