@@ -14,9 +14,11 @@ import {
 import { TestGroup } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
 import { waitFor } from '../../support/waitFor';
-import { COOPERATIVE } from '../support/coordinatorOptions';
+import { memberIdOf, removeMember } from '../support/classicProtocol';
+import { BOTH_STRATEGIES, COOPERATIVE } from '../support/coordinatorOptions';
 
 const ILLEGAL_GENERATION = 22;
+const UNKNOWN_MEMBER_ID = 25;
 
 describe('a static member that restarts', () => {
   /** Neither the end of a session nor the leader's regular check starts a rebalance. */
@@ -114,6 +116,32 @@ it('does not lose that assignment while it waits for its first heartbeat', async
   await adding;
   expect(member.eventsOf('session:lost')).toHaveLength(1);
   expect([member.owned.length, generationOf(group)]).toEqual([2, generation + 1]);
+});
+
+it('an eager leader that withholds a partition and rejoins as a follower keeps reading at its next check', async () => {
+  await using cluster = await startCluster({ kafka: '3.9', taps: true });
+  await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 1, b: 3 } });
+  const properties = { ...BOTH_STRATEGIES, 'metadata.max.age.ms': 200 };
+  const member = await group.join({ name: 'eager', properties });
+  await group.join({ properties: COOPERATIVE, topics: { b: 1 } });
+  await group.settle();
+  const oldId = memberIdOf(group, member);
+
+  // The leader withholds a partition of b, because the other member must release it first.
+  const response = cluster.taps.of(1).hold('SyncGroup', 'eager');
+  const adding = member.connector.addMessageStreams({ b: 1 });
+  await response.arrived;
+  response.release(UNKNOWN_MEMBER_ID);
+  // Remove the old id only after the rejoin. Otherwise the other member would take the partition back, and moving it
+  // again would need one more rebalance.
+  await group.until('the new member id', () => memberIdsOf(group).length === 3);
+  await removeMember(group, oldId);
+  await adding;
+  expect(member.owned).toHaveLength(2);
+
+  const finished = member.eventsOf('rebalance:finished').length;
+  const check = await group.until('the next check', () => member.eventsOf('rebalance:finished')[finished]);
+  expect(check).toMatchObject({ trigger: 'interval', changed: false });
 });
 
 describe('a member whose leader keeps assigning a topic that its filter does not select', () => {

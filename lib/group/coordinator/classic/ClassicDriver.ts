@@ -330,7 +330,6 @@ export class ClassicDriver extends CoordinatorDriver {
   async #join(topics: readonly string[]): Promise<Assigned> {
     const { config, logger, signal } = this.context;
     await this.#inherited.compareWithPredecessor(topics);
-    this.#leader.resign();
     this.#generationEnds = new AbortController();
     this.#assignmentEnds = new AbortController();
     const last = this.#lastAssigned;
@@ -356,6 +355,7 @@ export class ClassicDriver extends CoordinatorDriver {
       beforeNewJoin: async () => this.#hooks?.beforeJoining(),
       sessionTimeoutMs: config['session.timeout.ms'],
       rebalanceTimeoutMs: rebalanceTimeoutOf(config),
+      resign: () => this.#leader.resign(),
       assign: (group) => this.#leader.assign(group),
       signal: goesOn ? this.#leaving.signal : signal,
     });

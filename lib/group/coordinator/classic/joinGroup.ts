@@ -49,6 +49,8 @@ export interface JoinOptions {
   readonly beforeNewJoin?: () => Promise<void>;
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
+  /** Clears the leader state. Called before each JoinGroup, because each generation may have a different leader. */
+  readonly resign: () => void;
   /** Returns the encoded assignment of each member, by member id. Called only if this member is the leader. */
   readonly assign: (group: LedGroup) => Promise<ReadonlyMap<string, Buffer>>;
   readonly signal: AbortSignal;
@@ -88,6 +90,7 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     delay(joins === 1 ? 0 : backoff(joins - 2, BACKOFF), signal);
 
   for (let joins = 1; joins <= MAX_JOINS; joins += 1) {
+    options.resign();
     await session.beginJoin(hasPartitions());
     const isNew = session.identity.memberId === '';
     if (isNew) await options.beforeNewJoin?.();
