@@ -70,7 +70,11 @@ export class SessionTable {
   /** Resumes session expiry and restarts the timeouts of all sessions, as a newly elected leader does. */
   resume(): void {
     this.#isPaused = false;
-    for (const session of this.#sessions.values()) this.touch(session);
+    for (const session of this.#sessions.values()) {
+      // Forget the old deadline. With ZooKeeper 3.4, `touch` would keep a later one, and would not start the timer.
+      session.deadlineMs = Infinity;
+      this.touch(session);
+    }
   }
 
   #arm(): void {

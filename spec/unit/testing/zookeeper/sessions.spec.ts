@@ -111,6 +111,15 @@ describe.each(['3.4', '3.8'] as const)('sessions of ZooKeeper %s', (release) => 
     ]);
   });
 
+  it('a session that was resumed with a shorter timeout expires after a restart of the server', async () => {
+    const { sessionId, password } = (await zookeeper.connect(1, { timeoutMs: 60_000 })).connected;
+    const again = await zookeeper.connect(1, { sessionId, password, timeoutMs: 100 });
+    expect(again.connected).toMatchObject({ sessionId, timeoutMs: 100 });
+    await zookeeper.ensemble.stopServer(1);
+    await zookeeper.ensemble.startServer(1);
+    await waitFor(() => !isOpen(sessionId), { description: 'the end of the session' });
+  });
+
   it('resuming a session is not a transaction', async () => {
     const { connected, client } = await zookeeper.connect();
     const { sessionId, password } = connected;
