@@ -2,7 +2,8 @@ import type { Verdict } from './types';
 
 /**
  * All verdicts, from worst to best. A group gets the worst verdict of its partitions. Only topics that have a
- * subscriber, or in which a commit has been observed, count.
+ * subscriber, or in which a commit has been observed, count. In a group without members, a topic also counts if it has
+ * been stalled since before the last member left.
  */
 export const VERDICTS: readonly Verdict[] = [
   'stalled',
@@ -15,9 +16,8 @@ export const VERDICTS: readonly Verdict[] = [
 ];
 
 /**
- * The verdicts that report a problem. A group without members normally gets the verdict `stopped`, but it keeps one of
- * these if a commit has been observed in the affected topic. Otherwise, a crash of the last member would hide the
- * problem.
+ * The verdicts that report a problem. A group without members normally gets the verdict `stopped`, but these take
+ * precedence. Otherwise, a crash of the last member would hide the problem.
  */
 const PROBLEMS: readonly (Verdict | null)[] = ['stalled', 'falling-behind', 'behind'];
 
@@ -108,6 +108,8 @@ interface Track {
 export interface Judgement {
   readonly verdict: Verdict;
   readonly tracks: ReadonlyMap<string, Track>;
+  /** The topics that make the group `stalled`. */
+  readonly stalledTopics: ReadonlySet<string>;
   readonly hasMembers: boolean;
   /** When the last member was seen to have left. Null if the group has members, or if none were ever seen. */
   readonly leftAtMs: number | null;
@@ -138,18 +140,22 @@ export function judge(before: Judgement | undefined, round: Round): Judgement {
     if (track.committedAtMs > -Infinity) committedTopics.add(topic);
     lastCommitMs = Math.max(lastCommitMs, track.committedAtMs);
   }
+  const { atMs, hasMembers } = round;
   const found = new Set<Verdict | null>();
+  const stalledTopics = new Set<string>();
   for (const [key, { topic, isSubscribed, position }] of round.partitions) {
     const track = tracks.get(key);
     const isStalled =
       track !== undefined &&
       (track.verdict === 'stalled' || (position !== null && isOverdue(track, lastCommitMs, round)));
     if (isStalled) tracks.set(key, { ...track, verdict: 'stalled', commits: [] });
-    if (!isSubscribed && !committedTopics.has(topic)) continue;
-    if (isStalled) found.add('stalled');
-    else found.add(position === null || track === undefined ? 'unknown' : track.verdict);
+    const isLeftStalled = !hasMembers && before?.stalledTopics.has(topic) === true;
+    if (!isSubscribed && !committedTopics.has(topic) && !isLeftStalled) continue;
+    if (isStalled) {
+      found.add('stalled');
+      stalledTopics.add(topic);
+    } else found.add(position === null || track === undefined ? 'unknown' : track.verdict);
   }
-  const { atMs, hasMembers } = round;
   const worst = VERDICTS.find((one) => found.has(one)) ?? (hasMembers ? 'unknown' : 'stopped');
   const leftAtMs = hasMembers ? null : before?.hasMembers === true ? atMs : (before?.leftAtMs ?? null);
   // The group counts as stopped if its members have left and nothing has been committed since. If offsets are still
@@ -158,6 +164,7 @@ export function judge(before: Judgement | undefined, round: Round): Judgement {
   return {
     verdict: isStopped && !PROBLEMS.includes(worst) ? 'stopped' : worst,
     tracks,
+    stalledTopics,
     hasMembers,
     leftAtMs,
   };

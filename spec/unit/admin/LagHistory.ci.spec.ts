@@ -105,6 +105,12 @@ function emptied(currentOffset: number | null, logEndOffset: number): GroupRepor
   return report({ members: 1, partitions: [partition] }, { emptyLogs: new Set([keyOf(partition)]) });
 }
 
+/** Returns a report on a group that is up to date in one topic, and has messages waiting in the topic `unread`. */
+function besideUnread(unsubscribed: string[], fields: Parameters<typeof report>[0] = {}): GroupReport {
+  const partitions = [row(0), row(0, { topic: 'unread', logEndOffset: 5, lag: 5 })];
+  return report({ members: 1, partitions, ...fields }, { unsubscribed });
+}
+
 const EMPTY = { members: 0, state: 'Empty' } as const;
 
 it.each<[string, GroupReport[], Verdict[]]>([
@@ -145,6 +151,16 @@ it.each<[string, GroupReport[], Verdict[]]>([
     'starts, and crashes again and again',
     [round(1, 5, EMPTY), round(1, 5, EMPTY), round(1, 5), round(1, 5, EMPTY), round(1, 5)],
     ['stopped', 'stopped', 'unknown', 'stopped', 'stalled'],
+  ],
+  [
+    'hangs before the first commit that is observed, and then crashes',
+    [round(1, 5), round(1, 5), round(1, 5, EMPTY), round(1, 5, EMPTY), round(5, 5)],
+    ['unknown', 'stalled', 'stalled', 'stalled', 'keeping-up'],
+  ],
+  [
+    'hangs in a topic, gives it up, and then stops',
+    [besideUnread([]), besideUnread([]), besideUnread(['unread']), besideUnread([], EMPTY)],
+    ['unknown', 'stalled', 'keeping-up', 'stopped'],
   ],
   [
     'cannot be read for a while',
