@@ -17,6 +17,22 @@ describe('matchingSteps', () => {
       expect(steps(regex)).toBeGreaterThan(1_000_000);
     },
   );
+
+  it.each(['x{255}(a+)+b|(a+)+b', '(x{255}|a|a){40}b', '(((a*+){255}){255}){255}'])(
+    'finds many for %s in a name that is shorter than its count',
+    (regex) => {
+      expect(matchingSteps(parseJavaRegex(regex), 16)).toBeGreaterThan(1_000_000);
+    },
+  );
+
+  it.each(['x{0}', 'x{18}', 'x{255}y', '(x{255}y)+', 'x{18}(((a+)+)+)+', '((((a+)+)+)+){0}'])(
+    'finds a positive number for %s at every length',
+    (regex) => {
+      const tree = parseJavaRegex(regex);
+      const lengths = Array.from({ length: 256 }, (_, length) => length);
+      expect(lengths.filter((length) => !(matchingSteps(tree, length) > 0))).toEqual([]);
+    },
+  );
 });
 
 describe('finishesWithin', () => {
