@@ -1,4 +1,4 @@
-import type { GroupView } from '../../lib/cli/monitor/views';
+import type { GroupView, PartitionRow } from '../../lib/cli/monitor/views';
 import { FaultProxy } from '../support/proxy/FaultProxy';
 import { waitFor } from '../support/waitFor';
 import { exampleGroups } from '../tools/docs/exampleGroups';
@@ -281,6 +281,23 @@ describe('the keyboard', () => {
 
     await page.keyboard.type('/t');
     await expectTexts(cells('subject'), ['t 1', 't 0']);
+  });
+
+  it('holds the rows in place, and adds one, when the stores of a partition begin to differ', async () => {
+    const group = madeUpGroup('g', { topics: { t: 2 } });
+    const row = (
+      partition: number,
+      lag: number,
+      store: GroupView['store'],
+      marks: PartitionRow[9] = [],
+    ): PartitionRow => ['t', partition, 0, 9 - lag, 9, lag, 1, 0, store, marks, null, group.summary.curve];
+    const differing = [row(0, 1, 'kafka', ['stores-differ']), row(0, 2, 'zookeeper', ['stores-differ'])];
+    await open([{ ...group, partitions: [row(0, 0, 'both'), row(1, 0, 'both')] }], '?group=g');
+    await page.keyboard.type('/');
+    await tabToRow(1);
+    monitor.show([{ ...group, partitions: [row(1, 7, 'both'), ...differing] }]);
+    await page.locator('tbody .lag', { hasText: '7' }).waitFor();
+    expect(await textsOf(cells('lag'))).toEqual(['1', '7', '2']);
   });
 
   it('keeps the focus on a member that changes its place', async () => {

@@ -3,7 +3,7 @@ import { h, type Child } from './dom/markup';
 import { patch } from './dom/patch';
 import { groupOutline, groupTitle, groupView, missingGroup } from './group/groupView';
 import { LagChart } from './group/LagChart';
-import type { Partition } from './group/partitions';
+import { rowKeyOf, type Partition } from './group/partitions';
 import { GROUPS_TITLE, groupsView } from './groups/groupsView';
 import { GROUP_KEYS } from './groups/groupTable';
 import { Feed } from './live/Feed';
@@ -21,7 +21,7 @@ export class Page {
   readonly #navigation = new Navigation(() => this.#navigate());
   readonly #figures = new Figures(this.#navigation.route.group);
   readonly #groupOrder = new SteadyOrder<GroupRow>('groups', ({ group }) => group);
-  readonly #partitionOrder = new SteadyOrder<Partition>('partitions', (at) => `${at.topic}/${at.partition}`);
+  readonly #partitionOrder = new SteadyOrder<Partition>('partitions', rowKeyOf);
   readonly #chart = new LagChart();
   #feed = this.#follow();
 

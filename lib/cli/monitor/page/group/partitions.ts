@@ -43,6 +43,16 @@ export function partitionsOf(view: GroupView): Partition[] {
 }
 
 /**
+ * Identifies a row of the partition table. A partition has two rows while ZooKeeper and Kafka hold different offsets,
+ * so the key of the ZooKeeper row then includes the store. Other keys leave it out, because the store can change with
+ * every update if a group commits to both, and a row whose key changes loses its place.
+ */
+export function rowKeyOf({ topic, partition, store, marks }: Partition): string {
+  const key = `${topic}/${partition}`;
+  return store === 'zookeeper' && marks.includes('stores-differ') ? `${key}/${store}` : key;
+}
+
+/**
  * Filters partitions by a search such as `orders`, `orders 7`, `orders-7` or part of an owner's name. A member's full
  * id matches only that member's partitions.
  */

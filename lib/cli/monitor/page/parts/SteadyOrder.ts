@@ -13,6 +13,7 @@ export class SteadyOrder<Row> {
   #shown: readonly Row[] = [];
   #pointedAtMs = -Infinity;
 
+  /** @param keyOf - must return a different key for each row of the table */
   constructor(list: List, keyOf: (row: Row) => string) {
     this.#body = `table.${list} tbody`;
     this.#keyOf = keyOf;
