@@ -20,7 +20,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   '3.9.1': ['ScalaClient.java'],
   '4.4.0': ['ConsumerClient.java', 'Member.java', 'ScalaClient.java'],
 };
-const TSC = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
+const TSC = path.join(ROOT, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
 
 const run = promisify(execFile);
 

@@ -86,7 +86,8 @@ export async function untilSoleLeader(stage: Stage, topic: string, broker: numbe
         replicaId: -1,
         topics,
       });
-      const [offset] = (found['topics'] as readonly Fields[])[0]?.['partitions'] as readonly Fields[];
+      const [listed] = found['topics'] as readonly [Fields];
+      const [offset] = listed['partitions'] as readonly Fields[];
       return (
         offset?.['errorCode'] === 0 &&
         partition?.['leaderId'] === broker &&

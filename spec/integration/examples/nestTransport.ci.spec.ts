@@ -1,5 +1,4 @@
 // examples/nestTransport.ts in a real Nest application.
-/* eslint-disable @typescript-eslint/no-unsafe-class-instance-assignment -- Nest declares its plain options as a class */
 import { Controller, Logger, type INestMicroservice, type Type } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Ctx, EventPattern, KafkaContext, MessagePattern, Payload, Transport } from '@nestjs/microservices';

@@ -138,8 +138,8 @@ async function requestState(
     for (const partition of [0, 1]) {
       for (const currentLeaderEpoch of version < 9 ? [-1] : [-1, 0, 1]) {
         const note = `partition ${partition} in epoch ${currentLeaderEpoch}, ${when}`;
-        const [topic] = fetchFields(TOPIC, id, 0, { partition })['topics'] as readonly Fields[];
-        const [requested] = topic?.['partitions'] as readonly Fields[];
+        const [topic] = fetchFields(TOPIC, id, 0, { partition })['topics'] as readonly [Fields];
+        const [requested] = topic['partitions'] as readonly Fields[];
         const fields = { topics: [{ ...topic, partitions: [{ ...requested, currentLeaderEpoch }] }] };
         await stage.request(1, 'Fetch', version, { maxWaitMs: 0, minBytes: 0, ...fields }, { note });
       }

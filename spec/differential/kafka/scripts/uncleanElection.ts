@@ -45,7 +45,8 @@ async function untilFollowerKnows(stage: Stage, topicId: string): Promise<void> 
   await waitFor(
     async () => {
       const { responses } = await stage.look(2, 'Fetch', version, fetchFields(TOPIC, topicId, 0));
-      const [partition] = (responses as readonly Fields[])[0]?.['partitions'] as readonly Fields[];
+      const [topic] = responses as readonly [Fields];
+      const [partition] = topic['partitions'] as readonly Fields[];
       return Number(partition?.['highWatermark']) === BATCH_SIZE;
     },
     { description: 'the high watermark of the follower' },
