@@ -1,11 +1,17 @@
 import { isRed, ratioOf, spreadOf, type Spread } from '../figures';
 import type { Check } from '../limits';
 import { runsOf } from '../results';
-import { JOIN_TARGETS, MEMBER_TITLES, PEERS, type MemberName, type Peer } from './plan';
+import { DEFAULT_ROUNDS, JOIN_TARGETS, MEMBER_TITLES, PEERS, type MemberName, type Peer } from './plan';
 import type { Comparisons, JoinFigures, JoinResult, JoinRun, SpeedResult } from './results';
 
-export function targetChecksOf({ joins, speeds }: Comparisons): Check[] {
-  return [...joins.flatMap((join) => PEERS.map((peer) => joinCheck(join, peer))), ...speeds.map(speedCheck)];
+export function targetChecksOf({ joins, speeds }: Comparisons, rounds: number): Check[] {
+  const isTooShort =
+    rounds < DEFAULT_ROUNDS || speeds.some(({ target, cell }) => cell.messages < target.messages);
+  const checks = [
+    ...joins.flatMap((join) => PEERS.map((peer) => joinCheck(join, peer))),
+    ...speeds.map(speedCheck),
+  ];
+  return checks.map((check) => ({ ...check, isTooShort }));
 }
 
 /** Null if one of the runs failed. */

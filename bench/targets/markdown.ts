@@ -37,7 +37,7 @@ export function targetsReport(results: TargetResults & { readonly rounds: number
   const summary = [
     ['By default, all partitions pause when a second member joins a group.', ...pauses].join(' '),
   ];
-  return { summary, details, checks: targetChecksOf(results) };
+  return { summary, details, checks: targetChecksOf(results, rounds) };
 }
 
 function joinTable(joins: readonly JoinResult[]): string[] {
