@@ -80,7 +80,7 @@ function effortOf(node: RegexNode, topicLength: number): Effort {
   const body = within(node.body);
   const each = node.mode === 'possessive' ? { ways: 1, steps: body.steps } : body;
   // The length of the name limits only the optional repetitions. The required ones always count, because they may match
-  // an empty string. This also keeps `ways` and `steps` at 1 or more, so one node cannot cancel out the cost of another.
+  // an empty string. This also keeps `ways` and `steps` at 1 or more, so no node can cancel out the cost of another.
   const maxRepeats = Math.max(node.min, Math.min(node.max, topicLength + 1));
   // If the body can match in only one way, the node has one way to match for each possible number of repetitions.
   const ways = each.ways === 1 ? maxRepeats - node.min + 1 : (each.ways + 1) ** maxRepeats;
