@@ -23,7 +23,8 @@ const MAX_RUN_CALLS = 64;
  * or batch.
  *
  * - `running`: the loop starts tasks.
- * - `failing`: a task has failed. The loop starts only tasks for earlier messages, and ends when no task is running.
+ * - `failing`: a task has failed, or another error has occurred. The loop starts only tasks for messages before a
+ *   failed one, and ends when no task is running.
  * - `ending`: the loop was aborted. It starts no tasks, and ends when no task is running.
  * - `closed`: the connector has ended. The loop ends at once, because the shutdown has already waited for its tasks.
  */
@@ -235,10 +236,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     const makesRoom = this.#plan.order === 'key' && work.isFull;
     const next = work.continueAfter(task);
     if (next === undefined) return undefined;
-    // The partition had reached its limit of waiting messages, and the finished task may have made room for more. Wake
-    // the scheduler, because the unread messages may have other keys, and could then run concurrently with `next`.
-    // Otherwise they would have to wait until `next` has finished, which may take long.
-    if (makesRoom) {
+    // The partition had reached its limit of waiting messages, and the finished task may have made room for more. Read
+    // them now, and wake the scheduler if one has another key. Otherwise it would have to wait until `next` has
+    // finished, which may take long.
+    if (makesRoom && work.readAhead()) {
       this.#enqueue(work);
       if (this.#freeCount > 0) this.resume();
     }

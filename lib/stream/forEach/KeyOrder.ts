@@ -11,12 +11,12 @@ const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 export class KeyOrder {
   /** For each message key that a task currently holds, the later tasks that are waiting for that key. */
   readonly #waiting = new Map<string, Task[]>();
-  /** Tasks that have had to wait for their message key, have now acquired it, and have not started yet. */
+  /** Tasks that have acquired their message key, but have not started yet. */
   readonly #ready: Task[] = [];
   #waitingBytes = 0;
   /**
    * These two fields decide when to copy the messages of waiting tasks (see `unpin`). Until it is copied, a message
-   * keeps its whole fetch response in memory.
+   * may keep a much larger buffer in memory.
    *
    * `#pinningIndex` is the index of the oldest waiting task whose messages have not been copied, or Infinity.
    * `#passedBytes` is the total message size of the tasks that have overtaken that task. The messages are copied when
@@ -41,14 +41,17 @@ export class KeyOrder {
         this.unpin();
       return true;
     }
-    this.#pinningIndex = Math.min(this.#pinningIndex, task.index);
-    this.#waitingBytes += bytesOf(task);
-    waiting.push(task);
+    this.#addTo(waiting, task);
     return false;
   }
 
+  /** Keeps a task that has just acquired its message key, until `takeReady` returns it. */
+  keepReady(task: Task): void {
+    this.#addTo(this.#ready, task);
+  }
+
   /**
-   * Replaces the Buffers of waiting messages with copies, because a view into a fetch response keeps the whole response
+   * Replaces the Buffers of waiting messages with copies, because each message may keep a much larger buffer
    * in memory. This is done only from time to time, since most messages wait too briefly to be worth copying.
    */
   unpin(): void {
@@ -69,7 +72,7 @@ export class KeyOrder {
     else this.#ready.push(next);
   }
 
-  /** Removes and returns a task that has acquired its key after waiting, and whose index is less than `belowIndex`. */
+  /** Removes and returns a task that has acquired its key, and whose index is less than `belowIndex`. */
   takeReady(belowIndex: number): Task | undefined {
     const task = takeBelow(this.#ready, belowIndex);
     if (task !== undefined) this.#waitingBytes -= bytesOf(task);
@@ -82,6 +85,12 @@ export class KeyOrder {
     this.#ready.length = 0;
     this.#waitingBytes = 0;
     for (const { key } of running) this.#waiting.set(key, []);
+  }
+
+  #addTo(tasks: Task[], task: Task): void {
+    this.#pinningIndex = Math.min(this.#pinningIndex, task.index);
+    this.#waitingBytes += bytesOf(task);
+    tasks.push(task);
   }
 }
 

@@ -232,6 +232,18 @@ export class PartitionWork {
     return task;
   }
 
+  /**
+   * With `order: 'key'`, reads messages until one could start, because no earlier message has its key. Returns false if
+   * there is no such message, so that calling `startNext` would be pointless. Call it only while a task is running.
+   */
+  readAhead(): boolean {
+    // Reading would call the application's `notBefore`, which could seek or pause after a task has been chosen to run.
+    if (this.#dueTimes !== null) return true;
+    const task = this.#isOpen ? this.#read() : undefined;
+    if (task !== undefined) this.#keys?.keepReady(task);
+    return task !== undefined;
+  }
+
   /** Records the outcome of a task that has stopped running, and advances the position if possible. */
   end(task: Task, outcome: Outcome): void {
     const state = STATE_AFTER[outcome];
@@ -251,7 +263,7 @@ export class PartitionWork {
 
   /**
    * Copies the messages that are queued behind an earlier message with the same key. Until it is copied, each of them
-   * keeps its whole fetch response in memory.
+   * may keep a much larger buffer in memory.
    */
   unpinWaiting(): void {
     this.#keys?.unpin();
