@@ -73,7 +73,7 @@ export class WasmDecoder {
 
   /**
    * Decompresses `compressed[from..)`, and returns a view of the output that is valid only until the next call. Returns
-   * null if the library is unavailable, if it rejects the input, or if the output exceeds `maxBytes`.
+   * null if the library is unavailable or rejects the input, or if the data is too large for `maxBytes` or the library.
    */
   decode(compressed: Buffer, maxBytes: number, from = 0): Buffer | null {
     const instance = compressed.length > MAX_SET_BYTES ? null : this.#library.get();

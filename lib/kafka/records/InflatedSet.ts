@@ -17,9 +17,9 @@ const MAX_PARTS = 16;
  */
 const LARGEST_PART = 7 / 8;
 /**
- * The extra space in a new decompression buffer, as a fraction of the message set's size. The extra space lets the
- * buffer be reused for a slightly larger set. To limit waste, a buffer is not reused for a much smaller set: the unused
- * space may be at most twice this fraction of the set's size.
+ * The extra space in a decompression buffer that replaces one of the wrong size, as a fraction of the message set's
+ * size. The extra space lets the buffer be reused for a slightly larger set. To limit waste, a buffer is not reused for
+ * a much smaller set: the unused space may be at most twice this fraction of the set's size.
  */
 const SPARE_ROOM = 1 / 8;
 
@@ -98,7 +98,8 @@ export class InflatedSet {
 
   /**
    * Frees memory by keeping only the message at `source[at..end)` and as many following bytes as the memory limit
-   * allows. Returns the number that the caller must add to its byte positions.
+   * allows, within the bounds of `MAX_PARTS` and `LARGEST_PART`. Returns the number that the caller must add to its
+   * byte positions.
    */
   trim(at: number, end: number): number {
     this.needsTrim = false;
