@@ -31,6 +31,7 @@ import { topicsGiven } from './group/subscription';
 import { ZKRebalanceListener } from './group/zookeeper/ZKRebalanceListener';
 import { codecsWith } from './kafka/compression/codecs';
 import { loadSocketSource } from './kafka/connection/brokerSocket';
+import { crcLibrary } from './kafka/records/crcLibrary';
 import type { ConnectorMetrics } from './monitoring/metricTable';
 import { Monitor } from './monitoring/Monitor';
 import type { Health } from './monitoring/problems';
@@ -481,6 +482,9 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     // The kafka-node module that opens broker sockets is loaded on demand, which is slow. Load it before connecting, so
     // that this time does not count against a session or request timeout.
     loadSocketSource();
+    // The same goes for the checksum library. Loading it for the first message would lengthen the pause of the
+    // partitions that this member takes over.
+    crcLibrary.get();
     this.#phase = 'connecting';
     this.#subscription = subscription;
     for (const stream of streams) stream.isWithheld = true;
