@@ -13,7 +13,7 @@ const ROOT = path.resolve(__dirname, '../../..');
  * use the packages that are installed now.
  */
 export function sourcesOf(commit: string): Promise<string> {
-  // ESLint skips folders that are named "build".
+  // The linter skips folders that are named "build".
   return buildOnce(path.join(CACHE, 'build', commit), async (folder) => {
     const archive = path.join(folder, 'sources.tar');
     await runCommand('git', [
