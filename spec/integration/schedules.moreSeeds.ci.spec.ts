@@ -5,14 +5,20 @@ import { DEFAULT_SEEDS } from '../tools/schedules/command/readOptions';
 import { hasFailed, runSeeds } from '../tools/schedules/command/runSeeds';
 
 describe('random schedules on embedded servers', () => {
-  // schedules.spec.ts has the first ten. Ten for each test keep it far from its time limit on a slow machine.
-  const firstSeeds = Array.from({ length: DEFAULT_SEEDS.embedded / 10 - 1 }, (_, n) => 10 * (n + 1) + 1);
+  // schedules.spec.ts has the first five. At most ten for each test keep it far from its time limit on a slow machine.
+  const tens = Array.from({ length: DEFAULT_SEEDS.embedded / 10 - 1 }, (_, n) => ({
+    from: 10 * n + 11,
+    count: 10,
+  }));
 
-  it.each(firstSeeds)('break no rule in the ten seeds from %i on', async (from) => {
-    const results = await runSeeds({ cluster: 'embedded', from, count: 10, parallel: 1 });
-    expect(results.filter(hasFailed)).toEqual([]);
-    expect(results.filter(({ deliveries }) => deliveries > 0)).toHaveLength(10);
-  });
+  it.each([{ from: 6, count: 5 }, ...tens])(
+    'break no rule in $count seeds from $from on',
+    async ({ from, count }) => {
+      const results = await runSeeds({ cluster: 'embedded', from, count, parallel: 1 });
+      expect(results.filter(hasFailed)).toEqual([]);
+      expect(results.filter(({ deliveries }) => deliveries > 0)).toHaveLength(count);
+    },
+  );
 
   it.each(LATER_SEEDS)('break no rule with seed %i, which finds a planted defect', async (from) => {
     const results = await runSeeds({ cluster: 'embedded', from, count: 1, parallel: 1 });

@@ -1,6 +1,6 @@
 import type { NamedSpec } from './mutation';
 
-const OWNERSHIP = 'integration/zookeeperGroup/ownership.spec.ts';
+const OWNERSHIP = 'integration/zookeeperGroup/ownership.ci.spec.ts';
 
 const onKafka =
   (file: string) =>
@@ -158,7 +158,7 @@ export const SPECS = {
     'a blacklist selects all other topics, but no internal ones unless exclude.internal.topics is false',
   ),
   topicsOfOthers: {
-    file: 'integration/zookeeperGroup/roundRobin.spec.ts',
+    file: 'integration/zookeeperGroup/roundRobin.ci.spec.ts',
     test: 'roundrobin also counts topics that only other members want: their new partitions change the assignment of all',
   },
   foreignBroker: unit(
