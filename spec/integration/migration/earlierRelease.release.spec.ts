@@ -2,6 +2,7 @@ import { lostSessions } from '../../support/checker/excuses';
 import { useCluster } from '../../support/cluster/useCluster';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { memberScriptOf } from '../../support/members/memberScriptOf';
+import { PREVIOUS_RELEASE } from '../../support/previousRelease';
 import {
   goalOf,
   newGroup,
@@ -14,17 +15,14 @@ import {
 
 useCluster({ kafka: '3.9.1', zookeeperProperties: ZOOKEEPER_PROPERTIES });
 
-let script: string;
-beforeAll(async () => {
-  script = await memberScriptOf('e167d07f');
-});
+const EARLIER = 'e167d07f';
 
-describe.each(['goes on', 'goes back'])('a group that e167d07f has left %s', (what) => {
+describe.each(['goes on', 'goes back'])(`a group that ${EARLIER} has left %s`, (what) => {
   it.concurrent.each(STEPS)('from $phase ($way)', async (step) => {
     await using group = await newGroup({ store: step.store, partitions: 2 });
     const tap = await tapFor(group);
     const earlier = await group.joinProcess({
-      script,
+      script: await memberScriptOf(EARLIER),
       zookeeperConnect: tap.connectString,
       properties: SHORT_SESSIONS,
     });
@@ -44,21 +42,23 @@ describe.each(['goes on', 'goes back'])('a group that e167d07f has left %s', (wh
   });
 });
 
-describe.each(['earlier', 'current'])('with the %s release as the steward', (steward) => {
-  it.concurrent.each(['zookeeper', 'kafka'] as const)(
-    'members of both migrate together (offsets in %s)',
-    async (store) => {
-      await using group = await newGroup({ store, partitions: 2 });
-      if (steward === 'current') await group.join();
-      await group.joinProcess({ script });
-      if (steward === 'earlier') await group.join();
-      for (const step of ['switch', 'back', 'switch', 'finish'] as const) {
-        await group.settle();
-        await group[step]();
-      }
-      for (const member of group.present) await group.leave(member);
-      await group.settle(await group.join());
-      expect(await group.end()).toEqual(FLAWLESS);
-    },
-  );
+describe.each([EARLIER, PREVIOUS_RELEASE])('beside %s,', (commit) => {
+  describe.each(['earlier', 'current'])('with the %s release as the steward', (steward) => {
+    it.concurrent.each(['zookeeper', 'kafka'] as const)(
+      'members of both migrate together (offsets in %s)',
+      async (store) => {
+        await using group = await newGroup({ store, partitions: 2 });
+        if (steward === 'current') await group.join();
+        await group.joinProcess({ script: await memberScriptOf(commit) });
+        if (steward === 'earlier') await group.join();
+        for (const step of ['switch', 'back', 'switch', 'finish'] as const) {
+          await group.settle();
+          await group[step]();
+        }
+        for (const member of group.present) await group.leave(member);
+        await group.settle(await group.join());
+        expect(await group.end()).toEqual(FLAWLESS);
+      },
+    );
+  });
 });

@@ -1,0 +1,75 @@
+import { GroupAdmin } from '../../lib/admin';
+import { KAFKA_4 } from '../support/cluster/clusterKinds';
+import { startCluster } from '../support/cluster/startCluster';
+import { cluster, useCluster } from '../support/cluster/useCluster';
+import { addressOf, membershipOf, SETTINGS, type Kind } from '../support/group/everyKind';
+import { ownedBy, type Member } from '../support/group/Member';
+import { FLAWLESS, NO_AUTO_COMMIT, TestGroup, type Cluster } from '../support/group/TestGroup';
+import { memberScriptOf } from '../support/members/memberScriptOf';
+import { PREVIOUS_RELEASE } from '../support/previousRelease';
+import { LONG_TIMEOUT } from '../support/zkconsumer';
+import { QUICK_HEARTBEATS } from './support/coordinatorOptions';
+import { ZOOKEEPER_PROPERTIES } from './support/migration';
+
+/** No session may expire on a busy machine. Only the commit of a handover can prevent repeated messages. */
+const PROPERTIES = { 'zookeeper.session.timeout.ms': 60_000, ...NO_AUTO_COMMIT };
+
+let script: string;
+beforeAll(async () => {
+  script = await memberScriptOf(PREVIOUS_RELEASE);
+});
+
+function groupOf(kind: Kind, on: Cluster): Promise<TestGroup> {
+  const properties = { ...SETTINGS[kind], ...PROPERTIES };
+  return TestGroup.on(on, { membership: membershipOf(kind), load: true, properties });
+}
+
+/** Each release joins a member of the other one, and later takes over its partitions. An old member remains. */
+async function takeTurns(group: TestGroup): Promise<void> {
+  const expectShares = async (...shares: number[]): Promise<void> => {
+    await group.settle();
+    expect(group.present.map((member) => ownedBy(member).length)).toEqual(shares);
+  };
+  const joinOld = (): Promise<Member> => group.joinProcess({ script });
+
+  const old = await joinOld();
+  await expectShares(4);
+  const current = await group.join();
+  await expectShares(2, 2);
+  await group.leave(old);
+  await expectShares(4);
+  await joinOld();
+  await expectShares(2, 2);
+  await group.leave(current);
+  await expectShares(4);
+}
+
+describe(`on Kafka 3.9.1, members of ${PREVIOUS_RELEASE} and current ones`, () => {
+  useCluster({ kafka: '3.9.1', zookeeperProperties: ZOOKEEPER_PROPERTIES });
+
+  it.each(['zookeeper', 'kafka', 'cooperative', 'coordinator', 'cooperative-sticky'] as const)(
+    'share a group of the kind %s',
+    async (kind) => {
+      await using group = await groupOf(kind, cluster);
+      await takeTurns(group);
+      expect(await group.end()).toEqual(FLAWLESS);
+    },
+  );
+});
+
+describe.each(KAFKA_4)(`on Kafka %s, members of ${PREVIOUS_RELEASE} and current ones`, (kafka) => {
+  it('share a group with the consumer protocol', async () => {
+    await using brokers = await startCluster({
+      on: 'both',
+      kraft: true,
+      kafka,
+      brokerProperties: QUICK_HEARTBEATS,
+    });
+    await using group = await groupOf('consumer', brokers);
+    await takeTurns(group);
+    // Members that had fallen back to the classic protocol would share the group, too.
+    const described = await new GroupAdmin(addressOf(brokers), LONG_TIMEOUT).describeGroup(group.name);
+    expect(described).toMatchObject({ protocol: 'consumer', members: 1 });
+    expect(await group.end()).toEqual(FLAWLESS);
+  });
+});
