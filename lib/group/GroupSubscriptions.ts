@@ -109,10 +109,10 @@ function streamsByTopic(
   excluded: readonly string[],
 ): StreamsOf {
   if (pattern === 'static') return (topic) => subscription.get(topic) ?? 0;
-  // A filter subscription normally has one regex. If it has several, use only the first, as JVM members do. A JVM
-  // member may still pick a different regex than we do, for two reasons. If the JSON object has more than four keys,
-  // the JVM member orders them by hash instead of by position. And JavaScript moves all-digit keys to the front, both
-  // when it parses JSON and when it writes JSON.
+  // A filter subscription is a JSON object whose keys are regexes, normally just one. If there are several, use only
+  // the first, as JVM members do. We may still disagree with a JVM member on which key is first:
+  // - With more than four keys, the JVM member orders them by hash.
+  // - JavaScript moves all-digit keys to the front whenever it parses or writes JSON.
   const first = subscription.entries().next();
   if (first.done === true) return () => 0;
   const [regex, streams] = first.value;

@@ -178,9 +178,10 @@ export class Handover {
     reason: RevokeOptions['reason'],
   ): Promise<StoppedPartitions> {
     if (this.#isCooperative && reason === 'rebalance' && this.#owned(partitions).length === 0) {
-      // This member gives up no partition in this rebalance, so emit no `rebalance:step` events. But `partitions` may
-      // contain partitions that the member lost earlier, and `stop` must still clean up after those. The application
-      // may still be processing their messages, and their owner znodes may still have to be deleted.
+      // This member gives up no partition in this rebalance, so emit no `rebalance:step` events.
+      //
+      // `partitions` need not be empty, though: it can list partitions that the member has already lost. Stop those as
+      // usual. The application may still be processing their messages, and their owner znodes may still exist.
       this.#runs.throwIfClosing();
       await this.#consumption.stop(partitions);
       return { partitions, step: (_, work) => work() };
@@ -227,9 +228,8 @@ export class Handover {
       isClaimed = true;
       const unfinished = await this.#beforeStarting(owners ?? ownersOf(partitions), signal);
       await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));
-      // `unfinished` is set if the rebalance listener has timed out and is still running. A listener that fails later
-      // may not have set the partitions' start positions. In that case, trigger another rebalance to call the listener
-      // again.
+      // `unfinished` is set if the rebalance listener has timed out and is still running. If the listener then throws,
+      // it may not have set the partitions' start positions. So trigger another rebalance, which calls it again.
       void unfinished?.succeeds.then((hasSucceeded) => hasSucceeded || this.#runs.trigger('interval'));
       return true;
     } catch (error) {
@@ -276,10 +276,9 @@ export class Handover {
       missing.map((at) => {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
         const hasCommitted = hasOffsets || own.hasCommitted || more.hasCommitted;
-        // There are two opinions on whether the partition was added after the group began to consume the topic: `more`
-        // from the driver, and `own` from `OldPartitions`. If `more` says that it was added, ignore `own`.
-        // `OldPartitions` can overlook an addition, and its repeated timestamp look-up (`provesOld`) must not overrule
-        // the driver.
+        // Two sources say whether the partition was added after the group began to consume the topic: the driver
+        // (`more`) and `OldPartitions` (`own`). If the driver says yes, ignore `own`, which can overlook an addition.
+        // That also drops `own.provesOld`, a later timestamp check that could otherwise overrule the driver.
         return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
       }),
     );

@@ -18,8 +18,8 @@ import { olderThanCommits, secondLook } from './olderThanCommits';
 export type PartitionCounts = ReadonlyMap<string, number>;
 
 /**
- * Stands in for a topic's partition count until the brokers have described the topic. Partitions with an id at or above
- * the count are treated as newly added, so this very high value means that none is.
+ * The placeholder for a topic's partition count while its metadata is unavailable. A partition counts as newly added if
+ * its id is at least the recorded count. With this huge count, no partition does.
  */
 const UNDESCRIBED = Number.MAX_SAFE_INTEGER;
 /**
@@ -54,9 +54,9 @@ export class OldPartitions {
   /** The topics whose partition counts `checkCommits` has not checked yet. */
   readonly #unchecked = new Set<string>();
   /**
-   * The partitions of unknown age, by {@link keyOf}. A timestamp look-up should have shown whether each one has
-   * messages from before the group's last commit, but the partition's leader did not respond. These partitions count as
-   * newly added for now. Each entry has a function that repeats the look-up.
+   * The partitions whose age could not be checked, by {@link keyOf}. The check asks the partition's leader for message
+   * timestamps, to see whether the partition is older than the group's last commit. If the leader does not respond, the
+   * partition counts as newly added for now, and is stored here. `provesOld` repeats the check.
    */
   readonly #secondLooks = new Map<string, TopicPartition & Pick<StartEvidence, 'provesOld'>>();
   #hasCommitted = false;
@@ -64,9 +64,9 @@ export class OldPartitions {
 
   constructor(config: ResolvedConfig, cluster: Cluster) {
     const { 'auto.offset.reset': reset, 'group.membership': membership } = config;
-    // With `auto.offset.reset=none`, this member does not need to know which partitions were added later. But in a
-    // coordinator group, it keeps track of that for the other members. A member with `auto.offset.reset=largest` may
-    // take over an added partition that has no committed offset, and must then start at its beginning.
+    // With `auto.offset.reset=none`, this member has no use for the partition counts itself. In a coordinator group, it
+    // still records them, to report them to the other members. One of those may have `auto.offset.reset=largest`, and
+    // needs the counts to start an added partition at its beginning.
     const mayReport = membership !== 'zookeeper' && membership !== 'none';
     this.isNeeded = reset === 'none' ? mayReport : reset !== 'smallest';
     this.#config = config;
@@ -136,13 +136,13 @@ export class OldPartitions {
   }
 
   /**
-   * Estimates from the committed offsets how many partitions each topic had when the group last consumed it. A topic is
-   * omitted from the result if its offsets cannot be read yet.
+   * Estimates how many partitions each topic had when the group last consumed it. A topic is omitted from the result if
+   * its committed offsets cannot be read yet.
    *
-   * If only some partitions of a topic have a committed offset, the rest were probably added later. But kafkajs,
-   * librdkafka and applications that commit manually also leave idle partitions without an offset. So the method checks
-   * message timestamps too. If a partition has messages from before the group's last commit, it counts as pre-existing,
-   * and so do all partitions with lower ids.
+   * Suppose that partitions 0 to 2 have committed offsets, and 3 to 5 have none. Then 3 to 5 were probably added later,
+   * and the result is 3. But they may just have been idle: kafkajs, librdkafka and applications that commit manually
+   * store no offset for idle partitions. So message timestamps are checked too. If partition 4 has messages from before
+   * the group's last commit, then 0 to 4 already existed, and the result is 5.
    */
   async beforeCommits(
     counts: PartitionCounts,
@@ -235,10 +235,11 @@ export class OldPartitions {
   }
 
   /**
-   * Drops the pending age checks (timestamp look-ups) of partitions that are now known to be newly added.
+   * Called when it is certain which partitions were added after the group began to consume their topic. Their age no
+   * longer needs to be checked with message timestamps, so this method drops any such checks that are pending.
    *
-   * @param counts - how many partitions each topic had when the group began to consume it. Any further partitions were
-   *   added later. The caller must be certain of this, for example because an older member saw them appear.
+   * @param counts - how many partitions each topic originally had. With a count of 3, partitions 3 and up were added.
+   *   The counts must be certain, for example because an older member saw the partitions appear.
    */
   confirm(counts: PartitionCounts): void {
     for (const [key, { topic, partition }] of this.#secondLooks)

@@ -33,9 +33,9 @@ export class RebalanceCallbacks {
    */
   readonly #caller = new AsyncLocalStorage<true>();
   /**
-   * True while the rebalance waits for the application's rebalance listener. `isCaller` needs this flag to ignore a
-   * listener that is still running after the wait. Disabling the AsyncLocalStorage `#caller` is not enough for that:
-   * from Node 24 on, running code keeps its stored value after `disable()`.
+   * True while the rebalance waits for the application's rebalance listener. A listener can time out and keep running,
+   * and `isCaller` must then be false inside it. Calling `#caller.disable()` does not ensure that: from Node 24 on,
+   * code that is already running keeps its AsyncLocalStorage value. So `isCaller` checks this flag too.
    */
   #isWaiting = false;
   /** The running calls of `beforeStartingFetchers` with their start times, oldest first. */
@@ -139,9 +139,9 @@ export class RebalanceCallbacks {
   }
 
   /**
-   * Runs a method of the rebalance listener, so that `isCaller` is true inside that method. This enables an
-   * AsyncLocalStorage, which slows down every promise in the process. So callers check first that the listener has the
-   * method.
+   * Runs a method of the rebalance listener inside an AsyncLocalStorage, which makes `isCaller` true in that method.
+   * Call this only if the listener has the method, because an AsyncLocalStorage slows down every promise in the
+   * process.
    */
   async #call(method: () => unknown): Promise<void> {
     this.#isWaiting = true;

@@ -33,9 +33,11 @@ interface Search {
 }
 
 /**
- * Returns the partitions that certainly have messages from before the group's last commit. Brokers do not report when a
- * commit was made. But a commit is never older than the messages that it covers, so their timestamps are used instead.
- * A partition is omitted if its look-up times out.
+ * Returns the partitions that certainly have messages from before the group's last commit. A partition is omitted if
+ * its look-up times out.
+ *
+ * Brokers do not report when a commit was made, so message timestamps are compared instead. If the group has committed
+ * past a message that was written at 12:00, then its last commit was at 12:00 or later.
  *
  * @param partitions - partitions of one topic that have no committed offset
  * @param committed - the partitions of the same topic that have a committed offset
@@ -88,9 +90,9 @@ export function secondLook(
  * Returns true if the committed offset has no leader epoch, although the brokers support leader epochs. This suggests
  * that kafkajs committed the offset.
  *
- * The caller uses this to interpret partitions that have no offset. kafkajs commits nothing for idle partitions, so a
- * missing offset says nothing about a partition's age. Other clients may commit every partition that they know of, so a
- * missing offset suggests a recently added partition.
+ * The client matters when another partition of the topic has no committed offset. With most clients, that suggests a
+ * recently added partition, because they may commit every partition that they know of. With kafkajs it suggests
+ * nothing, because kafkajs does not commit idle partitions.
  */
 function omitsEpoch(at: CommittedPartition, { cluster }: Search): boolean {
   const leader = cluster.metadata.leaderOf(at);

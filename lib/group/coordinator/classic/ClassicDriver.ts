@@ -122,8 +122,8 @@ export class ClassicDriver extends CoordinatorDriver {
         // If the partitions are lost during a shutdown, cancel the pending JoinGroup. There is nothing left to commit,
         // and a retried JoinGroup would list partitions as ours that other members may own by now.
         if (this.context.signal.aborted) this.#leaving.abort();
-        // If a join is already in progress, wait for its assignment instead of joining again. Otherwise, a dead static
-        // member could cause endless rebalances:
+        // The session can expire while a join is in progress (`isRejoining`). Then use the assignment from that join,
+        // and do not join again. If members did join again, a dead static member could cause endless rebalances:
         // 1. A rebalance renews the dead member's session, and waits in vain for that member to join.
         // 2. The wait is so long that the live members consider their own sessions expired.
         // 3. The live members join again, which starts another rebalance and leads back to step 1.
@@ -146,13 +146,13 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Called when a topic was deleted and recreated. If the group has been converted to KIP-848, this member drops its
-   * partitions of the topic and rejoins. In such a group, the brokers assign partitions by topic id, so other members
-   * may already own the new topic's partitions. In any other group, this method does nothing.
+   * Called when a topic was deleted and recreated. This matters only in a group that the brokers have converted to
+   * KIP-848. There, partitions are assigned by topic id, so other members may already own the new topic's partitions.
+   * This member therefore drops its partitions of the topic, and rejoins.
    *
-   * This member learns of the conversion only from its next assignment. If a topic is recreated just after the
-   * conversion, this member and a KIP-848 member can therefore read the same partition until this member's next
-   * heartbeat.
+   * Known gap: this member learns that the group was converted only with its next assignment. If a topic is recreated
+   * before then, this method does nothing. This member and a KIP-848 member may then both read a partition, until this
+   * member's next heartbeat.
    */
   topicRecreated(topic: string): void {
     const last = this.#lastAssigned;
@@ -248,9 +248,9 @@ export class ClassicDriver extends CoordinatorDriver {
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
     await this.#hooks?.beforeClaiming(assigned.memberId);
-    // Record each topic's partition count, so that partitions that are added later can be recognised. The call before
-    // the join is not always enough. During a migration from ZooKeeper, that call may have skipped checking the counts
-    // against the committed offsets.
+    // Record each topic's partition count, so that partitions that are added later can be recognised. `attempt` has
+    // already made this call before the join. But if a migration kept this member from consuming at that time, the
+    // counts were not checked against the committed offsets. This call makes up for that.
     await this.recordOldPartitions(wanted);
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
@@ -267,11 +267,13 @@ export class ClassicDriver extends CoordinatorDriver {
   }
 
   /**
-   * Returns true if this member should join again to start the second round of a cooperative rebalance.
+   * Returns true if this member should join again to start the second round of a cooperative rebalance. That round
+   * assigns the partitions that were released after the first.
    *
-   * Normally, a member that has released partitions starts that round at once. In case that member has died, two others
-   * can start the round: the group leader, and any member that is still waiting for its first partitions. They wait one
-   * heartbeat interval before they do so, to let all members receive their first-round assignments.
+   * A member that has released partitions joins again at once. But it may crash before it does. So if partitions are
+   * still unassigned, the group leader also joins again, and so does a member that is waiting for its first partitions
+   * of a topic. These two first wait one heartbeat interval, so that all members can receive their first-round
+   * assignments.
    *
    * @param awaited - newly subscribed topics of which this member has no partition yet
    */
@@ -296,9 +298,9 @@ export class ClassicDriver extends CoordinatorDriver {
   /**
    * Returns the topics to subscribe to.
    *
-   * If the cluster seems to have no topics before the first join, this method waits for a response from the
-   * coordinator, and then lists the topics again. A broker that is still starting lists no topics, but has loaded them
-   * by the time the coordinator responds. Trusting the empty list would make existing topics look newly created.
+   * A broker that is still starting reports that the cluster has no topics. If this member believed that, existing
+   * topics would later look newly created. So if the list is empty before the first join, this method sends a request
+   * to the coordinator, and then lists the topics again. By the time the coordinator responds, the topics are loaded.
    */
   async #wanted(trigger: RebalanceTrigger): Promise<WantedTopics> {
     const { config, signal } = this.context;
@@ -410,8 +412,8 @@ export class ClassicDriver extends CoordinatorDriver {
     const { config, signal } = this.context;
     const group = (await this.session.describe(new Deadline(config['session.timeout.ms'], signal)))?.response;
     if (group === undefined) return true;
-    // Return false if the group is rebalancing, so that the member joins again. Return true for the state `Dead`,
-    // because DescribeGroups reports that state for a live group that has been converted to KIP-848.
+    // A group that is not stable is normally rebalancing, so return false to make this member join again. The exception
+    // is `Dead`: DescribeGroups reports that state for a live group that has been converted to KIP-848.
     if (group.state !== 'Stable') return group.state === 'Dead';
     this.#reports.adopt(group.members.map(({ metadata }) => reportIn(group.assignor, metadata)));
     return true;

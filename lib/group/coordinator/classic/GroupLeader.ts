@@ -96,9 +96,10 @@ export class GroupLeader {
   }
 
   /**
-   * Returns the partitions of these topics. For a topic that cannot be described, it returns the partitions in
-   * `#assigned`, so `mustAssignAgain` sees no change. In a new rebalance, `resign` has cleared `#assigned`, so no
-   * partition of such a topic is assigned.
+   * Returns the partitions of these topics. If a topic's metadata is unavailable, the result depends on the caller:
+   *
+   * - `mustAssignAgain` gets the partitions that were last assigned, so the failure does not start a rebalance.
+   * - `assign` gets no partitions for the topic, because `resign` has cleared the last assignment by then.
    */
   async #partitionsOf(topics: Iterable<string>, signal: AbortSignal): Promise<Partitions> {
     const partitions = new Map<string, readonly number[]>();

@@ -46,9 +46,9 @@ const MIN_HEARTBEATS = 3;
  */
 const HURRIED_PAUSE_MS = 60;
 /**
- * A fraction of the session timeout. If this much time has passed since the session was last known to be renewed, a
- * rejoining member checks the group's state with DescribeGroups. In old Kafka releases, that state decides whether a
- * heartbeat renews the session.
+ * In old Kafka releases, a heartbeat during a rebalance renews the session only in some group states. A rejoining
+ * member therefore checks the state with DescribeGroups. It starts doing so when this fraction of the session timeout
+ * has passed without a confirmed renewal.
  */
 const CONFIRM_AFTER = 1 / 4;
 
@@ -136,8 +136,8 @@ export class GroupSession implements CommittingMember {
   #refusedId = '';
   #generation: Generation | null = null;
   /**
-   * The generations of this member's current, uninterrupted period of owning partitions. The period ends, and the set
-   * is emptied, when the member loses its partitions or rejoins without any.
+   * The generations through which this member has kept its partitions without a break, including the current one. The
+   * set is emptied when the member loses its partitions, or rejoins without any.
    */
   #unbroken = new WeakSet<GenerationIdentity>();
   /** The send time of the latest request whose response showed that no rebalance was in progress. */
@@ -254,10 +254,11 @@ export class GroupSession implements CommittingMember {
     generation.isOwner = true;
     const { config } = this.#context;
     const fullMs = Math.min(config['session.timeout.ms'], rebalanceTimeoutOf(config));
-    // The session timeout is counted from when SyncGroup was sent, and that request may have waited a long time for the
-    // group leader. If less than half of the timeout is left, renew the session with a heartbeat now. In that case, do
-    // not restart a lease that has already ended. It could end again before the heartbeat's response arrives, and the
-    // member would then rejoin for no reason.
+    // SyncGroup renews the session, but we count the timeout from when the request was sent. If the group leader was
+    // slow, little of that time is left. With less than half left, send a heartbeat now to renew the session again.
+    //
+    // If the lease (our own timer for the session) is not running, do not start it with so little time left. It could
+    // run out before the heartbeat is answered, and the member would rejoin for no reason.
     if (this.lease.isValid || performance.now() - sentAt.ms < fullMs / 2) this.#extendLease(sentAt, true);
     else this.#recordSettled(sentAt);
     if (!this.lease.isValid || this.lease.validUntilMs - performance.now() < fullMs / 2)
@@ -291,8 +292,9 @@ export class GroupSession implements CommittingMember {
   commitRefused(errorCode: number, identity: GenerationIdentity): void {
     const generation = this.#generation;
     if (generation?.identity !== identity) return;
-    // For a static member, a refused commit is ambiguous. Another process may have fenced the member. Or a delayed
-    // JoinGroup from this process may just have changed the member id. Send a heartbeat to find out which.
+    // A static member's commit can be refused for two reasons that look alike. Another process may have joined with the
+    // same instance id. Or one of our own JoinGroup requests may have arrived late, and changed our member id. Send a
+    // heartbeat to find out which.
     if (this.#isStatic) void this.#heartbeat();
     else this.#react(reactionTo('OffsetCommit', errorCode), generation);
   }
@@ -370,9 +372,9 @@ export class GroupSession implements CommittingMember {
       await generation.wakeup.wait(signal, pauseMs);
       if (this.#generation !== generation) return;
       const startedMs = performance.now();
-      // Send a heartbeat, unless this loop was woken by `hurry()`, which only shortens the interval. The shorter
-      // interval is meant to detect the second round of a cooperative rebalance. The first round has only just ended,
-      // so a heartbeat now would be too early.
+      // Skip the heartbeat if `hurry()` has woken this loop. `hurry()` is called right after the first round of a
+      // cooperative rebalance, to shorten the interval so that we notice the second round quickly. A heartbeat at this
+      // very moment would come too early to notice it.
       const hasResponse = generation.hurriesSinceMs !== sinceMs || (await this.#heartbeat());
       // If the heartbeat took a whole interval, the application may be blocking the event loop repeatedly. Send the
       // next heartbeat without waiting for a timer, because the event loop could be blocked again before the timer
@@ -441,17 +443,17 @@ export class GroupSession implements CommittingMember {
   }
 
   /**
-   * Checks with DescribeGroups whether the group is in the state PreparingRebalance. If so, returns the request's send
-   * time, from which the session timeout can safely be counted. Returns null for any other state, or if no check is
-   * needed.
+   * Finds out whether a rejoining member's session is being renewed. Returns a time from which the session timeout can
+   * safely be counted. Returns null if a renewal cannot be proven, or if no check is needed.
    *
-   * A rejoining member needs this check with old Kafka releases. There, a heartbeat renews the session in
-   * PreparingRebalance but not in CompletingRebalance, and the response is the same in both states. Seeing
-   * PreparingRebalance proves that a renewal will follow. Either the next heartbeat arrives in that state, or the state
-   * ends first, and the coordinator then renews the session itself.
+   * In old Kafka releases, a heartbeat renews the session in the group state PreparingRebalance, but not in
+   * CompletingRebalance. The heartbeat's response is the same in both. So this method asks for the state with
+   * DescribeGroups. If it is PreparingRebalance, a renewal is certain to follow: either our next heartbeat arrives in
+   * that state, or the coordinator renews the session itself when the state ends. The method then returns the send time
+   * of DescribeGroups.
    *
-   * In CompletingRebalance, no renewal can be proven before Kafka 3.2. So if the group leader crashes while it computes
-   * the assignment, the leases of the other cooperative members can run out, and they then lose their partitions.
+   * Known limit before Kafka 3.2: if the group leader crashes while it computes the assignment, the group stays in
+   * CompletingRebalance. The other cooperative members then cannot prove a renewal, and may lose their partitions.
    */
   async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
     const { config } = this.#context;
@@ -476,8 +478,8 @@ export class GroupSession implements CommittingMember {
     const rebalanceMs = this.#requests.supportsRebalanceTimeout ? rebalanceTimeoutOf(config) : sessionMs;
     if (isSettled) this.#recordSettled(sentAt);
     const validMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
-    // Update the session's expiry time only if the new time is in the future, and not earlier than the current expiry
-    // time. A very late response can fail either condition.
+    // A very late response can yield an end time that has already passed, or that is earlier than the lease's current
+    // end. Leave the lease unchanged in both cases.
     const untilMs = sentAt.ms + validMs;
     if (untilMs > performance.now() && untilMs >= this.lease.validUntilMs) this.lease.extend(sentAt, validMs);
   }

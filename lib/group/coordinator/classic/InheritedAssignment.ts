@@ -22,9 +22,11 @@ export class InheritedAssignment {
   readonly #session: GroupSession;
   readonly #metadata: MetadataCache;
   /**
-   * True if the previous process with this `group.instance.id` subscribed to different topics, or if one of the topics
-   * is assigned to no member. Once true, the value is not recomputed after a failed join, because that join may have
-   * overwritten the previous subscription at the coordinator.
+   * True if the assignment that this member will inherit is outdated. Either the previous process with this
+   * `group.instance.id` subscribed to different topics, or one of our topics is assigned to no member.
+   *
+   * The flag stays true when a join fails and is retried. The failed join may have overwritten the old subscription at
+   * the coordinator, so a second comparison would find no difference.
    */
   #hasOtherTopics = false;
   /** The member id under which the last assignment was received. */
@@ -37,9 +39,11 @@ export class InheritedAssignment {
   }
 
   /**
-   * Checks whether the previous process with this `group.instance.id` subscribed to different topics. The assignment
-   * inherited from that process cannot show this, because a member need not get partitions of every subscribed topic.
-   * Call this method before joining, because the join overwrites the old subscription.
+   * Checks whether the previous process with this `group.instance.id` subscribed to different topics. Reads the old
+   * subscription from the coordinator, so it must be called before the join overwrites that subscription.
+   *
+   * Looking at the inherited assignment would not be enough. A topic can be missing from it simply because all the
+   * topic's partitions went to other members.
    */
   async compareWithPredecessor(topics: readonly string[]): Promise<void> {
     const { config, signal } = this.#context;
@@ -83,9 +87,9 @@ export class InheritedAssignment {
   }
 
   /**
-   * Returns true if every existing topic in `topics` is assigned to some member. A topic can be in a member's
-   * subscription and yet be unassigned. That happens if an earlier process with this `group.instance.id` added the
-   * topic without causing a rebalance.
+   * Returns true if each of these topics is assigned to some member, or does not exist. A subscribed topic can be
+   * unassigned if a static member was restarted with that topic added, because such a restart need not cause a
+   * rebalance.
    */
   #areRead(topics: readonly string[], { members }: DescribedGroup): boolean {
     const assigned = members.flatMap(({ assignment }) => decodeAssignment(assignment).partitions);

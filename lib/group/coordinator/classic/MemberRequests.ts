@@ -233,13 +233,17 @@ export class MemberRequests {
   }
 
   /**
-   * Calls `onLost` when a pending JoinGroup or SyncGroup request seems lost. To find out, it polls with DescribeGroups.
-   * The request counts as lost once the group has left `states`, or no longer lists this member, or if DescribeGroups
-   * fails. If the request never reached the coordinator, the member disappears from the list after the session timeout.
-   * A request without a member id counts as lost after `intervalMs`, without any polling.
+   * Watches a JoinGroup or SyncGroup request that has no response yet, and calls `onLost` if the request seems lost.
+   * Every `intervalMs`, it sends DescribeGroups. The request counts as lost in any of these cases:
    *
-   * The caller must not resend the request before `onLost` is called. The broker would replace the pending request with
-   * the new one. It would then never answer the old request, and never close the old connection.
+   * - The group is no longer in one of `states`.
+   * - The group no longer lists this member. If the request never arrived, that happens after the session timeout.
+   * - DescribeGroups fails.
+   *
+   * A member without an id cannot be found in that list. Its request simply counts as lost after `intervalMs`.
+   *
+   * Do not resend the request before `onLost` is called. The broker would replace the pending request with the new one.
+   * It would then never answer the old request, and never close the old connection.
    *
    * @param states - the group states in which the coordinator is expected to delay its response
    */
@@ -267,11 +271,11 @@ export class MemberRequests {
   }
 
   /**
-   * Returns how long to wait before resending a JoinGroup that has no member id. If both requests arrived, the group
-   * would get an extra member. So the request is resent only when it is certainly lost.
+   * Returns how long to wait before resending a JoinGroup that has no member id. The first request must certainly be
+   * lost by then, because the group would get an extra member if both arrived.
    *
-   * That is certain only on Kafka 0.9, which responds within the longest session timeout in the group. For later
-   * releases, the result is practically infinite.
+   * Kafka 0.9 responds within the longest session timeout in the group, so a request that takes longer is lost. With
+   * later releases, no wait makes that certain, so the result is practically infinite.
    */
   #firstJoinLostAfterMs({ legacy }: BrokerVersions): number {
     if (legacy !== '0.9') return MAX_INT;

@@ -32,13 +32,12 @@ export class PartitionReports {
   }
 
   /**
-   * Runs on the group leader, and merges the members' reports. A report says how many partitions each topic had when
-   * the group began to consume it. Returns the merged counts as assignment user data, by member id.
+   * Runs on the group leader. Each member has reported how many partitions each topic had when the group began to
+   * consume it. This method merges those counts, and returns them as assignment user data, by member id.
    *
-   * The result includes a member only if its own counts would make it start a partition at the wrong offset. User data
-   * is kept to that minimum because it blocks consumers with `group.protocol=consumer`: brokers do not let them join
-   * while any assignment contains user data. The brokers then report "an unsupported custom assignor is in use". That
-   * lasts until a rebalance in which no member needs a correction, which is normally the next one.
+   * Only members that would otherwise start a partition at the wrong offset get the user data, because it has a side
+   * effect. While any assignment contains user data, brokers refuse consumers with `group.protocol=consumer` ("an
+   * unsupported custom assignor is in use"). The user data normally disappears in the next rebalance.
    */
   async corrections(
     userData: ReadonlyMap<string, Buffer>,
@@ -86,16 +85,19 @@ export class PartitionReports {
    */
   adopt(reports: readonly Buffer[]): void {
     const { known, hasJoinedBefore } = mergeReports(reports.flatMap((bytes) => decodeReport(bytes) ?? []));
-    // Treat the reported partition counts as certain if they come from a member that had an assignment before we did.
-    // After our own first assignment, we cannot tell: the leader may just be echoing our own counts.
+    // If this member has had no assignment yet and the reporting member has, that member is older, so its partition
+    // counts are certain. Once we have had an assignment, a report proves nothing: it may be our own, sent back by the
+    // leader.
     if (hasJoinedBefore && !this.#old.hasClaimed) this.#old.confirm(known);
     this.#old.adopt(new Map([...known].filter(([topic]) => this.#topics.has(topic))));
   }
 
   /**
-   * Merges the members' reports of how many partitions each topic had when the group began to consume it. A count is
-   * lowered if the group's committed offsets show that it is too high. Members normally make that check themselves, and
-   * it is then not repeated. But earlier releases of this library leave it to the group leader on their first join.
+   * Merges the members' reports of how many partitions each topic had when the group began to consume it.
+   *
+   * A reported count can be too high, so a member normally checks it against the committed offsets before it joins.
+   * Members that run an earlier release of this library skip that check on their first join. So this method makes the
+   * check for each topic that no member is known to have checked.
    */
   async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
     const merged = mergeReports(reports);

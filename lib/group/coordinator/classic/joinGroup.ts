@@ -69,9 +69,9 @@ export interface JoinedGeneration {
    */
   readonly mayBePartial: boolean;
   /**
-   * True if the group leader may have ignored the partition counts in this member's subscription. That is possible if
-   * another member is the leader and the assignor is `sticky`. Earlier releases of this library do not find the counts
-   * in a `sticky` subscription.
+   * True if the group leader may have ignored the partition counts that this member sent with its subscription (see
+   * `PartitionReports`). With the `sticky` assignor, a leader that runs an earlier release of this library overlooks
+   * them. So this is true whenever the group uses `sticky` and another member is the leader.
    */
   readonly reportMayBeIgnored: boolean;
   /** True if the brokers computed the assignment, because the group has members with `group.protocol=consumer`. */
@@ -186,8 +186,8 @@ async function groupToLead(
   if (response === undefined) return { ...joined, inherited: [], signal };
   // Another rebalance has already begun, so there is nothing to assign. The SyncGroup response will make us rejoin.
   if (response.state !== 'Stable') return null;
-  // The leader's member id seems to contain our instance id, so it could be our own id from before a restart. But if
-  // the group still has a member with that id, the leader is really another member.
+  // A `leaderId` that contains our instance id is probably our own member id from before a restart. But our join has
+  // replaced that old id. So if the group still lists `leaderId`, the leader is another member after all.
   if (leaderId !== memberId && response.members.some((member) => member.memberId === leaderId)) return null;
   return {
     protocolName,

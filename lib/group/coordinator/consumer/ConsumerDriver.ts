@@ -128,9 +128,9 @@ export class ConsumerDriver extends CoordinatorDriver {
           break;
         }
 
-        // 2. Join the group, or update the subscription if this member has already joined. Before joining, revoke all
-        // partitions again, in case the session was lost after step 1. The application could otherwise still be
-        // processing messages from the lost session's partitions.
+        // 2. Join the group, or update the subscription if this member has already joined. The session may have been
+        // lost since step 1, while the application is still processing messages of its partitions. So revoke all
+        // partitions again before joining, which waits for those messages.
         if (this.session.assignment === null) {
           await handover.revoke(handover.allBut([]), { reason: 'rebalance' });
           wanted = await runs.step('assign', () => this.#join(wanted));
@@ -237,9 +237,9 @@ export class ConsumerDriver extends CoordinatorDriver {
     // then be read without first waiting for a connection.
     this.store.prepare();
     if (this.parts.oldPartitions.isUnrecorded) {
-      // Make sure that the topic list is complete, or existing topics would later look new. A broker that is still
-      // starting reports an empty list. So wait for a response from the coordinator, which shows that the topics have
-      // been loaded. Then list the topics again if the earlier list was empty.
+      // A broker that is still starting reports that the cluster has no topics. If we recorded that, existing topics
+      // would later look newly created. So send a request to the coordinator: by the time it responds, the topics are
+      // loaded. Then list the topics again if the list was empty.
       await this.#describe();
       if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
     }
@@ -342,9 +342,11 @@ export class ConsumerDriver extends CoordinatorDriver {
   }
 
   /**
-   * Decides whether to hand the streams to the application before this member has received all its partitions. The
-   * member's current partitions then need not sit idle until other members release the rest. If `isOverdue` is true,
-   * the method also logs why the wait is taking so long.
+   * Called while this member is still waiting for some of its partitions. Returns true if calls that wait for the
+   * rebalance, such as `createMessageStreams`, may return already. The application can then read the partitions that
+   * have arrived, instead of waiting until other members release the rest.
+   *
+   * @param isOverdue - true if the wait is taking too long. The method then logs the cause, and returns true.
    */
   #mayProceed(unnamed: readonly string[], isOverdue: boolean): boolean {
     const { logger } = this.context;

@@ -78,8 +78,9 @@ interface MemberState {
   /** The heartbeat interval that the coordinator has requested. */
   intervalMs: number;
   /**
-   * The last time at which this member is known to have had no partitions to release. The coordinator's rebalance
-   * timeout, which limits how long a release may take, cannot have started before this time.
+   * The last time at which this member is known to have had no partitions to release. When the coordinator revokes a
+   * partition, it allows one rebalance timeout for the release. We do not know exactly when that timeout starts, so we
+   * count it from this time, which is the earliest possible start.
    */
   settledMs: MonotonicMs;
 }
@@ -89,10 +90,11 @@ interface MemberState {
  *
  * - `outside`: the coordinator does not know the member id. Sending a join leads to `unknown`.
  * - `unknown`: the coordinator may or may not know the member id. A successful join leads to `member`.
- * - `member`: the member is in the group and sends heartbeats. It is reconciling while it has revoked partitions to
- *   release, and otherwise stable. Losing the session leads to `unknown`.
- * - `leaving`: entered from `unknown` or `member`. The response to the leave request leads to `outside` with a new
- *   member id, so that an earlier, delayed leave request cannot remove the member after it has rejoined.
+ * - `member`: the member is in the group and sends heartbeats. Losing the session leads to `unknown`.
+ * - `leaving`: entered from `unknown` or `member`. The response to the leave request leads to `outside`.
+ *
+ * After leaving, the member takes a new member id. With the old id, a delayed copy of the leave request could remove
+ * the member after it has rejoined.
  */
 type State =
   | { readonly name: 'outside' | 'unknown' }
@@ -324,8 +326,9 @@ export class ConsumerSession implements CommittingMember {
     const { logger } = this.#context;
     const { signal } = member.ending;
     /**
-     * The send time of the earliest heartbeat that reported all revoked partitions as released. Only heartbeats since
-     * the last accepted one count. Null if there is no such heartbeat.
+     * When we first tried to tell the coordinator that this member has no partitions left to release. Null if we have
+     * not tried since the last accepted heartbeat. A retry keeps the earlier time, because a heartbeat that seemed to
+     * fail may still have reached the coordinator.
      */
     let releasedMs: number | null = null;
     for (let retries = 0; ;) {
@@ -383,9 +386,12 @@ export class ConsumerSession implements CommittingMember {
   }
 
   /**
-   * Extends the lease, which is the period in which the coordinator cannot remove this member. The lease normally ends
-   * one session timeout after `sentAt`. It ends earlier if this member could miss the rebalance timeout for releasing
-   * revoked partitions. Heartbeats do not extend that timeout.
+   * Extends the lease, which is the period in which the coordinator cannot remove this member. The lease ends at the
+   * earlier of two times:
+   *
+   * - One session timeout after `sentAt`. The member could then be removed for sending no heartbeat.
+   * - One rebalance timeout after `settledMs`, the last time at which the member had no partitions to release. It could
+   *   then be removed for not releasing revoked partitions, even if it keeps sending heartbeats.
    */
   #extendLease({ settledMs }: MemberState, sentAt: Moment): void {
     const releaseByMs = settledMs + rebalanceTimeoutOf(this.#context.config);

@@ -6,9 +6,9 @@ import { CONSUMER_GROUP_HEARTBEAT } from '../../../kafka/protocol/consumerGroupH
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 
 /**
- * How long a request may stay in flight after its caller has aborted. This lets the request reach the coordinator
- * before the member leaves the group. The time is short, because leaving has to wait for the request and could time
- * out.
+ * How long a request may stay in flight after its caller has aborted it. The member often leaves the group next, and
+ * the request should reach the coordinator before the leave request does. The time is short, because the leave request
+ * waits behind it and could time out.
  */
 const GRACE_MS = 1_000;
 

@@ -32,8 +32,8 @@ const MAX_INTERVAL_MS = 1_000;
 interface Silence {
   pollCount: number;
   /**
-   * True if the application was waiting for a message at the previous periodic check. The time since that check then
-   * does not count as idle, because the application may have been waiting until a moment ago.
+   * True if the application was waiting for a message at the previous periodic check. That wait may have lasted until
+   * just before the next check. So the next check does not count the time between the two as idle.
    */
   wasWaiting: boolean;
   ms: number;
@@ -67,9 +67,11 @@ export class ActiveStreams {
   }
 
   /**
-   * Runs a rebalance, and then updates the streams' left-out flags. A stream has that flag if it gets no partitions
-   * because the application has stopped reading it. The flag is cleared only if the application was reading the stream
-   * both before and after the rebalance.
+   * Runs a rebalance, and then clears the `isLeftOut` flag of the streams that it has included again. That flag marks a
+   * stream that gets no partitions because the application has stopped reading it.
+   *
+   * If the application resumes reading only during the rebalance, the stream keeps its flag. The rebalance may already
+   * have divided the partitions without it.
    */
   async include<T>(rebalance: () => Promise<T>): Promise<T> {
     const active = [...this.#options.streams()].filter((stream) => !this.#isSilent(stream));

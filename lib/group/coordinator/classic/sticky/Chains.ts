@@ -2,15 +2,18 @@ import type { Holder, Holding } from './Holder';
 import type { MemberBits } from './pools';
 
 /**
- * Balances the members' loads (their numbers of partitions) by moving partitions along chains. In a chain, each member
- * passes one partition to the next. So only the first member (the giver) and the last (the taker) change their load.
+ * Balances the members' loads (their numbers of partitions) by moving partitions along chains. Suppose that A has too
+ * many partitions and C too few, but C subscribes to none of A's topics. Then A can pass a partition to B, and B
+ * another one to C. Only the loads of the first member (the giver) and the last (the taker) change.
  *
- * Member A "reaches" member B if a chain leads from A to B, or if A is B. Each member has a "floor", which is a lower
- * bound on the loads of all members that it reaches. Floors let most searches be skipped.
+ * A member "reaches" itself, and every member to which it could pass a partition in this way. Its `floor` is a lower
+ * bound on the loads of the members that it reaches. A floor of 5 shows without a search that the member reaches nobody
+ * with a load of 4. Most searches are skipped for that reason.
  *
- * A move can create new chains, but the floors stay valid. Suppose that a move lets A reach B for the first time. Then
- * A reached the taker before the move, and the giver reached B. The taker had the lowest load that the giver could
- * reach. So B's load is at least the taker's old load, which is at least A's floor.
+ * Floors stay valid when a move creates new chains. Proof, for a move that lets X reach Y for the first time:
+ *
+ * 1. Before the move, X reached the taker, so the taker's load was at least X's floor.
+ * 2. Before the move, the giver reached Y, and chose the least loaded taker. So Y's load was at least the taker's.
  */
 export class Chains {
   readonly #holders: readonly Holder[];
@@ -25,9 +28,11 @@ export class Chains {
   }
 
   /**
-   * Tries to move one partition from `giver` to the least loaded possible receiver, directly or through the shortest
-   * chain of other members. `giver.floor` is a lower bound on the receiver's number of partitions. If every receiver
-   * has more than that, the method moves nothing, and raises `giver.floor` instead.
+   * Tries to move one partition from `giver` to the least loaded member that can receive it, directly or through the
+   * shortest chain of other members.
+   *
+   * `giver.floor` is the fewest partitions that such a receiver could have. If it is 3, the method looks for a receiver
+   * with exactly 3. If there is none, it moves nothing, and raises `giver.floor` for the next call.
    */
   giveOrRaiseFloor(giver: Holder): void {
     let taker = this.#search(giver);
@@ -40,10 +45,11 @@ export class Chains {
   }
 
   /**
-   * Searches breadth-first for a member that can take a partition from `giver`, directly or through other members.
-   * `giver.floor` is a lower bound on the partition counts of such members, and only a member with exactly that count
-   * is accepted. If there is none, the method raises the `floor` of the members that it has searched from, and returns
-   * undefined.
+   * Searches breadth-first for a member that can take a partition from `giver`, directly or through other members. The
+   * member must have exactly `giver.floor` partitions. That number is a lower bound: no possible receiver has fewer.
+   *
+   * Returns undefined if there is no such member. The search has then shown that this lower bound was too low. So it
+   * raises the `floor` of `giver`, and of every member that it has searched through.
    */
   #search(giver: Holder): Holder | undefined {
     const seen = this.#seen.fill(0);
@@ -65,8 +71,8 @@ export class Chains {
             if (next === undefined) continue;
             next.from = holding;
             if (next.load === goal) return next;
-            // Do not search beyond `next` if every member reachable from there has more than `goal` partitions.
-            // `next.floor` is a lower bound on the partition counts of those members.
+            // We are looking for a member with `goal` partitions. Every member that `next` can pass a partition to has
+            // at least `next.floor`. So if `next.floor` is above `goal`, do not search beyond `next`.
             if (next.floor <= goal && next !== giver) reached.push(next);
             floor = Math.min(floor, next.floor <= goal ? next.load : next.floor);
           }

@@ -54,12 +54,15 @@ export async function deal(
 }
 
 /**
- * Takes `count` partitions away from one member: the same fraction of each topic, highest partition ids first. A
- * cooperative member deals its partitions to its streams round-robin, so consecutive partitions belong to different
- * streams. Each stream therefore loses about the same number.
+ * Takes `count` partitions away from one member. The member loses about the same fraction of each topic.
  *
- * On a tie, the topic that has lost the fewest partitions so far (`released`) is chosen. The receiving members then get
- * a mix of topics.
+ * Within a topic, the highest partition ids go first. This spreads the loss evenly over a cooperative member's streams,
+ * because the member has dealt its partitions to them round-robin.
+ *
+ * If two topics tie, the partition comes from the topic that has lost fewer so far. The receiving members then get a
+ * mix of topics.
+ *
+ * @param released - how many partitions of each topic have been taken from all members so far
  */
 function release(owned: readonly Placement[], count: number, released: Map<string, number>): void {
   const ranked = [...groupBy(owned, ({ topic }) => topic)].flatMap(([topic, ofTopic]) =>
@@ -77,11 +80,12 @@ function release(owned: readonly Placement[], count: number, released: Map<strin
 }
 
 /**
- * Returns which of two members should get the next partition of a topic. The aim is to divide each topic among the
- * members in proportion to their `room`, the number of partitions that each has yet to receive.
+ * Returns which of two members should get the next partition of a topic. Each member has yet to receive `room`
+ * partitions in total, and already has `ofTopic` partitions of this topic.
  *
- * A member with no room loses. Otherwise the member with the lower `(ofTopic + 1/2) / (ofTopic + room)` wins, where
- * `ofTopic` is how many partitions of the topic the member already has. `a` wins a tie.
+ * The aim is to divide each topic in proportion to `room`: a member with room for 6 should get about twice as many as a
+ * member with room for 3. So the member with the lower `(ofTopic + 1/2) / (ofTopic + room)` wins, and `a` wins a tie. A
+ * member with no room always loses.
  */
 function preferredTaker(a: Taker, b: Taker): Taker {
   if (a.room === 0 || b.room === 0) return a.room === 0 ? b : a;
