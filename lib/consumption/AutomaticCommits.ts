@@ -88,17 +88,21 @@ export class AutomaticCommits {
   }
 
   /**
-   * Replaces committed offsets that do not point at a message. An offset in a truncated part of the log moves back to
-   * the point of truncation, or is cleared with `auto.offset.reset=none`. An offset in a gap, such as a transaction
-   * marker, moves past the gap. If automatic commits are off, only partitions that the application has committed are
-   * corrected.
+   * Corrects committed offsets that do not point at a message:
+   *
+   * - If the log was truncated below the offset, the offset moves back to the point of truncation. With
+   *   `auto.offset.reset=none`, it is cleared instead.
+   * - If the offset is in a range without messages, such as a transaction marker, it moves past that range.
+   *
+   * Without automatic commits, this is done only for partitions for which the application has committed an offset.
    */
   async correctStored(partitions: Iterable<TopicPartition>): Promise<void> {
     const owned = this.#partitions
       .ownedAmong(partitions)
       .filter(({ commits }) => this.#isEnabled || commits.isManual);
-    // If the topic was deleted and recreated, do not tag the commit with the old topic's identity, or the commit would
-    // be dropped. The corrected offset is the start of the new topic, and is valid even before the new leader is known.
+    // A commit names the topic that its offset belongs to (`identity`), and is dropped if that topic has been deleted.
+    // After a topic was recreated, the partition may still have the old identity. But the corrected offset is the start
+    // of the new topic, and is valid even before the new leader is known. So commit it without an identity.
     const wanted = wantedOf(owned, ({ commits }) => commits.correctedOffset(this.#mayChoose)).map((one) =>
       one.identity?.isGone === true ? { ...one, identity: null } : one,
     );

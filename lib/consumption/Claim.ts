@@ -28,11 +28,11 @@ export interface Claim {
 }
 
 /**
- * Shows whether a partition had another owner between two assignments to this member. Each assignment comes with a
- * token. If the old and the new token agree in either of their two fields, there was no other owner. Two null values do
- * not count as agreeing.
+ * When this member gets a partition back, it must know whether another member has owned the partition in between. The
+ * committed offset does not show that, because the other owner may not have committed anything.
  *
- * Comparing committed offsets would not be enough, because another owner may not have committed anything.
+ * So each assignment of a partition comes with a token, which is compared with the previous one. There was no other
+ * owner if both tokens have the same `watched`, or if both have the same non-null `othersInTopic`.
  */
 export interface OwnershipToken {
   /**

@@ -129,9 +129,9 @@ export class ClaimedPartitions {
     const isRemembered =
       found === null && last !== undefined && isSameTopic(last, topic, evidence.get(key)?.isAdded === true);
     const stored = isRemembered ? storedBy(last.partition) : found;
-    // Check whether the committed offset is one that this member has read or written before. If so, tag the offset with
-    // the identity that the topic had then. The tag exposes the offset as stale if the topic has since been deleted and
-    // recreated under the same name.
+    // The committed offset may be one that this member has read or written before (`isOwn`). It then belongs to the
+    // topic as it was at that time, which may since have been deleted and recreated. So pass the topic's earlier
+    // identity along with the offset. If the topic has been recreated, the offset is then recognized as stale.
     const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
     const before = isUnbroken(last?.token, token) ? last?.partition : undefined;
     const partition = this.#partitionFor(
@@ -142,9 +142,11 @@ export class ClaimedPartitions {
     );
     if (partition.reader.history.topic === null) partition.bind(topic.identity);
     if (entry?.outdatedBy === 'replaced cluster') partition.commits.replaces(entry.partition.commits);
-    // If the store has lost the committed offset, schedule a commit that restores it. If the store is Kafka, do so only
-    // if this client can detect a recreated topic. Kafka removes the offsets of a deleted topic on purpose, and they
-    // must not be restored for a new topic with the same name.
+    // The store may have no offset although this member remembers one. Schedule a commit that restores the offset.
+    //
+    // Kafka (`store.forgets`) needs extra care, because it removes the offsets of a deleted topic on purpose. They must
+    // not be restored for a new topic of the same name. So restore an offset in Kafka only if this client would have
+    // noticed a recreation of the topic.
     if (isRemembered && (showsRecreation(topic) || !store.forgets)) partition.commits.foundMissing();
     partition.forgetIfGone();
     partition.setPaused(this.#pauses.has(at));
@@ -153,14 +155,14 @@ export class ClaimedPartitions {
   }
 
   /**
-   * Returns the state object for a newly assigned partition, and decides where reading starts.
+   * Returns the state object for a newly assigned partition, and decides where reading starts. There are three cases:
    *
-   * Reading normally starts at the committed offset. There is one exception: this member was the partition's last
-   * owner, and nobody else (such as an admin tool) has committed a different offset. Reading then resumes:
-   *
-   * - after the last processed message, if the partition has failed or has moved to another stream. The application may
-   *   not have finished every delivered message.
-   * - after the last delivered message, in all other cases.
+   * - The partition is new to this member, or someone else may have owned it or changed its committed offset in the
+   *   meantime. Reading starts at the committed offset.
+   * - This member gets the partition back untouched, for the same stream. Reading resumes after the last delivered
+   *   message.
+   * - This member gets it back untouched, but the partition has failed or now goes to another stream. Reading resumes
+   *   after the last processed message, because the application may not have finished every delivered message.
    *
    * @param stored - the committed offset, null if there is none, or the error if it could not be read
    * @param before - the state object from this member's previous ownership; undefined if other members may have owned
@@ -201,8 +203,9 @@ function showsRecreation({ identity, createdBy }: KnownTopic): boolean {
 function isSameTopic({ partition, wasRecreated }: Entry, topic: KnownTopic, isAdded: boolean): boolean {
   const { identity } = topic;
   if (!isAdded && !identity.isRecreated) return true;
-  // The topic is known to be recreated, or the partition is new and may belong to a recreated topic. Trust the
-  // remembered offsets only if the topic is provably the same as when this member last acquired the partition.
+  // The topic has been recreated at some point, or a newly created partition suggests that it may have been. The
+  // remembered offsets could then be from the old topic. Trust them only if this client can detect a recreation, and
+  // has detected none since this member last acquired the partition.
   return (
     showsRecreation(topic) &&
     partition.reader.history.topic === identity &&

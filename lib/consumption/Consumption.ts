@@ -122,11 +122,12 @@ export class Consumption {
     }
     void this.automaticCommits.restoreMissing(claim.partitions, this.#claimEnds.signal);
     this.automaticCommits.positionsChanged();
-    // Resume the application's commit and seek calls that are waiting for this member to get partitions.
+    // The application may have called commit or seek while this member had no partitions. Those calls are waiting in
+    // `untilClaimed`. Resume them, unless a cooperative rebalance has assigned nothing. In that case they keep waiting,
+    // because a follow-up rebalance may still bring partitions.
     //
-    // Keep them waiting if a cooperative rebalance has assigned nothing, because a follow-up rebalance may bring
-    // partitions. This cannot deadlock with a rebalance listener that awaits a commit or seek, because the listener is
-    // not called for an empty assignment.
+    // Leaving them waiting would cause a deadlock if this rebalance next called a listener that awaits one of them. But
+    // the rebalance listener is not called for an empty cooperative assignment.
     if (claim.partitions.length > 0 || !this.isCooperative) for (const resolve of this.#onClaimed) resolve();
   }
 
@@ -253,12 +254,12 @@ export class Consumption {
   }
 
   /**
-   * Waits until partitions are assigned, or until `attempt` (the current rebalance attempt) has ended. Used when the
-   * application calls commit or seek while this member owns no partitions.
+   * Makes a commit or seek by the application wait while this member owns no partitions. Resolves when partitions are
+   * assigned, or when the current rebalance attempt (`attempt`) has ended.
    *
-   * The application's message handler or its rebalance listener may be awaiting such a call. A rebalance normally waits
-   * for that code to return, which would be a deadlock here. So while this method is pending, the rebalance does not
-   * wait for that code.
+   * A rebalance normally waits for the application's message handlers and its rebalance listener. If one of them is
+   * awaiting this commit or seek, each side would wait for the other. To prevent that deadlock, this method first tells
+   * the rebalance to stop waiting for them.
    */
   async untilClaimed(attempt: Promise<void>): Promise<void> {
     this.claimed.releaseLost();
@@ -315,9 +316,9 @@ export class Consumption {
     for (const partition of stopping) {
       partition.enter(state);
       staying.delete(partition);
-      // Remove the partition from `#kept`, so that the rebalance reports it as moved. Skip this if the partition is
-      // only being stopped for the shutdown. A rebalance that ends during the shutdown must still report such a
-      // partition as unchanged.
+      // When a rebalance ends, it reports the partitions in `#kept` as unchanged. A partition that a rebalance stops,
+      // or that is lost, must leave that set. One that is only stopped for the shutdown stays in it, because a
+      // rebalance that is still running has not moved that partition.
       if (this.#shutdownMs === null || state === 'lost') this.#kept.delete(partition);
     }
     for (const stream of this.streams) stream.stop();

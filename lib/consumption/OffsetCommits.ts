@@ -64,9 +64,9 @@ export function wantedOf(
 /**
  * Creates a commit request for each partition whose committed offset has disappeared from the store.
  *
- * Normally, a commit prevents later commits of lower offsets. A restored offset must not do that, because a backward
- * seek may still have a lower offset to commit. So each request gets the seek count `jumps: -1`, which marks the
- * request as older than any seek.
+ * Suppose that offset 100 is restored just after the application has called seek to go back to 50. A normal commit of
+ * 100 would block the commit of 50, because committed offsets must not decrease. But a commit that was requested before
+ * the last seek blocks nothing. `jumps: -1` makes each request count as such a commit.
  */
 export function wantedRestores(partitions: readonly PartitionTopicInfo[]): WantedCommit[] {
   const wanted = wantedOf(partitions, ({ commits }) => (commits.isMissing ? commits.storedOffset : null));
@@ -201,9 +201,9 @@ export class OffsetCommits {
         : commits.needs(nextOffset) || (store.forgets && nextOffset === commits.storedOffset),
     );
     const outcomes = new Map<PartitionTopicInfo, unknown>();
-    // If the previous commit has failed, do not commit for the partitions that this member is giving up. The store is
-    // probably unavailable. The rebalance has already had to wait for the failed commit, and should not have to wait
-    // for a second one.
+    // A rebalance waits for the commits of the partitions that this member is giving up. If the previous write has just
+    // failed (`followsFailure`), the store is probably unavailable. Leave those partitions out in that case, so that
+    // the rebalance does not have to wait for a second failure.
     const claimed = needed.filter(
       (one) => !isNoLongerOwned(one) && (one.source.isOwned || batch.followsFailure !== true),
     );

@@ -37,9 +37,9 @@ export class PartialBatches {
     // Ignore this commit unless its offset is higher than that of the previous one. Commits can come out of order,
     // because concurrent batches may finish in any order.
     if (last?.jumps === jumps && last.nextOffset >= nextOffset) return;
-    // Do not overwrite the record of an earlier commit (`last`) if that commit covered only part of a batch, and the
-    // application has since moved on to a later batch. The next automatic commit needs the record to warn about the
-    // partly committed batch.
+    // Suppose that the application committed 15 in the middle of a batch that ends at 20 (`leftEnd`), returned from
+    // that batch, and now commits 25. Keep the record of the commit of 15 (`last`). The next automatic commit needs it
+    // to warn that the rest of that batch may have been skipped.
     const leftEnd = last?.jumps === jumps ? (last.batchEnd ?? Infinity) : Infinity;
     if ((processedOffset ?? 0) >= leftEnd && nextOffset > leftEnd) return;
     const end = receivedOffset ?? 0;

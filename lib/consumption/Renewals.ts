@@ -146,12 +146,13 @@ export class Renewals {
   }
 
   /**
-   * Returns true if an open transaction may be about to replace the committed offset. Writing the old offset again
-   * would then be unsafe. The result is true only if all of these hold:
+   * The application may commit offsets in a transaction of its own producer. While that transaction is open, it is
+   * unsafe to write the old committed offset again. Returns true if such a transaction may be open, which is assumed if
+   * all of these hold:
    *
-   * - The broker cannot report offsets that are pending in transactions.
+   * - The broker does not reveal whether a transaction has a pending offset.
    * - Automatic commits are off.
-   * - The application has received a message at or after the committed offset.
+   * - The application has received a message that the committed offset does not cover yet.
    */
   #mayBePending({ reader }: PartitionTopicInfo, { nextOffset, isStable }: FoundOffset): boolean {
     if (isStable || this.#context.config['auto.commit.enable']) return false;
@@ -173,8 +174,8 @@ export class Renewals {
     const isIdle = this.#isIdle(partition);
     const isQuiet = isIdle && seen.deliveredOffset === deliveredOffset;
     seen.deliveredOffset = deliveredOffset;
-    // Postpone rewriting the offset while the application is processing the first uncommitted message, because a new
-    // commit will probably follow soon. (`patience` is the deadline for rewriting the offset of a busy partition.)
+    // If the application is processing the first uncommitted message, it will probably commit soon, and the old offset
+    // need not be written again. So restart the deadline after which that write is forced (`patience`).
     if (!isIdle && (reader.processedOffset ?? 0) <= reader.pastGap(found.nextOffset))
       seen.patience = seen.patience.restarted();
     if (seen.pause?.isOver === false) return false;
@@ -237,8 +238,9 @@ export class Renewals {
       restartLimit();
       const hasSucceeded = await this.#exchange(partitions, (partition, found) => {
         if (!partition.isHeld || !isDue(partition, found)) return false;
-        // Give the write a full `MAX_HOLD_MS` before delivery resumes, even if reading the offsets was slow. Resuming
-        // early is riskier during the write, because a write cannot be cancelled once it is sent.
+        // The offsets have been read, and the write is about to be sent. Restart the timer that resumes delivery, so
+        // that a slow read does not shorten the time for the write. A write cannot be cancelled once it is sent, so
+        // resuming delivery during the write is riskier than during the read.
         if (written.size === 0) restartLimit();
         written.add(partition);
         return true;
@@ -255,12 +257,12 @@ export class Renewals {
   }
 
   /**
-   * Waits until the application has finished its current messages of the partition. Resolves with true at that point,
-   * or with false if the wait is abandoned.
+   * Waits until the application has finished its current messages of the partition, and then resolves with true.
+   * Resolves with false if it gives up. The caller has suspended delivery, so the time limit depends on the
+   * application:
    *
-   * Delivery is suspended during the wait. That slows down an application that processes messages concurrently, so the
-   * wait is then limited to `MAX_HOLD_MS`. There is no limit if the application processes one message at a time,
-   * because its next message could not start yet anyway.
+   * - If it processes one message at a time, there is no limit. Its next message could not start yet anyway.
+   * - If it processes messages concurrently, the suspension slows it down. The limit is then `MAX_HOLD_MS`.
    */
   async #untilIdle(partition: PartitionTopicInfo): Promise<boolean> {
     const { signal } = this.#context;

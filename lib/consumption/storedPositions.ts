@@ -52,9 +52,9 @@ export async function readPendingPositions(
   onPosition: () => void,
 ): Promise<void> {
   const readErrors = new Map<PartitionTopicInfo, ConnectorError>();
-  // A partition no longer needs its committed offset if a seek has set its position, or if a rebalance has stopped it.
-  // A seek clears the error from reading the offset. Check for that exact error, because the partition may have failed
-  // for another reason since the seek.
+  // Returns true if the partition is still waiting for its committed offset. It stops waiting when a rebalance stops
+  // it, or when a seek gives it a position. A seek clears `partition.failure`, but a different error may have been set
+  // there since. So check that `failure` is still the error from reading the offset.
   const isOpen = (partition: PartitionTopicInfo): boolean =>
     partition.failure === readErrors.get(partition) && partition.isRunning && !signal.aborted;
   const reported = new Set<string>();

@@ -297,12 +297,15 @@ export class BrokerFetcher {
   }
 
   /**
-   * Returns the highest Fetch version that is safe to use. Two things can limit the version:
+   * Returns the highest Fetch version that is safe to use. From version 11 on, followers may serve fetches. Two kinds
+   * of fetcher must stay below that version:
    *
-   * - From version 11 on, a follower may serve fetches. A broker that has lost the leadership then reports no error,
-   *   unless the request has a leader epoch. So a fetch from a leader may use version 11 only if the leader epochs are
-   *   known. A `fallback` fetcher never uses it, so that it cannot be redirected.
-   * - From version 13 on, a request identifies topics by id. So all topic ids must be known.
+   * - A `leader` fetcher that does not know all its leader epochs. If its broker lost the leadership, the broker would
+   *   keep responding as a follower. Only a leader epoch in the request makes it report an error.
+   * - A `fallback` fetcher, which reads from the leader because a follower has failed. The leader could redirect it to
+   *   that follower again.
+   *
+   * From version 13 on, a request identifies topics by id, so those versions require that all topic ids are known.
    */
   #maxVersion(): number {
     const { source } = this.#settings;
@@ -360,12 +363,13 @@ export class BrokerFetcher {
   }
 
   /**
-   * Keeps a loop with the `until` option from waiting forever for an end offset that it cannot reach. Called for
-   * partitions whose fetches keep coming back empty before that offset.
+   * With the `until` option, the application reads each partition up to an end offset. It would wait forever if the
+   * last offsets before that end hold no messages. This method handles partitions that seem to be in that state,
+   * because their fetches keep coming back empty.
    *
-   * The fetcher asks the leader whether any messages are left. If a partition has none, its end offset is lowered to
-   * the current fetch offset. A follower cannot answer that question, so a fetcher that reads from a follower hands the
-   * partitions over to their leaders instead.
+   * If the broker is the leader, the fetcher asks it whether any messages are left. If none are, the end offset is
+   * lowered to the current fetch offset. A follower cannot answer that question, so if the broker is a follower, the
+   * fetcher hands the partitions over to their leaders.
    */
   async #endEmpty(empty: readonly AssignedPartition[], link: BrokerLink): Promise<void> {
     if (this.#settings.source === 'replica') for (const assigned of empty) this.#refer(assigned, null);

@@ -50,10 +50,10 @@ export class ConsumerFetcherManager {
   readonly #leaderFinder: LeaderFinder;
   readonly #stalled: StalledPartitions;
   /**
-   * The authorization errors that have been reported to streams, keyed by topic and thread id.
+   * The authorization errors that have been queued for streams, keyed by topic and thread id.
    *
-   * `revision` is the value that `partition.fetch.revision` had when the error was reported. A seek increments that
-   * counter, and discards queued errors. So if the counter has changed, the application may never have seen the error.
+   * A seek discards a queued error, possibly before the application has seen it. A seek also increments
+   * `partition.fetch.revision`. So each entry saves that counter, and the error is queued again if it has changed.
    */
   readonly #unauthorized = new Map<string, Stall & { readonly revision: number }>();
   /**

@@ -164,8 +164,9 @@ export class EndOfLogProbe {
 }
 
 /**
- * Returns true if the fetch offset is below `endOffset`, and the broker can already serve everything up to `endOffset`.
- * (A follower or a new leader may not be able to yet.) `endOffset` is where a loop with the `until` option stops.
+ * With the `until` option, reading stops at `endOffset`. Returns true if fetching has not reached that offset yet,
+ * although the broker can serve everything up to it. The broker serves offsets only up to `readableEnd`, which can be
+ * below `endOffset` on a follower or a new leader.
  */
 function isBeforeEnd({ fetch: { offset, readableEnd }, endOffset }: PartitionTopicInfo): boolean {
   return offset !== null && offset < endOffset && endOffset <= readableEnd;

@@ -120,9 +120,11 @@ export class FetchPositions {
    * Runs one round of the check for log truncation (KIP-320). Returns the validations that need another round.
    *
    * For each partition, it asks the leader where the leader epoch of the last fetched message ends. If the epoch ends
-   * below the fetch offset, the log was truncated, and the offset is moved back (with `auto.offset.reset=none`, the
-   * partition fails instead). Another round is needed if the message before the new offset has an even earlier epoch
-   * than the one in the leader's response.
+   * below the fetch offset, the log was truncated. The offset then moves back, or the partition fails if
+   * `auto.offset.reset` is `none`.
+   *
+   * One round is not always enough. Suppose that this client has read epochs 3 and 5, and the leader has epochs 3 and
+   * 4. Asked about epoch 5, the leader reports the end of epoch 4. The next round must ask where its epoch 3 ends.
    */
   async #validate(
     validations: readonly Validation[],
@@ -157,9 +159,9 @@ export class FetchPositions {
         this.#complete(validation);
         continue;
       }
-      // Find the offset up to which the fetched messages match the leader's log. Normally that is `endOffset`. But if
-      // the leader does not have the requested epoch, it responds with the end of an earlier epoch. Our own record of
-      // that earlier epoch may end sooner, so take the lower of the two ends.
+      // Find the offset up to which the fetched messages match the leader's log. Normally that is `endOffset`. But a
+      // leader that lacks the requested epoch reports the end of an earlier one, say epoch 4 at offset 90. If epoch 4
+      // ends at offset 80 in the fetched messages, they match only up to 80. So take the lower of the two ends.
       const lacksEpoch = leaderEpoch < history.epochBefore(offset);
       const nextOffset = Math.min(endOffset, lacksEpoch ? history.endOf(leaderEpoch) : Infinity);
       if (nextOffset >= offset) {

@@ -35,17 +35,17 @@ export interface FetchChoice {
   readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
   /**
-   * Used to shorten this fetch's wait at the broker if the fetch omits a starved partition. A partition is starved if
-   * the client has run out of its messages although the broker has more.
+   * A partition is starved if the client ran out of its messages while the broker had more. If this fetch omits a
+   * starved partition, the broker must respond soon, so that the next fetch can include it.
    *
-   * The value is the time since the omitted partition last received data, or the shortest such time if there are
-   * several. It is Infinity if no starved partition is omitted.
+   * This value determines how soon (see `STARVED_WAIT_SHARE`). It is the time since an omitted, starved partition last
+   * received data. With several such partitions it is the shortest time, and with none it is Infinity.
    */
   readonly starvedMs: number;
   /**
-   * Caps `fetch.min.bytes` for this fetch, so that the broker does not wait for more bytes than were requested. The cap
-   * is needed when low memory has reduced the fetch size of partitions with a backlog. It equals the smallest of those
-   * reduced sizes, or Infinity if there are none.
+   * An upper limit for `fetch.min.bytes` in this fetch. When memory is short, the fetch requests fewer bytes than usual
+   * for partitions with a backlog. The broker must not then wait for more bytes than were requested. The value is the
+   * smallest of those reduced sizes, or Infinity if no size was reduced.
    */
   readonly enoughBytes: number;
 }

@@ -43,9 +43,9 @@ export class ResponseBuffers {
   /** The buffer of the most recent response, or null if that buffer is not from the pool. */
   #current: Pooled | null = null;
   /**
-   * Tracks the message cursors that read from unpooled response buffers. Such a cursor keeps its whole buffer alive,
-   * and the memory budget does not count that buffer. So once the next response arrives, these cursors are made to copy
-   * their unread data, which lets the old buffer be garbage-collected.
+   * The message cursors that read from response buffers outside the pool. A cursor keeps its whole buffer alive, even
+   * if it needs only a small part, and the memory budget does not count that buffer. So once the next response has
+   * arrived, `release` makes these cursors copy their unread data. The old buffer can then be garbage-collected.
    */
   readonly #pinning: Response = { cursors: [], sinceMs: 0 };
 

@@ -171,11 +171,11 @@ export class ResponseReader {
         );
       }
       fetch.resize(Math.min(limitBytes, Math.max(scan.needsBytes, fetch.sizeBytes * 2)));
-      // Report progress only if the response contains the beginning of a message, because a larger fetch will then
-      // return the whole message.
+      // The response has bytes, but no complete new message. If it has the beginning of one (`partial`), a larger fetch
+      // will return the rest, so report progress.
       //
-      // A response can also contain bytes but no further message. Brokers send padding in place of transaction markers
-      // when they down-convert. And compaction may have removed the last messages of a compressed batch.
+      // Otherwise there is no progress. The bytes may be padding, which brokers send in place of transaction markers
+      // when they down-convert. Or they may be a compressed batch whose last messages were removed by compaction.
       return scan.partial;
     }
     fetch.advance(nextOffset, scan);

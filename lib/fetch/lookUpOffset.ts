@@ -122,9 +122,9 @@ class TimeSearch<P extends TopicPartition> {
   /**
    * Returns an offset before which all messages are older than the wanted time. It uses a binary search.
    *
-   * Timestamps can be out of order, so finding one older message proves nothing about the messages at lower offsets.
-   * The search therefore passes that message's timestamp to ListOffsets, and advances only to the offset in the
-   * response. All messages below that offset are known to be older still.
+   * Timestamps can be out of order. Suppose that the wanted time is 12:00, and the message at offset 500 is from 11:00.
+   * A message from 12:30 could still come before it. So the search asks ListOffsets for the first message from 11:00 or
+   * later. If that is at offset 480, only the messages below 480 are proven to be too old.
    */
   async #skipOlder(start: number, end: number): Promise<number> {
     let [proven, low, high] = [start, start, end];
@@ -168,8 +168,9 @@ class TimeSearch<P extends TopicPartition> {
   async #find(query: MessageQuery): Promise<SearchEnd> {
     const found = await this.#source.find(this.#at, query);
     if (!ConnectorError.is(found) || found.context.nextOffset === undefined) return orThrow(found);
-    // The search has hit an unreadable message. Throw a new error without the `nextOffset` field. An application would
-    // seek to `nextOffset` to skip the bad message, and would thereby also skip earlier messages that it has not read.
+    // The search has hit an unreadable message. The error's `nextOffset` field tells an application where to seek to
+    // skip that message. Here, such a seek would also skip earlier messages that the application has not read. So throw
+    // a new error without that field.
     throw this.#impossible(
       `message ${found.context.offset ?? query.from} cannot be read (${found.code})`,
       found,

@@ -56,8 +56,8 @@ export function lookUpResets(
 /**
  * Decides whether a partition without a valid offset starts at its first message or follows `auto.offset.reset`.
  *
- * The decision may depend on whether the partition has messages from before the group first read the topic (see
- * `startOf`). Only in that case is the broker asked for message timestamps.
+ * A partition that was created after the group began to read the topic starts at its first message (see `startOf`). If
+ * the partition's age is not known, this function infers it from the timestamps of its messages.
  */
 async function findStart(
   { partition, leader }: AssignedPartition,

@@ -8,16 +8,16 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
  * The longest acceptable throttle time. If a broker throttles a fetch for longer, the next fetch is made smaller, so
  * that messages arrive sooner.
  *
- * The value is one second so that only byte-rate quotas shrink fetches. Smaller fetches would not help against a
- * request-time quota, and such a quota throttles for at most one second (`quota.window.size.seconds`).
+ * Smaller fetches help against a byte-rate quota, but not against a request-time quota. A request-time quota throttles
+ * for at most one second (`quota.window.size.seconds`). So only a byte-rate quota can exceed this value.
  */
 const WANTED_HOLD_MS = 1_000;
 /** The fetch size is multiplied by this factor after an empty response whose throttle time exceeds `WANTED_HOLD_MS`. */
 const LONG_CUT = 0.25;
 /**
- * The fetch size is multiplied by this factor when a broker throttles a fetch briefly and returns no data. The size
- * must shrink at least a little, or the fetcher could repeat the same fetch forever: older brokers never serve a fetch
- * that exceeds the byte allowance of a whole quota window.
+ * The fetch size is multiplied by this factor after an empty response with a short throttle time. Older brokers never
+ * serve a fetch that is larger than what the quota allows in a whole quota window. If the size did not shrink at all,
+ * the fetcher could repeat such a fetch forever.
  */
 const SHORT_CUT = 0.99;
 /**
@@ -32,17 +32,20 @@ const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
  */
 const MAX_RESPONSE_MS = 500;
 /**
- * How long the broker may wait for messages when a fetch omits some of the fetcher's partitions. The time is short,
- * because the omitted partitions cannot be fetched until this fetch returns. If they are omitted because their streams
- * are full, the time grows with each empty response. The probes of `EndOfLogProbe` also wait this long.
+ * A fetch may omit some of the fetcher's partitions, which then cannot be fetched until it returns. So the broker may
+ * hold such a fetch only for this short time while it waits for messages. If the partitions are omitted because their
+ * streams are full, this is only the first wait: it grows with each empty response.
+ *
+ * The extra fetches that `EndOfLogProbe` sends also use this wait time.
  */
 export const SHORT_WAIT_MS = 10;
 /**
- * Limits how long the broker may hold a fetch that omits a starved partition. The limit is this fraction of the time
- * since that partition last received data.
+ * A partition becomes starved when the client runs out of its messages while the broker has more. It stays starved
+ * until it has received as many fetch results as the other partitions of its stream.
  *
- * A partition is starved if the client has run out of its messages, although the broker has more. It needs a new fetch
- * soon, but the fetcher cannot send one until the current fetch returns.
+ * While it catches up, a fetch may have to omit it for lack of space. The partition must then wait until that fetch
+ * returns. So the broker may hold the fetch only for this fraction of the time since the partition last received data.
+ * If the last data came 6 ms ago, the limit is 2 ms. If the stream is slow and it came 300 ms ago, the limit is 100 ms.
  */
 const STARVED_WAIT_SHARE = 1 / 3;
 /**
@@ -151,9 +154,10 @@ export class FetchSizes {
   readonly #minBytes: number;
   readonly #maxBytes: number;
   /**
-   * The partitions whose fetch size may grow, because their streams had run out of data when the response arrived. The
-   * list is empty if no size may grow, for example because the response was slow, or had too many partitions to leave
-   * room for larger sizes.
+   * The partitions whose fetch size may grow, because their streams had run out of data when the response arrived.
+   *
+   * The list is empty if the response as a whole rules out larger sizes. For example, it may have been slow. Or it may
+   * have covered so many partitions that doubling their sizes would exceed the size limit of a response.
    */
   readonly #waiting: readonly PartitionTopicInfo[];
 

@@ -169,9 +169,12 @@ export class KafkaOffsetStore implements OffsetStore {
   }
 
   /**
-   * Reads committed offsets. Retries up to `offsets.commit.max.retries` times, and then rejects with
-   * BROKER_UNREACHABLE. Rejects with BROKER_ERROR for a permanent error of the whole request. Two kinds of error are
-   * returned in place of an offset instead: a permanent error of one partition, and one that `isPending` accepts.
+   * Reads committed offsets, with up to `offsets.commit.max.retries` retries. Errors are reported in two ways:
+   *
+   * - The result has an error in place of a partition's offset if the error is permanent and concerns only that
+   *   partition. The same goes for an offset that is not readable yet, as in an open transaction (see `isPending`).
+   * - Any other error rejects the whole call: with BROKER_ERROR if it is permanent, or with BROKER_UNREACHABLE once the
+   *   retries are used up.
    */
   read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
     return this.#coordinator.inTurn((turn) =>
@@ -196,9 +199,9 @@ export class KafkaOffsetStore implements OffsetStore {
     const errors = new Map<string, ConnectorError>();
     let pending = positions;
     const attempt = async (): Promise<void> => {
-      // Requests to the coordinator run one at a time. Queue each attempt of this commit separately, so that other
-      // requests can run between two attempts. Otherwise the commit could block the very rebalance that it is waiting
-      // for: the group leader may have to read offsets to complete a rebalance.
+      // This commit may be retried until a rebalance ends. To end the rebalance, the group leader may have to read
+      // offsets. Requests to the coordinator run one at a time, so a commit that kept its turn would block that read.
+      // Each attempt therefore queues for a turn of its own.
       const { results, generation } = await this.#coordinator.inTurn((turn) =>
         this.#commit(turn, pending, first, { maxTries, deadline: this.#deadline(this.#closing.signal) }),
       );
@@ -221,8 +224,8 @@ export class KafkaOffsetStore implements OffsetStore {
       });
       if (generation !== null) for (const code of refusals) member?.commitRefused(code, generation);
     };
-    // Give `retry` an infinite deadline, and let `attempt` check the real one. `attempt` must run once more after the
-    // real deadline has passed, because only `attempt` fills in `errors` for the offsets that were not stored.
+    // When the time is up, `attempt` must run once more, because it records in `errors` which offsets were not stored.
+    // `retry` would skip that last run if it knew the deadline. So `retry` gets none, and `attempt` checks `deadline`.
     const pauseMs = (_: unknown, retries: number): number | null =>
       pending.length === 0 ? null : backoff(retries, JOIN_BACKOFF);
     await retry(new Deadline(Infinity), attempt, { pauseMs });
@@ -414,11 +417,11 @@ export class KafkaOffsetStore implements OffsetStore {
    * Returns the pending partitions that should be retried. Normally that is all of them. If the coordinator has
    * reported a partition as unknown, the decision depends on the state of its topic:
    *
-   * - The topic exists: the partition is retried. The error is usually brief, and means that the topic is new or the
-   *   coordinator has just started. But there is no retry if the previous request used up its attempts on this error.
-   * - The topic is only marked for deletion: the partition keeps its error and is not retried. Its offset does not
-   *   count as deleted, because the deletion may never happen (`delete.topic.enable`).
-   * - The topic has been deleted: the partition is not retried, and gets its result from `deletedResult`.
+   * - The topic exists. The error usually passes quickly (the topic is new, or the coordinator has just started), so
+   *   the partition is retried. If retries did not cure this error in the previous request, they are not tried again.
+   * - The topic is marked for deletion. The partition is not retried, and keeps its error. It is not treated as
+   *   deleted, because the deletion may never happen (`delete.topic.enable`).
+   * - The topic has been deleted. The partition is not retried, and gets its result from `deletedResult`.
    *
    * @param deletedResult - returns the result for a partition whose topic has been deleted
    */

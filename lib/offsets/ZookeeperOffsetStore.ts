@@ -187,11 +187,11 @@ export class ZookeeperOffsetStore implements OffsetStore {
    * Returns the offsets that are left over from a deleted topic of the same name. Such an offset was last written
    * before the current topic's znode was created.
    *
-   * A valid offset can also look older than its topic, if the znodes were copied to a new ensemble. So an offset counts
-   * as left over only if two more conditions hold:
+   * Copying the znodes to a new ensemble can make a valid offset look just as old, if the offset is copied before its
+   * topic. So an offset is treated as valid if either of these points to a copy:
    *
-   * - At least one topic has been deleted in this ZooKeeper ensemble.
-   * - The offset was last written after `/brokers/topics` was created.
+   * - No topic has ever been deleted in this ensemble.
+   * - The offset is even older than `/brokers/topics`, which existed before any topic did.
    */
   async #olderThanNode(topic: string, offsets: readonly OffsetNode[]): Promise<OffsetNode[]> {
     const node = await this.#session.exists(topicPath(topic));
@@ -223,9 +223,9 @@ export class ZookeeperOffsetStore implements OffsetStore {
         throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
       }
       if (identity?.isContested === true) throw contested({ topic, partition });
-      // Refuse the commit if this member has lost the partition at any time since the commit was requested.
-      // `#assertOwned` alone would miss the loss if the member no longer tracks the partition's owner znode, or has
-      // acquired the partition again.
+      // Refuse the commit if this member has lost the partition at any time since the commit was requested. The call of
+      // `#assertOwned` above misses two such cases: this member has acquired the partition again, or it has already
+      // stopped tracking the partition's owner znode.
       if (isNoLongerOwned?.() !== true) return;
       const text = `${topic}/${partition} was lost, so nothing is committed for it`;
       throw new ConnectorError('NOT_OWNED', text, { path, topic, partition });
