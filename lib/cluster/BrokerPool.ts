@@ -32,9 +32,11 @@ export interface BrokerPoolOptions {
   /** How long a connection that was returned to the pool stays open for reuse. */
   readonly spareMs: number;
   /**
-   * The timeout for connecting and for each request. It is set only by short-lived clients, which exist for a single
-   * API call. If it is set, a shared connection that has failed is not opened again. The look-ups of the API call
-   * therefore wait for each failing broker only once.
+   * The timeout for connecting and for each request, in a short-lived client that exists for a single API call. Other
+   * clients leave it unset.
+   *
+   * One API call may make several look-ups, and should wait for a failing broker only once. So if this option is set
+   * and a broker's shared connection fails, later look-ups at that broker fail at once with the same error.
    */
   readonly serverTimeoutMs?: number | undefined;
 }
@@ -56,9 +58,8 @@ export class BrokerPool {
   /** The first error of each broker, by address. Errors are recorded only if `serverTimeoutMs` is set. */
   readonly #failures = new Map<string, unknown>();
   /**
-   * True once the pool has connected to a broker with Kafka 0.11 or later. Until then, a broker that is slow to answer
-   * ApiVersions may be running Kafka 0.9, which never answers it. Afterwards, the pool assumes that no broker is that
-   * old.
+   * True once the pool has connected to a broker with Kafka 0.11 or later. The pool then assumes that no broker runs
+   * Kafka 0.9, and no longer allows extra time for detecting that version (`MIN_OLD_BROKER_MS`).
    */
   #hasNewBroker = false;
   /** The error that the pool was closed with, or null while it is open. */

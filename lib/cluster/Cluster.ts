@@ -56,8 +56,10 @@ export interface ClusterListener {
    */
   replaced(): void;
   /**
-   * Called when a topic was deleted and recreated, as shown by a new topic id or a new znode. Also called if a
-   * recreation is only assumed, because the cache has evicted deleted topics.
+   * Called when a topic was deleted and recreated, as shown by a new topic id or a new znode.
+   *
+   * The metadata cache remembers only a limited number of deleted topics. Once it has dropped some, it cannot tell a
+   * new topic from a recreated one. From then on, this is also called for every topic that newly appears.
    */
   topicRecreated(topic: string): void;
 }
@@ -105,9 +107,9 @@ export class Cluster {
     this.#options = options;
     const listeners = new ReachableListeners((broker, signal) => this.#connect(broker, signal));
     const timeoutMs = config['socket.timeout.ms'];
-    // With `client.rack`, a member fetches from follower replicas, and returns to the partition leaders once every
-    // `metadata.max.age.ms`. Add that period to the time for which idle connections stay open, so that the member can
-    // reuse its connections to the leaders.
+    // With `client.rack`, a member fetches from follower replicas. It goes back to the partition leaders only once per
+    // `metadata.max.age.ms`, and its connections to the leaders are idle in between. Keep idle connections open for
+    // that much longer, so that the member can reuse them.
     const periodMs = config['client.rack'] ? config['metadata.max.age.ms'] : 0;
     const spareMs = Math.min(SPARE_MS + periodMs, MAX_INT);
     this.pool = new BrokerPool({ connect: listeners.connect, timeoutMs, spareMs, serverTimeoutMs });
@@ -117,9 +119,10 @@ export class Cluster {
       brokers: this.brokers,
       identity: this.#identity,
       onRecreated: (topic) => this.listeners.forEach((listener) => listener.topicRecreated(topic)),
-      // Without ZooKeeper, treat an empty topic list as a sign that the broker is still starting, because a cluster
-      // normally has at least `__consumer_offsets`. For a client without a group this guess can be wrong: the cluster
-      // may really have no topics. But trusting the empty list of a starting broker would do more harm.
+      // A broker that has just started may list no topics, which looks as if all topics were deleted. Without
+      // ZooKeeper, the client has no other list to check. So assume that the cluster has at least `__consumer_offsets`,
+      // and that an empty list comes from a starting broker. A client without a group may really see an empty cluster,
+      // but that mistake does less harm than treating all topics as deleted.
       hasOffsetsTopic: () => !usesZookeeper(config) || !this.readsZookeeper(this.#current?.session),
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
@@ -157,10 +160,10 @@ export class Cluster {
   }
 
   /**
-   * Pins the client to the cluster id in `named`, which was read from ZooKeeper. From then on, brokers of other
-   * clusters are rejected, even while ZooKeeper is unavailable. If `named` is null, nothing is pinned, and the method
-   * only learns the cluster id from the brokers.
+   * Pins the client to one cluster, so that it rejects brokers of other clusters even while ZooKeeper is unavailable.
    *
+   * @param named - the cluster id that was read from ZooKeeper. With null, nothing is pinned, and the method only
+   *   learns the cluster id from the brokers.
    * @throws ConnectorError CONFIG_INVALID if `bootstrap.servers` belong to a different cluster. Bootstrap servers that
    *   do not respond cause no error.
    */
@@ -201,11 +204,11 @@ export class Cluster {
   }
 
   /**
-   * Returns true if `bootstrap.servers` is not set, and no broker has ever registered at the location in
-   * `zookeeper.connect`. That happens when the user has forgotten the chroot. Never rejects.
+   * Returns true if the client can find brokers only through ZooKeeper, but no broker has ever registered there. This
+   * happens when the user has forgotten the chroot in `zookeeper.connect`. Never rejects.
    *
-   * The method checks for `/brokers/topics`, which the first broker creates. It sends no request if that znode existed
-   * at the start of the session.
+   * The first broker to register creates `/brokers/topics`, so the method checks for that znode. If the znode existed
+   * at the start of the session, no request is needed.
    */
   async hasUnusedZookeeper(): Promise<boolean> {
     const hasBootstrap = this.#context.config['bootstrap.servers'] !== undefined;
@@ -306,8 +309,8 @@ export class Cluster {
     partitions: readonly P[],
     options: RefreshOptions,
   ): Promise<ReadonlyMap<P, Leader | ConnectorError>> {
-    // Record the epochs before the metadata request, so that they are discarded if the response shows that the topic
-    // was recreated.
+    // The consumer's epochs may come from a topic that has since been deleted and recreated. Record them before the
+    // metadata request: if the response reveals the recreation, the cache then discards them with the old topic.
     for (const { topic, partition, knownEpoch = NO_EPOCH } of partitions) {
       this.metadata.topic(topic).expectEpoch(partition, knownEpoch);
     }
@@ -323,9 +326,11 @@ export class Cluster {
   }
 
   /**
-   * Returns the partition's cached leader, or null if the cache cannot be trusted. The cache is trusted only if a
-   * broker has just confirmed that the topic still exists, and the leader epoch is known. Fetch requests include that
-   * epoch, so a broker that is no longer the leader can reject them.
+   * Returns the partition's cached leader without asking a broker. Returns null unless both of these are true:
+   *
+   * - A broker has just confirmed that the topic still exists.
+   * - The leader's epoch is known. This makes an outdated leader harmless: fetch requests include the epoch, so a
+   *   broker that is no longer the leader can reject them.
    */
   knownLeader(at: TopicPartition & { readonly knownEpoch: number }): Leader | null {
     const topic = this.metadata.topic(at.topic);
@@ -343,9 +348,9 @@ export class Cluster {
    * Checks whether these topics were deleted and recreated, and if so, sets `isGone` on their identities. Skips a topic
    * if a broker has just confirmed that it exists.
    *
-   * The check runs before offset commits, which must work even while brokers are down. It therefore has a short
-   * timeout, and never rejects. If a topic already seems to be deleted, the timeout does not apply to the look-up in
-   * ZooKeeper.
+   * The check runs before offset commits, which must work even while brokers are down. It therefore never rejects, and
+   * normally gives up after `CONFIRM_LIMIT_MS`. There is one exception: if a topic already seems to be deleted, the
+   * check waits until ZooKeeper has responded or the request has failed.
    */
   async confirmTopics(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
     const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);
@@ -353,8 +358,9 @@ export class Cluster {
     if (unconfirmed.length === 0) return;
     const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
     const suspects = unconfirmed.flatMap(([, identity]) => (identity.mayBeDeleted ? identity : []));
-    // For topics that seem to be deleted, wait for ZooKeeper's response, and record whether there was one. The request
-    // can fail even in a live session, if the connection keeps breaking.
+    // If some topics seem to be deleted, wait for the check in ZooKeeper. That request can fail even in a live session,
+    // if the connection keeps breaking. Record the outcome, because after a failure no offsets may be committed for
+    // those topics.
     if (suspects.length > 0) {
       const [{ status }] = await Promise.allSettled([ofZookeeper]);
       for (const suspect of suspects)
@@ -428,11 +434,11 @@ export class Cluster {
   }
 
   /**
-   * Adds the hint `kafka09` to an endpoint. The hint tells the connection that the broker may run Kafka 0.9 and does
-   * not run 0.8. The connection cannot detect 0.9 reliably unless 0.8 is ruled out. The hint has two values:
+   * Tells the connection code whether to expect Kafka 0.9, by adding the field `kafka09` to the endpoint. That code can
+   * detect 0.9 reliably only if the broker cannot be running 0.8. So the field is set in only two cases:
    *
-   * - `possible`: the client does not use ZooKeeper, and 0.8 brokers are supported only through ZooKeeper.
-   * - `likely`: the broker's registration in ZooKeeper has format version 2, which Kafka 0.9 writes.
+   * - `possible` if the client does not use ZooKeeper. Such a client does not support 0.8 brokers.
+   * - `likely` if the broker's registration in ZooKeeper has format version 2, which Kafka 0.9 writes.
    */
   #withAge(broker: BrokerEndpoint): BrokerEndpoint {
     if (!usesZookeeper(this.#context.config)) return { ...broker, kafka09: 'possible' };
@@ -456,9 +462,9 @@ export class Cluster {
   }
 
   /**
-   * Waits for `reading`, a pending read of topic znodes, and returns its result. Along the way, it detects recreated
-   * topics: a topic is marked as recreated if its znode is newer than the one seen before, unless the topic id is
-   * unchanged.
+   * Waits for `reading`, a pending read of topic znodes, and returns its result. Also compares each znode with the one
+   * that was seen before, to detect recreated topics. A topic counts as recreated if its znode is newer, unless that
+   * znode still holds the same topic id.
    */
   async #compared<N extends TopicNode>(registry: ZookeeperRegistry, reading: Promise<N[]>): Promise<N[]> {
     const nodes = await reading;
@@ -478,9 +484,9 @@ export class Cluster {
         if (id === null || !hasSameId) recreate(id);
         topic.createdBy = createdBy;
       } else if (topic.createdBy === null && topic.isRead && identity.id !== null) {
-        // This client has been consuming the topic without ever reading the topic's znode. That happens while a group
-        // migrates between ZooKeeper and the coordinator. The znode may belong to a newer topic of the same name, so
-        // compare the topic ids.
+        // This client has been consuming the topic, but has no earlier znode to compare this one with. That happens
+        // while a group migrates between ZooKeeper and the coordinator. The topic may have been recreated in the
+        // meantime, so compare the id in the znode with the id of the topic that was consumed.
         const id = await registry.topicId(name);
         if (topic.identity === identity && id !== null && id !== identity.id) recreate(id);
       }

@@ -3,8 +3,9 @@ import { ConnectorError } from '../common/errors';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
 /**
- * How long the client waits for a response from its own cluster before it concludes that the cluster was replaced. The
- * wait applies if some, but not all, of the known broker addresses lead to a different cluster.
+ * Suppose that some of our broker addresses now lead to a different cluster, and the others do not respond. After this
+ * time, the client concludes that its cluster was replaced. If all addresses lead to the other cluster, the client does
+ * not wait.
  */
 const ABSENT_MS = 10_000;
 

@@ -62,11 +62,11 @@ interface RequestLimits {
 }
 
 /**
- * A request is retried only if more than this time is left before its deadline. The value is above zero because a timer
- * may fire slightly early, so a little time can be left even after a timeout.
+ * A failed request is retried only if more than this time is left before its deadline. A limit of 0 would also retry
+ * requests that have timed out, because the timer can fire slightly before the deadline.
  */
 const MIN_MS = 10;
-/** How many unresponsive brokers a coordinator look-up must be able to try within its time limit. */
+/** A coordinator look-up should have time to ask this many brokers, in case the first ones do not respond. */
 const BROKERS_PER_LOOK_UP = 3;
 /**
  * The timeout for short extra requests while the main request to the coordinator is pending. One example is the check
@@ -155,9 +155,9 @@ export class GroupCoordinator {
       try {
         return await this.#sendOn(kept, request, limits);
       } catch (error) {
-        // The connection may have died while it was idle, so retry on a new one if the deadline has not passed. A
-        // request that timed out has normally used up its deadline, and is not retried. But one with `checkAfterMs`
-        // times out early if the check of the coordinator fails, so it can be retried.
+        // The request has failed on an existing connection, which may have died while it was idle. If there is time
+        // left, retry on a new connection. An ordinary timeout leaves no time. A request with `checkAfterMs` can time
+        // out well before its deadline, when the check finds that the coordinator is down or has moved.
         const isDead = isUnreachable(error) && deadline.leftMs > MIN_MS;
         if (!isDead || deadline.signal.aborted) throw error;
       }
@@ -184,9 +184,9 @@ export class GroupCoordinator {
         const isHeldBack = (): Promise<boolean> => this.#isCoordinator(connection.broker, signal);
         return connection.request(message, { timeoutMs, isHeldBack, signal });
       }
-      // Leave the request in flight when time runs out; only the caller stops waiting. Aborting the request would close
-      // the connection, which may have been slow to open. So pass `deadline.signal`: unlike `signal`, it is aborted
-      // only by a cancellation, not by the timeout.
+      // When the deadline passes, the caller stops waiting, but the request should stay in flight. Aborting it would
+      // close the connection, which may have been slow to open. So do not pass `signal`, which the timeout aborts. Pass
+      // `deadline.signal`, which only a cancellation aborts.
       const responding = connection.request(message, { timeoutMs, signal: deadline.signal });
       const ended = (): null => (this.#unanswered = null);
       this.#unanswered = responding.then(ended, ended);

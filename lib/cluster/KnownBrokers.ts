@@ -69,8 +69,9 @@ export class KnownBrokers {
   }
 
   /**
-   * Stores the broker list of a metadata response. If one of these brokers is already connected, the shared connections
-   * to all other addresses are closed.
+   * Stores the broker list of a metadata response. As soon as the client is connected to a broker in that list, it no
+   * longer needs other addresses, such as a DNS alias in `bootstrap.servers`. This method then closes the shared
+   * connections to them.
    */
   advertise(addresses: readonly BrokerAddress[]): void {
     this.#advertised = new Map(addresses.map((one) => [one.id, knownBroker(one, this.#configured)]));

@@ -60,8 +60,10 @@ export class KnownTopic {
   /** The zxid of the transaction that created the topic's znode, or null if it is unknown. */
   createdBy: bigint | null = null;
   /**
-   * The topic id that was last read from the topic's znode, or null if it is unknown. It can differ from `identity.id`,
-   * which comes from the brokers. That happens if the topic was recreated just before the first metadata request.
+   * The topic id that was last read from the topic's znode, or null if it is unknown.
+   *
+   * It normally equals `identity.id`, which comes from the brokers. They differ if the topic was recreated after the
+   * znode was read, but before the first metadata request.
    */
   idInNode: string | null = null;
   /** True if the topic id has changed since the topic's znode was last read. */
@@ -73,16 +75,16 @@ export class KnownTopic {
   /** The highest known leader epoch of each partition. Metadata with a lower epoch is ignored as stale (KIP-320). */
   readonly #epochs = new Map<number, number>();
   /**
-   * The leader epochs that were discarded as wrong, by partition. An epoch is discarded if all brokers keep reporting a
-   * lower one. `expectEpoch` must not bring such an epoch back, because the brokers' metadata would then be rejected as
-   * stale again.
+   * The leader epochs that turned out to be wrong, by partition. For example, the consumer's position has epoch 7, but
+   * all brokers keep reporting epoch 5. The cache eventually accepts 5, and records 7 here. `expectEpoch` then ignores
+   * epoch 7, which would otherwise make the brokers' metadata look stale again.
    */
   #overruledEpochs: ReadonlyMap<number, number> = new Map();
   /** The ids of earlier topics with this name. A broker with stale metadata may still report one of them. */
   #formerIds: readonly string[] = [];
   /**
-   * The time since which the brokers have reported a new topic id instead of the cached one. Null if that is not the
-   * case.
+   * When the brokers began to report a new topic id instead of the cached one. Null if no new id is awaiting
+   * confirmation.
    */
   #otherIdSinceMs: MonotonicMs | null = null;
   /** Since when the topic has been missing from the metadata. Null if it is listed. */
@@ -129,8 +131,9 @@ export class KnownTopic {
     this.#missingSinceMs = null;
     this.identity.report('listed');
 
-    // 2. Handle a change of the topic id. Keep the cached id as long as any broker reports it. If the brokers report
-    // only ids of earlier topics with this name, their metadata is probably stale, so wait before accepting the change.
+    // 2. Handle a change of the topic id. The id counts as changed only if no broker reports the cached id any more.
+    // Even then, the brokers may have stale metadata, for example with the id of an earlier topic of this name. So
+    // `#successorIn` decides whether to accept the reported id now, or to wait.
     let change: TopicChange = null;
     if (described.every((report) => this.#hasOtherId(report))) {
       const next = this.#successorIn(described, isComplete);
@@ -190,9 +193,9 @@ export class KnownTopic {
     if (this.missingMs < DELETED_AFTER_MS || this.partitions.size === 0) return;
     this.#forgetPartitions();
     this.identity.report('missing for long');
-    // The topic now counts as deleted. Without a topic id, we cannot verify that a later topic of this name is the same
-    // one, so assume that it is new. Its partitions are then consumed from the beginning, except those in which the
-    // consumer already has a position.
+    // The topic now counts as deleted. If a topic of this name appears later, only a topic id could prove that it is
+    // the same one. So if there is no id, assume that it will be a new topic. The consumer then starts at the first
+    // message in each partition for which it has no position.
     if (this.identity.id === null) this.identity.markRecreated();
   }
 
@@ -234,9 +237,11 @@ export class KnownTopic {
   }
 
   /**
-   * Returns true if the report is older than the cached state: it has a lower leader epoch, or fewer partitions. The
-   * partition count is compared only if there is a topic id, because otherwise the topic may have been recreated with
-   * fewer partitions.
+   * Returns true if a broker's report is older than the cached state. There are two signs of that:
+   *
+   * - A partition has a lower leader epoch than the highest known one.
+   * - The topic has fewer partitions. This counts only if the report has a topic id. Without an id, the report could
+   *   describe a recreated topic that really has fewer partitions.
    */
   #isOlder({ id, partitions }: TopicMetadata): boolean {
     const hasFewer = id !== null && partitions.length > 0 && partitions.length < this.partitions.size;
@@ -244,11 +249,11 @@ export class KnownTopic {
   }
 
   /**
-   * Returns true if a topic seems to have got a new id without being recreated. The evidence is that its leader epochs
-   * continue instead of restarting at 0.
+   * Called when the brokers report a new topic id. Returns true if the topic still seems to be the same one, because
+   * its leader epochs continue. In a recreated topic, they would restart at 0.
    *
-   * An id can change because old tools remove it from ZooKeeper when they reassign partitions. The next controller then
-   * generates a new id (KAFKA-14190).
+   * A topic can get a new id without being recreated. Old tools remove the id from ZooKeeper when they reassign
+   * partitions, and the next controller then generates a new one (KAFKA-14190).
    */
   #continuesIn(report: TopicMetadata): boolean {
     return [...this.partitions.values()].some(({ leaderEpoch }) => leaderEpoch > 0) && !this.#isOlder(report);

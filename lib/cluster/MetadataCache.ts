@@ -22,8 +22,9 @@ const CONTRADICTED_VIEWS = 3;
  */
 export const MAX_DELETED_TOPICS = 10_000;
 /**
- * A missing topic stays in the cache for at least this long, even if more than `MAX_DELETED_TOPICS` topics are missing.
- * They may all still exist, because a broker with stale metadata can omit any number of topics.
+ * A topic that is missing from the metadata stays in the cache for at least this long. This holds even if more than
+ * `MAX_DELETED_TOPICS` topics are missing, because one broker with stale metadata can omit any number of topics that
+ * still exist.
  */
 const MIN_REMEMBERED_MS = 60_000;
 
@@ -156,8 +157,8 @@ export class MetadataCache {
     const isFirst = this.#versions === null;
     const named = topics === 'all' ? null : topics.map(({ name }) => name);
     /**
-     * The requested topics that have a znode and are not marked for deletion. They cannot be recreated during this
-     * refresh.
+     * The requested topics that have a znode and are not marked for deletion. It is safe to assume that such a topic is
+     * not deleted and recreated during this refresh.
      */
     const lasting = new Set(
       topics === 'all' ? [] : topics.filter(({ state }) => state === 'lasting').map(({ name }) => name),
@@ -181,8 +182,8 @@ export class MetadataCache {
     this.#sources.brokers.advertise(views.flatMap(({ brokers }) => brokers));
     const isBlank = views.every(({ topics }) => topics.every(({ partitions }) => partitions.length === 0));
     const isStarting = isBlank && this.#sources.hasOffsetsTopic?.() === true;
-    // The response omits topics that are in the cache, and describes no other topic. Either the cached topics were
-    // deleted, or the broker is starting and knows no topics yet. Request all topics to find out which is the case.
+    // The brokers know none of the requested topics, although some of those were known before. Either the topics were
+    // deleted, or the brokers are starting and know no topics yet. Request all topics to find out which is the case.
     if (isStarting && named?.some((name) => this.topic(name).isContradictedBy(byName(views[0]).get(name)))) {
       return this.refresh('all', { signal, thorough });
     }
@@ -230,12 +231,12 @@ export class MetadataCache {
   }
 
   /**
-   * Forgets the creation zxid of each topic's znode. A changed zxid normally shows that the topic was recreated, but
-   * that check must be skipped in two cases:
+   * Forgets the zxid that created each topic's znode. The client normally takes a newer zxid as a sign that the topic
+   * was recreated. Call this method when that would be misleading:
    *
-   * - ZooKeeper's data was copied to another ensemble, where the same znodes have different zxids.
-   * - During a migration, the member consumes through the coordinator. It then detects recreated topics from broker
-   *   metadata, and the zxid would report the same recreation a second time.
+   * - ZooKeeper's data was copied to another ensemble. The topics are the same there, but their zxids differ.
+   * - A member that is migrating between ZooKeeper and the coordinator now consumes through the coordinator. It detects
+   *   recreated topics from broker metadata, so the zxid would later report the same recreation a second time.
    */
   forgetNodes(): void {
     for (const topic of this.#topics.values()) topic.createdBy = null;
@@ -250,9 +251,10 @@ export class MetadataCache {
   }
 
   /**
-   * Evicts deleted topics from the cache once there are more than `MAX_DELETED_TOPICS` of them. Up to that number they
-   * are kept, because a topic may be recreated at any time. Its cached topic id or zxid is then the only way to tell
-   * that the old offsets are invalid.
+   * Limits the number of deleted topics in the cache to `MAX_DELETED_TOPICS`, by evicting the excess.
+   *
+   * Deleted topics are cached because they may be recreated at any time. The old topic id or znode zxid is then the
+   * only way to tell that the stored offsets belong to the old topic.
    */
   #forgetDeleted(): void {
     const deleted = [...this.#topics].filter(([, { missingMs }]) => missingMs > MIN_REMEMBERED_MS);
@@ -266,9 +268,9 @@ export class MetadataCache {
   }
 
   /**
-   * Called when a topic appears in the cluster's list of topics. If the cache has ever evicted a deleted topic, it cannot
-   * tell whether this name was used before, so it assumes that the topic was recreated. A wrong assumption only repeats
-   * messages, whereas an unnoticed recreation could skip messages.
+   * Called when a topic appears in the cluster's list of topics. Once the cache has evicted some deleted topics, it
+   * cannot tell whether this name was used before. In that case, assume that the topic was recreated. That is the safer
+   * guess: a wrong one only repeats messages, whereas an unnoticed recreation could skip messages.
    */
   #appeared(name: string): void {
     if (!this.#hasForgotten || this.topic(name).identity.isRecreated) return;

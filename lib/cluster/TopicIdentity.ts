@@ -119,8 +119,8 @@ export class TopicIdentity {
   }
 
   /**
-   * Clears `isRecreated`. Called when the application unsubscribes from the topic. The old recreation then does not
-   * force a later subscription to start at the topic's first message.
+   * Clears `isRecreated` when the application unsubscribes from the topic. A recreated topic is read from its first
+   * message, and that rule should not carry over to a later subscription.
    */
   forgetRecreation(): void {
     this.#recreation = 'none';

@@ -154,8 +154,8 @@ export class ZookeeperRegistry {
 
   async existingTopics(topics: Iterable<string>): Promise<(TopicNode & ExistingTopic)[]> {
     const found = await inParallel(topics, async (name) => {
-      // Read the deletion marker first. Otherwise, a deletion that completes between the two reads would look like a
-      // topic that exists and is not marked for deletion.
+      // Send the read of the deletion marker first. In the opposite order, we could find the topic's znode, Kafka could
+      // then delete both znodes, and we would find no marker. The deleted topic would be reported as `lasting`.
       const [deletion, node] = await Promise.all([
         this.#session.exists(deletedTopicPath(name)),
         this.#session.exists(topicPath(name)),

@@ -78,8 +78,9 @@ export async function connectionErrors(
 ): Promise<readonly ConnectorError[]> {
   const asked = brokers.slice(0, MAX_BROKERS_TO_TRY);
   const failures = await tryAll(asked, pool, signal, limitMs);
-  // If an attempt timed out while it waited for the Kerberos KDC or a token provider, the broker may be healthy. Retry
-  // such brokers without `limitMs`. The connection's own timeouts still apply.
+  // An attempt may have timed out while the login was waiting for the Kerberos KDC or a token provider. That says
+  // nothing about the broker, so try such brokers again. This time only the connection's own timeouts apply, not
+  // `limitMs`.
   const undecided = asked.filter((_, at) => failures[at]?.cause instanceof MechanismInterrupted);
   const final = undecided.length === 0 || signal.aborted ? failures : await tryAll(undecided, pool, signal);
   return final.filter((error) => ConnectorError.is(error));

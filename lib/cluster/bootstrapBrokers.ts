@@ -3,9 +3,11 @@ import { usesZookeeper, type ResolvedConfig } from '../config/configTable';
 import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 
 /**
- * The `registrationVersion` to assume for a bootstrap server, by kind of group. The client normally estimates a
- * broker's Kafka release from the format version of its registration in ZooKeeper. No registration is read for a
- * bootstrap server, so each value stands for the oldest Kafka release that such a server could be running.
+ * The `registrationVersion` to assume for a bootstrap server, by kind of group.
+ *
+ * A broker's registration in ZooKeeper has a format version, from which the client estimates the broker's Kafka
+ * release. A bootstrap server is only an address, with no registration. So assume the format version of the oldest
+ * release that the server could be running.
  */
 const REGISTRATION_VERSIONS = {
   // A ZooKeeper group needs bootstrap servers only after the cluster has moved to KRaft. Such brokers are recent, so

@@ -8,9 +8,11 @@ import { parseConnectString, serverText } from '../zookeeper/connectString';
 import type { SessionOptions } from '../zookeeper/ZookeeperSession';
 
 /**
- * Waits for a ZooKeeper session to open. If that fails because `zookeeper.connect` points at a Kafka broker, the error
- * says so. A broker ignores ZooKeeper requests or disconnects, just like an unhealthy ZooKeeper, so only a Kafka
- * request can tell the two apart. That probe is sent after half of the connection timeout, and never delays the result.
+ * Waits for a ZooKeeper session to open, and improves the error if `zookeeper.connect` points at Kafka brokers.
+ *
+ * A broker ignores ZooKeeper requests or disconnects, so it looks just like an unhealthy ZooKeeper server. To tell them
+ * apart, this function sends a Kafka request to each server once half of the connection timeout has passed. It does not
+ * wait for the responses, but uses those that have arrived when the session fails to open.
  */
 export async function explainKafkaPorts<T>(
   opening: Promise<T>,

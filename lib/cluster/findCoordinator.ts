@@ -33,9 +33,9 @@ export async function findCoordinator(
     throw failure;
   }, options);
   const found = await asking.catch((error: unknown) => {
-    // If the request to one server failed with BROKER_ERROR, and another server responded with a temporary error code,
-    // throw the temporary error, so that the caller retries. The BROKER_ERROR may come from a server that cannot handle
-    // FindCoordinator, such as a controller.
+    // No server has named the coordinator, and their errors may differ. BROKER_ERROR is permanent, but it may come from
+    // just one server that cannot handle FindCoordinator, such as a controller. So if another server has reported a
+    // temporary error, throw that one instead, which makes the caller retry.
     const isPermanent = ConnectorError.is(error) && error.code === 'BROKER_ERROR';
     throw isPermanent ? (temporary ?? error) : error;
   });
@@ -48,7 +48,7 @@ export async function findCoordinator(
  * probably runs 0.8.1, which does not support that request. The client cannot check the version in advance, because
  * 0.8.1 and 0.8.2 register identically in ZooKeeper.
  *
- * Other errors about a closed connection suggest checking the TLS settings. This one does not, because 0.8 has no TLS.
+ * The message leaves out the usual advice to check the TLS settings, because Kafka 0.8 has no TLS.
  */
 function tooOld(cause: ConnectorError): ConnectorError {
   const { broker } = cause.context;

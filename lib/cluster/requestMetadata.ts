@@ -59,8 +59,9 @@ export async function requestMetadata(
   if (wanted === 1) return { views: [first], isComplete: true };
 
   const others = first.brokers.filter((one) => brokerAddress(one) !== brokerAddress(first.from));
-  // The first response may have come from an address that the metadata does not list, such as a bootstrap alias. We
-  // then cannot tell which broker sent it, and might ask the same broker again. So ask one more broker in that case.
+  // The first response may have come through an address that is not in its own broker list, such as a DNS alias in
+  // `bootstrap.servers`. We then cannot tell which broker sent it, and might count the same broker twice. So in that
+  // case, do not count the first response, and ask `wanted` brokers from the list.
   const isAdvertised = others.length < first.brokers.length;
   const asked = brokers
     .inOrderToTry(others.map((one) => brokers.at(one)))
@@ -102,14 +103,14 @@ async function firstView(sources: MetadataSources, query: MetadataQuery): Promis
   let withoutTopics = 0;
   const isFinal = (view: MetadataView | ConnectorError): boolean => {
     if (ConnectorError.is(view)) return starting.size === 0 || signal.aborted || startingDeadline.isOver;
-    // A response without topics may come from a broker that is starting. Retry it here only if this is the client's
-    // first metadata request. For later requests, `MetadataCache` notices that known topics are missing, and checks
-    // further.
+    // A response without topics may come from a broker that is starting. If this is the client's first metadata
+    // request, retry a few times. Later requests need no retry here: `MetadataCache` then knows which topics to expect,
+    // and asks again if they are missing.
     const hasTopics = view.topics.some(({ partitions }) => partitions.length > 0);
     return hasTopics || !isFirst || withoutTopics++ === RETRIES_WITHOUT_TOPICS;
   };
-  // Retry without a deadline, because `isFinal` decides when to stop. A response that lists no topics must be retried
-  // even if it was slow to arrive, and a deadline could prevent that.
+  // The deadline is infinite because `isFinal` decides when to stop. With a real deadline, one slow response without
+  // topics could use up all the time, and would not be retried.
   const last = await retry(new Deadline(Infinity, signal), attempt, {
     pauseMs: (view, retries) => (isFinal(view) ? null : backoff(retries, BACKOFF)),
   });
@@ -129,8 +130,8 @@ async function viewOf(
 }
 
 /**
- * Returns true if the broker that sent `view` seems cut off from its cluster. That is the case if `view` still lists
- * the sender of `other`, but `other` no longer lists the sender of `view`.
+ * Returns true if the broker that sent `view` seems cut off from its cluster. Say that broker A sent `view`, and broker
+ * B sent `other`. If A still lists B, but B no longer lists A, the cluster has dropped A without A noticing.
  */
 function isCutOff(view: MetadataView, other: MetadataView): boolean {
   return lists(view, other.from) && !lists(other, view.from);

@@ -39,12 +39,17 @@ export interface ConsumerRebalanceListener {
   /**
    * Called after this member has taken ownership of its new partitions and read their offsets, but before it fetches
    * from them. The callback can call `seek` to change where reading starts. These partitions deliver no messages until
-   * the callback has finished, even if the rebalance has stopped waiting for it.
+   * the callback has finished, even if it exceeds `rebalance.drain.timeout.ms`.
+   *
+   * The argument `all` has different contents, depending on the kind of group:
+   *
+   * - In a ZooKeeper group with the strategy `range`: all partitions of this member's topics.
+   * - In a ZooKeeper group with the strategy `roundrobin`: all partitions of the group's topics.
+   * - In a coordinator group: only this member's partitions, because the member does not know the rest.
+   * - Without a group: only the partitions that are being started.
    *
    * @param consumerId - the consumer id of this member
-   * @param all - the assignment, as a map from topic to partition to owner. With `range`, it covers the topics of this
-   * member, and with `roundrobin` all topics of the group. In a coordinator group, it has only this member's
-   * partitions, because the member does not know the rest. Without a group, it has only the partitions being started.
+   * @param all - the assignment, as a map from topic to partition to owner
    */
   beforeStartingFetchers?(
     consumerId: string,

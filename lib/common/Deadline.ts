@@ -68,9 +68,8 @@ export class Deadline {
   }
 
   /**
-   * Runs `work` without interrupting it when the deadline expires. This is for work that checks the remaining time
-   * itself. While the work runs, most of the time in which the event loop is blocked does not count towards the
-   * deadline.
+   * Runs `work`. While it runs, a long stall of the event loop uses up only a small part of the deadline. Unlike `run`,
+   * this method does not interrupt `work` when the deadline expires, so `work` must check the remaining time itself.
    */
   async during<T>(work: () => Promise<T>): Promise<T> {
     const endWait = this.watch(() => undefined);

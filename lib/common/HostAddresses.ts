@@ -59,8 +59,10 @@ export class HostAddresses {
 
   /**
    * Resolves the server's host name, and returns one `Server` for each IP address, in the order in which to try them.
-   * If the DNS lookup is slow or fails, cached addresses are used, unless the lookup says that the name does not exist
-   * (ENOTFOUND). If there are none, this method waits for the lookup, and rejects if it fails.
+   *
+   * If the DNS lookup is slow or fails, the method falls back to the host's cached addresses. If no addresses are
+   * cached, it waits for the lookup, and rejects if that fails. A lookup that says that the name does not exist
+   * (ENOTFOUND) discards the cached addresses.
    */
   async of(server: Server, signal: AbortSignal): Promise<Server[]> {
     const { host } = server;

@@ -1,9 +1,9 @@
 import { MAX_INT, type MonotonicMs } from './delay';
 
 /**
- * A `ResponseTimer` divides its timeout into this many steps, and runs one timer per step. If the event loop is
- * blocked, that uses up at most one step, however long it lasts. With more steps, a request would survive more such
- * stalls in a row, but it would also take more of them to detect a dead connection.
+ * The number of steps into which a timeout is divided, with one Node timer per step. A stall of the event loop uses up
+ * at most one step. For example, a 20 s stall uses up at most 1 s of an 8 s timeout. More steps would let a request
+ * survive more stalls, but a process that keeps stalling would take longer to detect a dead connection.
  */
 const STEPS = 8;
 

@@ -2,9 +2,9 @@ import type { MonotonicMs } from './delay';
 import type { Lease, Moment } from './lease';
 
 /**
- * The threshold for reporting that the wall clock has jumped. A jump is reported if the session may have expired
- * according to the wall clock, but has at least this much time left according to the monotonic clock. Smaller
- * differences between the two clocks are normal.
+ * The wall clock and the monotonic clock always differ a little, and that must not be reported as a clock jump. So when
+ * the lease has expired by the wall clock, a jump is reported only if at least this much time is left by the monotonic
+ * clock.
  */
 const MIN_JUMP_MS = 50;
 
@@ -76,12 +76,11 @@ export class SessionLease implements Lease {
   }
 
   /**
-   * Waits until it is clear whether the session is lost. Normally that is already clear, and the promise resolves
-   * immediately.
+   * Waits until it is clear whether the session is lost. Normally the promise resolves immediately.
    *
-   * It is unclear just after the event loop was blocked. The lease (the period in which the session cannot expire) may
-   * have run out, although the response that renews it is waiting unread in the socket. The promise then resolves when
-   * the lease is renewed or ended, which takes at most one iteration of the event loop.
+   * The exception is just after the event loop was blocked. The session timeout may have passed, while a heartbeat
+   * response that confirms the session is waiting unread in the socket. The promise then resolves once the session has
+   * been confirmed or given up, which takes at most one iteration of the event loop.
    */
   async untilDecided(): Promise<void> {
     if (this.#isUndecided) await new Promise<void>((resolve) => this.#undecided.push(resolve));

@@ -5,10 +5,10 @@ export interface Lease {
   /** The `Date.now()` time at which the lease expires. No message may be delivered after this time. */
   readonly endsAtMs: number;
   /**
-   * True if the lease has not expired according to both the wall clock and the monotonic clock.
+   * True if neither the wall clock nor the monotonic clock says that the lease has expired.
    *
-   * A caller may instead compare `Date.now()` with `endsAtMs`. But the wall clock can be set back, so such a caller
-   * must still check this property once per iteration of the event loop.
+   * For frequent checks, it is cheaper to compare `Date.now()` with `endsAtMs`. That alone is not safe, because the
+   * wall clock can be set back. So also read this property once per iteration of the event loop.
    */
   readonly isValid: boolean;
   /** Calls `callback` when the lease is next renewed, which may never happen. */

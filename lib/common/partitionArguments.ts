@@ -106,9 +106,9 @@ function problemOf(entry: unknown, wanted: string): string[] {
 }
 
 /**
- * Validates one entry passed to `pause` or `resume`, and returns its problems. An entry stands for a whole topic only
- * if `topic` is its only field. An entry that has further fields must have a valid `partition`. Otherwise it is
- * rejected, because the caller may have meant to select only some partitions.
+ * Validates one entry passed to `pause` or `resume`, and returns its problems. The entry must either have a `topic` and
+ * a `partition`, or be exactly `{ topic }`, which means the whole topic. An entry such as `{ topic, partitions }` is
+ * rejected, because the caller probably did not mean the whole topic.
  */
 function pauseProblemOf(entry: unknown, wanted: string): string[] {
   const problems = problemOf(entry, wanted);

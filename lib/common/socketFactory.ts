@@ -37,9 +37,9 @@ export async function socketFrom(
   signal: AbortSignal,
 ): Promise<Socket> {
   try {
-    // Call the factory from a microtask, so that the 'error' listener below is added before the socket can emit an
-    // error. A new socket may emit one through `process.nextTick`. Node runs that tick only after all pending
-    // microtasks, and one of them adds the listener.
+    // A new socket may emit an error from `process.nextTick`, and our 'error' listener must be in place by then. The
+    // `await` delays adding the listener by a microtask. So call the factory from a microtask too: Node then finishes
+    // all microtasks, including the one that adds the listener, before it runs the tick.
     const socket = await Promise.resolve({ host, port, signal }).then(factory);
     if (!(socket instanceof Socket)) throw new TypeError('it must return a net.Socket, or a promise of one');
     socket.on('error', () => undefined);

@@ -218,8 +218,8 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    */
   order?: 'partition' | 'key' | 'none';
   /**
-   * Limits how far processing can run ahead of a partition's oldest unfinished message. The partition pauses when this
-   * many later messages are either finished or waiting for an earlier message with the same key. Default: 1,000.
+   * While one message is slow, later messages of its partition pile up behind it: some are already finished, and some
+   * wait for an earlier message with the same key. The partition pauses when this many have piled up. Default: 1,000.
    * `forEachBatch` counts batches instead of messages, with a default of 100.
    */
   maxAhead?: number;
@@ -254,8 +254,10 @@ export interface ForEachBatchOptions<K = Buffer, V = Buffer>
   extends ForEachOptions<MessageBatch<K, V>, MessageBatch>, BatchOptions {
   /**
    * Decides what happens if the handler returns without having called `markProcessed`. If true, the whole batch counts
-   * as processed. If false, the batch is delivered again. This option does not apply to the rest of a partly marked
-   * batch, which always needs `markProcessed`. Default: true.
+   * as processed. If false, the batch is delivered again. Default: true.
+   *
+   * If the handler marks only part of a batch and returns, the rest is delivered again. The handler must then call
+   * `markProcessed` for that rest, even if this option is true.
    */
   autoMark?: boolean;
 }

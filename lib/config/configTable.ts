@@ -107,8 +107,8 @@ export function usesZookeeper(config: ResolvedConfig): boolean {
 export function isCooperative(config: ResolvedConfig): boolean {
   if (['zookeeper', 'migrating'].includes(config['group.membership']))
     return config['rebalance.protocol'] === 'cooperative';
-  // A member can rebalance cooperatively only if all of its assignment strategies are cooperative. The group might
-  // choose any of them, and an eager strategy requires the member to give up its partitions before it joins. The member
-  // learns the group's choice only after joining.
+  // The member learns which assignment strategy the group has chosen only after it has joined. But an eager strategy
+  // requires it to give up its partitions before it joins. So the member can keep its partitions only if every strategy
+  // that it offers is cooperative.
   return config['partition.assignment.strategy'].every((name) => name === 'cooperative-sticky');
 }

@@ -18,9 +18,9 @@ export interface GivenSettings {
   /** The user's values for settings that have no effect with the chosen `group.membership`. */
   readonly ignored: ReadonlyMap<string, unknown>;
   /**
-   * Returns the name under which errors and warnings should mention a setting. If the user gave the setting, this is
-   * the name that the user wrote, which may be an alias. Otherwise it is the Scala connector's name if the connector
-   * uses ZooKeeper, and the Java consumer's name if it does not.
+   * Returns the name that errors and warnings should use for a setting that has several names. If the user gave the
+   * setting, it is the name that the user wrote. For other settings, a connector with ZooKeeper uses the Scala
+   * consumer's name, and a connector without ZooKeeper uses the Java consumer's name.
    */
   readonly nameOf: (name: string) => string;
   readonly warnings: readonly string[];
@@ -74,11 +74,12 @@ function kindIn(properties: ReadonlyMap<string, unknown>): MemberKind | undefine
 }
 
 /**
- * Returns true if a setting is not set, although it is required, or is a SASL setting that `security.protocol` uses.
+ * Returns true if the connector needs this setting, and the user has not set it. A setting is needed if it is required,
+ * or if it is a SASL setting and `security.protocol` uses SASL.
  *
- * A librdkafka alias is accepted only for such a missing setting, because the alias may be meant for another client.
- * For example, `metadata.broker.list` is librdkafka's name for `bootstrap.servers`, but it is also a setting of the
- * Scala producer.
+ * Only then does the caller accept the setting's librdkafka name instead. Otherwise a property with that name may be
+ * meant for another client. For example, `metadata.broker.list` is librdkafka's name for `bootstrap.servers`, but it is
+ * also a setting of the Scala producer.
  */
 function isMissing(name: string, setting: Setting, given: ReadonlyMap<string, unknown>): boolean {
   if (given.has(name)) return false;

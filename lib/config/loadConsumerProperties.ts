@@ -78,8 +78,9 @@ export function readingWarnings(settings: object): string[] {
 }
 
 /**
- * Returns the property names that {@link loadConsumerProperties} suspects of containing a secret. For example, a
- * password on a line of its own is parsed as a property name.
+ * Returns the property names that must not be printed, because the name itself may be a secret. For example, if a
+ * properties file has a password on a line of its own, {@link loadConsumerProperties} reads that password as the name
+ * of a property.
  */
 export function strayNames(settings: object): ReadonlySet<string> {
   return new Set(notesOf(settings, STRAY_PREFIX));

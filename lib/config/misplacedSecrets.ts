@@ -101,9 +101,10 @@ export function looksLikePath(text: string): boolean {
 }
 
 /**
- * True if a property's name may contain a secret. That can happen in two ways. A password, or part of a key, on a line
- * of its own is parsed as a name without a value. And if the "=" before a password is mistyped, the password is parsed
- * as the end of the name.
+ * True if the name of a property may itself contain a secret. Two mistakes in a properties file cause that:
+ *
+ * - A password, or part of a key, is on a line of its own. It is parsed as a name without a value.
+ * - The "=" is mistyped, as in `ssl.key.password-hunter2`. The password is parsed as the end of the name.
  */
 export function looksStray(name: string, value: unknown): boolean {
   if (SECRET_SYNTAX.test(name) || /\.password.|\.auth.?digest/.test(name)) return true;

@@ -20,7 +20,7 @@ export class PropertiesSyntaxError extends Error {
 
 export interface PropertiesText {
   readonly properties: ReadonlyMap<string, string>;
-  /** Property names that may contain a secret. For example, a password on a line of its own is parsed as a name. */
+  /** The names that may themselves be secrets. For example, a password on a line of its own is parsed as a name. */
   readonly strays: ReadonlySet<string>;
   /** Advice for values that were probably not read as intended, keyed by property name. */
   readonly misread: ReadonlyMap<string, string>;

@@ -16,8 +16,8 @@ const SETTINGS_BY_NAME: ReadonlyMap<string, ConfigKey> = new Map(
 );
 
 /**
- * Finds the setting whose name is closest to a misspelled name. It never suggests a librdkafka alias, because such an
- * alias is accepted only if the setting is needed and missing.
+ * Finds the setting whose name is closest to a misspelled name. It never suggests a setting's librdkafka name, because
+ * the connector accepts those names only in some configurations, so the suggestion might not work.
  */
 const nearestSetting = nameMatcher(
   Object.entries<Setting>(CONFIG_TABLE).flatMap(([name, { javaName }]) =>

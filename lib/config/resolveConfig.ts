@@ -108,9 +108,9 @@ export function configAtCoordinator(config: ResolvedConfig): ResolvedConfig {
   const kept = [...config.given].filter((name) => appliesTo('coordinator', CONFIG_TABLE[name]));
   const values: Values = new Map(kept.map((name) => [name, config[name]]));
   fillDefaults(settings, new Map(values), values);
-  // Every migrating member offers cooperative-sticky, so that the members of the coordinator group have an assignment
-  // strategy in common. They might otherwise have none, because a ZooKeeper group can mix eager and cooperative
-  // members. A member with `rebalance.protocol=eager` lists its own strategy first.
+  // A ZooKeeper group can mix eager and cooperative members, but the members of a coordinator group need an assignment
+  // strategy in common. So every migrating member offers cooperative-sticky. An eager member also offers its own
+  // strategy, as its first choice.
   const eager = isCooperative(config) ? [] : config['partition.assignment.strategy'];
   return Object.freeze({
     ...config,
@@ -141,9 +141,8 @@ function readValues(
     }
     const { isReplaced = false, problem, warning } = outcomes.get(nameOf(name)) ?? {};
     const raw = given.get(name);
-    // Skip a TLS or SASL setting that `security.protocol` does not use, if it is blank or has an unresolved
-    // placeholder. Configuration templates often contain such lines, and leave them unfilled in environments that do
-    // not need them.
+    // Configuration templates often have TLS and SASL lines that stay unfilled where they are not needed: the value is
+    // blank, or its `${…}` placeholder cannot be resolved. Skip such a setting if `security.protocol` does not use it.
     const isUnfilled = problem !== undefined || (typeof raw === 'string' && raw.trim() === '');
     if (isUnfilled && unused.includes(name)) continue;
     if (warning !== undefined) warnings.push(warning);
@@ -196,9 +195,9 @@ function withCurrentPasswords(values: Values, original: ReadonlyMap<string, unkn
 }
 
 /**
- * Adds advice to the error message of each setting whose value was probably misread from a properties file. The usual
- * causes are the file's encoding and unescaped backslashes. The advice is normally logged as a warning, but the user
- * would miss it here, because no warnings are logged if the settings are invalid.
+ * A value may be invalid because it was misread from a properties file, usually due to the file's encoding or an
+ * unescaped backslash. This function appends advice about that to the setting's error message. The advice is normally a
+ * warning, but no warnings are logged if the settings are invalid.
  */
 function withFileAdvice(problems: readonly string[], misread: ReadonlyMap<string, string>): string[] {
   return problems.map((problem) => {

@@ -27,8 +27,8 @@ interface SettingBase {
    */
   readonly kinds?: readonly MemberKind[];
   /**
-   * The name of a boolean setting that turns this setting on. Unless the boolean is true, this setting is ignored and
-   * not validated. A setting with a `needs` field also treats null as not set.
+   * The name of a boolean setting that switches on the feature that this setting belongs to. While the feature is off,
+   * this setting is ignored and not validated. Whether it is on or off, the value null counts as not set.
    */
   readonly needs?: string;
   /** If true, a blank string or null counts as not set. */

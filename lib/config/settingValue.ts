@@ -16,8 +16,8 @@ interface ValidValue {
 export type ReadValue = ValidValue | { readonly problem: string };
 
 /**
- * The result of validating a value: either the valid value, or a failure. `why` explains the failure. It is undefined
- * if the list of valid values, which every error message includes, is explanation enough.
+ * The result of validating a value: either the valid value, or a failure with the explanation `why`. Every error
+ * message already says which values are valid. If there is nothing to add to that, `why` is undefined.
  */
 type Checked = ValidValue | { readonly why: string | undefined };
 
@@ -93,9 +93,9 @@ function checkList(setting: ListSetting, given: unknown): Checked {
   if (first === -1 || (setting.isSingle && words.length > 1)) {
     return { why: unsupported.map((word) => hintAbout(setting, word)).find((hint) => hint !== undefined) };
   }
-  // Drop unsupported items from the list, and collect those that deserve a warning. An item deserves one if its name is
-  // unknown, or if the user listed it before all supported items. The other items are only fallbacks, so they are
-  // dropped silently.
+  // Unsupported items are removed from the list. `dropped` holds those that deserve a warning: items whose name is
+  // unknown, and items that the user listed before the first supported one. A known item later in the list was only a
+  // fallback, so it is removed silently.
   const preferred = new Set(words.slice(0, first));
   const dropped = unsupported.filter((word) => preferred.has(word) || hintAbout(setting, word) === undefined);
   const value = [...new Set(choices)].filter((choice) => choice !== undefined);
@@ -138,8 +138,9 @@ function checkString(setting: StringSetting, given: unknown): Checked {
 }
 
 function problemText(setting: Setting, raw: unknown, why: string | undefined, mayBeSecret: boolean): string {
-  // Omit the explanation `why` if it may quote a password that was put into the wrong setting. In a setting that is
-  // meant for secrets, the explanation never quotes the value, and can always be shown.
+  // The explanation `why` may quote the value, which could be a password that the user put into the wrong setting. Omit
+  // the explanation in that case. Settings that are meant for secrets need no such care, because their explanations
+  // never quote the value.
   const revealsValue =
     mayBeSecret && setting.type === 'string' && !isSecret(setting, raw) && why?.includes('"');
   const reason = why === undefined || revealsValue ? '' : `: ${why}`;

@@ -7,8 +7,8 @@ import type { SecurityInput } from './securityInput';
 import type { ZookeeperSecurity } from './zookeeperSecurity';
 
 /**
- * Texts for the error about a security property that this client cannot apply. Each key describes how a connection is
- * configured. Its value says what harm it would do to ignore the property in that configuration.
+ * Parts of the error message about an unsupported security property. Each key is a situation, such as connecting to the
+ * brokers without TLS. Its value says what would go wrong in that situation if the client ignored the property.
  */
 const CONSEQUENCES = {
   'brokers without TLS': 'connections to brokers would not be encrypted',
@@ -146,9 +146,11 @@ const FOREIGN: readonly (readonly [name: RegExp, rule: InsecureSetting])[] = [
 ];
 
 /**
- * This package's security settings. An unknown property that looks like a misspelling of one of them causes an error
- * rather than a warning, if the situation applies and the setting itself is not set. Required settings are not listed,
- * because misspelling one already causes an error about the missing setting.
+ * This package's security settings, each with the situation in which a misspelling of its name is dangerous. For
+ * example, ignoring `security.protocl=SSL` would leave the connections unencrypted. So in that situation, the misspelt
+ * property causes an error rather than a warning, unless the correctly spelt setting is also set.
+ *
+ * Required settings are not listed, because misspelling one already causes an error about the missing setting.
  */
 const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: RegExp])[] = [
   ['security.protocol', 'brokers without TLS', /^(SASL_)?PLAINTEXT$/i],

@@ -141,8 +141,9 @@ const WORD_IN_FILE = /[!#-&(-.0-:<>-z|~-\u0080\u00a0-\uffff]+/y;
 /** Matches white space. As in Java, control characters count as white space. */
 const BLANKS = /[^!-\uffff]+/y;
 /**
- * Matches a block comment or a line comment. As in Java's tokenizer, a single slash is enough to start a line comment.
- * If a line feed directly follows that slash, the comment extends to the end of the next line.
+ * Matches a block comment or a line comment. It copies two quirks of Java's tokenizer. A single slash is enough to
+ * start a line comment. And if that slash is the last character before a line feed, the next line is part of the
+ * comment too.
  */
 const COMMENT = /\/\*[^]*?(?:\*\/|$)|\/[^]?[^\n\r]*/y;
 /** Matches a quoted string. If the closing quote is missing, the string ends at the end of the line or of the input. */

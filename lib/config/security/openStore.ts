@@ -11,9 +11,9 @@ export function openStore(input: SecurityInput, file: StoreFile): JavaStore | un
   if (isRefused(input, name)) return undefined;
   const password = input.valueOf(name);
   const hint = input.hintFor(name);
-  // If no password is set, try to open the file without one. This skips the file's integrity check, and a typo must not
-  // disable that check silently. So do not try it if an unknown property looks like a misspelling of the password
-  // setting (`hint` is then not empty).
+  // A store can be opened without its password, but its integrity is then not checked. Do that only if the user really
+  // gave no password. A non-empty `hint` means that an unknown property looks like a misspelt password setting, and
+  // such a typo must not silently disable the check.
   const passwords = password === undefined && hint === '' ? [undefined] : passwordVariants(password);
   const read = file.kind === 'JKS' ? readJks : readPkcs12;
   const store = tryPasswords(input, file, passwords, (one) => read(file.content, one));

@@ -100,9 +100,9 @@ function secureContext(
 }
 
 /**
- * Returns Node's options for the TLS versions and cipher suites. As in Java, a TLS version is disabled if
- * `ssl.cipher.suites` lists no suite for it. This matters for TLS 1.3, where Node would otherwise use its default
- * suites although the user has not listed them.
+ * Returns Node's options for the TLS versions and cipher suites. If the user's `ssl.cipher.suites` has no suite for
+ * some TLS version, that version is disabled, as in Java. Otherwise, given a list of only TLS 1.2 suites, Node would
+ * still use TLS 1.3 with its default suites.
  */
 function versionsAndCiphers(input: SecurityInput): SecureContextOptions | undefined {
   const versionsText = input.valueOf('ssl.enabled.protocols');

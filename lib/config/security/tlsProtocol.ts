@@ -28,8 +28,8 @@ export function parseTlsVersions(text: string): readonly SecureVersion[] {
   if (last < VERSIONS.indexOf('TLSv1.2')) {
     refuse(`Node no longer connects with ${[...new Set(names)].join(' or ')}; add TLSv1.2 or TLSv1.3`);
   }
-  // Unlike Java, Node accepts only a minimum and a maximum TLS version. If the list skips a version, drop the versions
-  // that are older than the skipped one.
+  // Unlike Java, Node accepts only a minimum and a maximum TLS version, so the list cannot have a gap. If it has one,
+  // keep only the versions above the gap. For example, "TLSv1,TLSv1.2" lacks TLSv1.1, and becomes just TLSv1.2.
   const gap = VERSIONS.findLastIndex((version, index) => index < last && !names.includes(version));
   return VERSIONS.slice(gap + 1, last + 1);
 }
