@@ -29,8 +29,8 @@ interface Past {
   readonly atMs: number;
   readonly judgement: Judgement | undefined;
   /**
-   * The group's topics that had no subscriber when the group was last seen stable. Cleared when the group becomes
-   * empty.
+   * The group's topics that no member subscribed to, as last seen while the group was stable. The list is remembered
+   * because a rebalancing group does not reveal all subscriptions. It is cleared when the group becomes empty.
    */
   readonly unsubscribed: readonly string[];
   readonly series: ReadonlyMap<string, Samples>;
@@ -97,9 +97,9 @@ export class LagHistory {
         marks: track?.verdict === 'stalled' ? [...row.marks, 'standing-still'] : row.marks,
       };
     });
-    // Keep a separate series of samples for each value of `countedPartitions`, the number of partitions whose lag is
-    // known. The total lag includes only those partitions. When their number changes, the total changes abruptly, which
-    // would distort the trend.
+    // The total lag is the sum over the partitions whose lag is known (`countedPartitions`). If only 9 of 10 partitions
+    // can be read for a while, the total drops, although the group has not caught up. To keep such a jump out of the
+    // trend, compare only totals that cover the same number of partitions.
     const trend = trendAt(`total of ${countedPartitions}`, lag);
     this.#groups.set(group, { atMs, judgement: judgement ?? past?.judgement, unsubscribed, series });
     const verdict = judgement?.verdict ?? 'unknown';

@@ -140,12 +140,14 @@ function offsetsOf(record: GroupRecord): DeletedOffset[] {
 }
 
 /**
- * Deletes the offsets in `plan`, first from Kafka and then from ZooKeeper. With this order, ZooKeeper is still
- * unchanged if the coordinator refuses the deletion. With the opposite order, a running migration could copy a deleted
- * offset from Kafka back to ZooKeeper.
+ * Deletes the offsets in `plan`, first from Kafka and then from ZooKeeper. Kafka comes first for two reasons:
  *
- * Afterwards, the function checks again that no member subscribes to the topics, because ZooKeeper does not stop a
- * member from subscribing during the deletion.
+ * - The coordinator may refuse the deletion. ZooKeeper is then still unchanged.
+ * - A running migration copies offsets from Kafka to ZooKeeper. If an offset were deleted from ZooKeeper first, that
+ *   copying could bring it back.
+ *
+ * ZooKeeper does not stop a member from subscribing to the topics during the deletion. So the function checks for
+ * subscribers again afterwards.
  */
 async function carryOut(
   access: ClusterAccess,

@@ -165,8 +165,9 @@ export async function describeAll(
   return {
     records: [...shown.keys()],
     describe: (record) => readingOf(record, shown.get(record) ?? [], logs),
-    // The topic filter may have wrongly excluded a group whose data could not be read from ZooKeeper or Kafka. So if an
-    // excluded group has such an unread store, report the list as incomplete for that store.
+    // If ZooKeeper or Kafka could not be read for a group, some of the group's topics may be unknown. The topic filter
+    // may then have dropped that group by mistake. So also report each store that could not be read for a dropped
+    // group.
     unlisted: [...new Set([...unlisted, ...records.flatMap((one) => (shown.has(one) ? [] : one.unread))])],
     errors: messagesOf([...errors, ...records.flatMap((one) => errorsOf(one, shown.get(one) ?? [], logs))]),
   };
@@ -202,9 +203,9 @@ function entriesOf({ metadata, storage }: ClusterAccess, record: GroupRecord): E
   const positions = positionsOf(record, storage);
   const readsOnlyKafka =
     storeOf(record, storage) === null && kindOf(record) === 'coordinator' && (kafka?.members.length ?? 0) > 0;
-  // Owner znodes normally show which partitions the group reads. Ignore them while a migration keeps the group from
-  // consuming through ZooKeeper. The migration creates owner znodes as locks, to stop ZooKeeper members from consuming.
-  // It creates them even for partitions that do not exist yet.
+  // Owner znodes show which partitions the group reads, but only while it consumes through ZooKeeper. In the other
+  // phases of a migration, they may be mere locks that keep ZooKeeper members from consuming. Such locks are created
+  // even for partitions that do not exist yet. So ignore the owner znodes in those phases.
   const owned = readsThrough(phaseOf(record) ?? 'zookeeper') === 'zookeeper' ? zookeeper?.owned : [];
   const mentioned = [...Array.from(positions.values(), ([at]) => at), ...(owned ?? [])];
   const topics = new Set([...mentioned.map(({ topic }) => topic), ...subscribedTopics(record)]);
@@ -403,9 +404,11 @@ function errorsOf(
 }
 
 /**
- * Compares two groups so that the one in worse condition sorts first. Groups with out-of-range offsets come first,
- * because they have lost messages. Ties are broken by `verdict`, and then by the larger lag. An unknown lag counts as
- * the largest, unless the group has no members.
+ * Compares two groups so that the one in worse condition sorts first. The main criteria are, in this order:
+ *
+ * 1. A group with an out-of-range offset comes first, because it has lost messages.
+ * 2. The worse `verdict` comes first.
+ * 3. The larger lag comes first. An unknown lag comes first if the group has members, and last if it is empty.
  */
 export function worstFirst(a: GroupSummary, b: GroupSummary): number {
   const placeOf = ({ verdict }: GroupSummary): number => VERDICTS.indexOf(verdict ?? 'unknown');

@@ -1,9 +1,10 @@
 import type { Verdict } from './types';
 
 /**
- * All verdicts, from worst to best. A group gets the worst verdict of its partitions. Only topics that have a
- * subscriber, or in which a commit has been observed, count. In a group without members, a topic also counts if it has
- * been stalled since before the last member left.
+ * All verdicts, from worst to best. A group gets the worst verdict of its partitions.
+ *
+ * Topics that the group no longer uses are left out. A topic is in use if a member subscribes to it, or if a commit has
+ * been observed in it. A topic that was stalled when the last member left also still counts.
  */
 export const VERDICTS: readonly Verdict[] = [
   'stalled',
@@ -33,8 +34,8 @@ const DEFAULT_INTERVAL_MS = 60_000;
  */
 const MIN_GRACE_MS = 30_000;
 /**
- * How far a group may trail the log and still count as keeping up. Its committed offset must have reached the end
- * offset that was observed this long ago.
+ * How far a group may trail the log and still count as keeping up. For example, if the log ended at offset 500 ten
+ * seconds ago, a commit of 500 or more is enough.
  */
 const SLACK_MS = 10_000;
 /**
@@ -43,8 +44,9 @@ const SLACK_MS = 10_000;
  */
 const FINAL_COMMIT_MS = 10_000;
 /**
- * Limits on how much one commit can change the estimate of a group's commit interval, as factors. A single commit may
- * be an outlier, such as an extra commit at a rebalance, or the first commit after a long hang.
+ * Each observed commit updates the estimate of how often the group commits. These factors limit how far the estimate
+ * can shrink or grow in one update. The limits are needed because a commit may be unusually early (at a rebalance) or
+ * unusually late (after a long hang).
  */
 const SHRINK = 0.8;
 const GROW = 5;
@@ -85,8 +87,10 @@ interface Commit {
 
 interface Track {
   /**
-   * Whether the group keeps up in this partition. Null if the partition has unread messages, but no committed offset,
-   * and has never been seen with a subscriber. Such a partition does not affect the verdict on the group.
+   * Whether the group keeps up in this partition.
+   *
+   * Null if the group does not seem to read the partition: it has messages, but no offset is committed, and no member
+   * has been seen to subscribe. Such a partition does not affect the verdict on the group.
    */
   readonly verdict: Verdict | null;
   readonly offset: number | null;
@@ -196,9 +200,9 @@ function advance(
     offset,
     ends: since(atMs - SLACK_MS, [...before.ends, { atMs, end }]),
   };
-  // The group keeps up in this partition if it has read everything, or if the log is empty. But an empty log is not
-  // enough if unread messages were waiting earlier. Those messages were deleted rather than consumed, so the consumer
-  // may still be hanging.
+  // The group keeps up in this partition if it has read everything. It also keeps up if the log is empty and no
+  // messages were waiting before. If messages were waiting and the log is now empty, they were deleted unread, so the
+  // consumer may still be hanging.
   if (isDone || (isEmpty && track.waitingSinceMs === null))
     return { ...track, verdict: 'keeping-up', waitingSinceMs: null, commits: [] };
   const hasArrivals = before.waitingSinceMs !== null || end > (before.ends.at(-1)?.end ?? end);
@@ -242,16 +246,18 @@ function laggingVerdict(commits: readonly Commit[], before: Verdict | null, isBr
   if (isBrief && before === 'keeping-up') return before;
   if (commits.length < 2) return 'unknown';
   if (before === 'behind' || before === 'falling-behind') return directionOf(commits, before);
-  // Give the consumer the benefit of the doubt: report `catching-up` if the lag seems to be shrinking, even if the
-  // offsets were read too rarely to prove it. A late warning is better than a false one.
+  // The lag may seem to shrink although the offsets were read too rarely to prove it. `directionOf` then answers
+  // `catching-up` only if that was the previous verdict. Pretend that it was, because a late warning is better than a
+  // false one.
   if (!isBrief) return directionOf(commits, 'catching-up');
   return directionOf(commits, before) === 'catching-up' ? 'catching-up' : 'unknown';
 }
 
 /**
- * Updates the estimate of how often the group commits. Called when a new commit is observed. That commit gives two
- * bounds for the real interval. The lower bound is how long unread messages waited for the commit. The upper bound is
- * the time since the previous commit.
+ * Returns a new estimate of how often the group commits. Called when a commit is observed.
+ *
+ * For example, the previous commit was 90 s ago, and unread messages have been waiting for 20 s. The group's commit
+ * interval is then at least 20 s and at most 90 s. The estimate is moved towards that range.
  */
 function intervalOf(
   { intervalMs, waitingSinceMs, committedAtMs }: Track,
@@ -276,8 +282,9 @@ function directionOf(commits: readonly Commit[], before: Verdict | null): Verdic
   const noise = NOISE * (late.offset - early.offset);
   if (late.minLag > early.maxLag + noise) return 'falling-behind';
   if (late.maxLag < early.minLag - noise) return 'catching-up';
-  // The lag has not clearly risen or fallen. If the previous verdict was `falling-behind` or `catching-up`, keep it as
-  // long as `maxLag` still moves in that direction. Otherwise return `behind`, which means a steady lag.
+  // The earlier and the later lag are known only as ranges, and these are too close to prove a rise or fall. So compare
+  // just their upper ends (`maxLag`). If those confirm the previous verdict, `falling-behind` or `catching-up`, keep
+  // it. Otherwise return `behind`, which means a steady lag.
   const leaning = late.maxLag > early.maxLag ? 'falling-behind' : 'catching-up';
   return leaning === before && Math.abs(late.maxLag - early.maxLag) > noise ? before : 'behind';
 }

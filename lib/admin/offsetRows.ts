@@ -196,12 +196,12 @@ function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Lin
 }
 
 /**
- * Decides whether to accept a row of `kafka-consumer-groups.sh` output whose number of cells differs from the header's.
+ * Decides whether to accept a row of `kafka-consumer-groups.sh` output that has more or fewer cells than the header.
  * Such rows are common, because the last columns may contain spaces or run together.
  *
- * Extra cells are harmless, because they come after the offset. With too few cells, a number may be missing. So a short
- * row is accepted only if its lag equals its end offset minus its committed offset, or if it shows that there is no
- * committed offset.
+ * A row with extra cells is accepted, because they come after the offset. In a row with too few cells, a missing number
+ * may have shifted the columns. Such a row is accepted if its numbers add up: end offset - committed offset = lag. It
+ * is also accepted if its offset cell says that nothing is committed.
  */
 function isRowOfTool(titles: readonly string[], cells: readonly string[]): boolean {
   const [offset, end, lag] = ['CURRENT-OFFSET', 'LOG-END-OFFSET', 'LAG'].map(

@@ -73,12 +73,11 @@ export async function importOffsets(
 }
 
 /**
- * Returns a copy of the group's record without the migration mark, so that the group no longer counts as migrated. An
- * import can then move the group back to ZooKeeper, even after `migrate finish`. The mark is the migration phase,
- * stored in the metadata of the group's offsets in Kafka.
+ * After `migrate finish`, the metadata of the group's offsets in Kafka marks the group as migrated. This function
+ * returns a copy of the record without that mark, so that an import can move the group back to ZooKeeper.
  *
- * Throws if the chroot in `zookeeper.connect` looks wrong. With a wrong chroot, the import would write the offsets
- * where the members cannot find them, and would also erase the mark in Kafka.
+ * It throws if the chroot in `zookeeper.connect` looks wrong. The import would then write the offsets where the members
+ * cannot find them, and would also erase the mark in Kafka.
  */
 async function withoutMarks(access: ClusterAccess, record: GroupRecord): Promise<GroupRecord> {
   const { group, kafka } = record;
@@ -155,9 +154,9 @@ function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord):
 }
 
 /**
- * Warns if a reset overwrites offsets that its result does not show. The result shows the current offsets only for the
- * store that `offsets.storage` names (ZooKeeper or Kafka). But the reset also writes to the other store if that holds
- * offsets, and those may be different.
+ * Warns if a reset overwrites offsets that the user does not get to see. For example, with `offsets.storage=kafka`, the
+ * result lists only Kafka's current offsets. But if ZooKeeper holds offsets too, the reset overwrites them as well, and
+ * they may differ from the listed ones.
  */
 function warnOfHiddenChanges(
   { storage, logger }: ClusterAccess,

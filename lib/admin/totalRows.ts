@@ -56,9 +56,9 @@ export class RunningTotals {
   }
 
   /**
-   * True if the topic cell may hold the label of a row of totals, rather than a topic name. English labels such as
-   * "Total" are recognized by their text. To catch labels in other languages, an illegal topic name also counts, and so
-   * does any text next to an empty partition cell.
+   * True if the topic cell may hold a label such as "Total", rather than a topic name. English labels are recognized by
+   * their text. A label in another language is suspected if the cell is not a legal topic name, or if the row's
+   * partition cell is empty.
    */
   #mayBeLabel(topic: string, partition: string): boolean {
     if (isTotalLabel(topic)) return !this.#realTopics.has(topic);

@@ -343,9 +343,10 @@ export interface WaitOptions {
  */
 export interface MigrationMember {
   /**
-   * The member's ZooKeeper consumer id. If the member is only in the coordinator group, and its consumer id is unknown,
-   * this is its member id instead. That applies to members without `group.membership=migrating`, and to all members
-   * once the coordinator group uses KIP-848.
+   * The member's ZooKeeper consumer id if that is known, otherwise its member id in the coordinator group.
+   *
+   * The consumer id can be unknown only if the member is not registered in ZooKeeper. The coordinator reveals it only
+   * for members with `group.membership=migrating`, and for no member once the group uses KIP-848.
    */
   readonly consumerId: string;
   /** True if the member is registered in ZooKeeper. */
@@ -353,9 +354,10 @@ export interface MigrationMember {
   /** True if the member has joined the coordinator group. */
   readonly isAtCoordinator: boolean;
   /**
-   * True if the member has `group.membership=migrating`. Once a member with `group.protocol=consumer` (KIP-848) has
-   * joined the group, the coordinator no longer reveals which members have that setting. All members that use the
-   * classic protocol are then assumed to have it.
+   * True if the member has `group.membership=migrating`.
+   *
+   * This may be a guess once a member with `group.protocol=consumer` (KIP-848) has joined the group, because the
+   * coordinator then no longer reveals the setting. Every member that uses the classic protocol is assumed to have it.
    */
   readonly isMigrating: boolean;
   /**

@@ -43,11 +43,11 @@ interface Entry {
   chunks: number;
   isQueued: boolean;
   /**
-   * How many chunks (fetch results) the partition has received. A partition with a lower count than another may be
+   * How many chunks (fetch results) the partition has received. If another partition has received more, this one may be
    * fetched although the queue is full, so that it can catch up.
    *
-   * To keep catching up short, the count is not exact: a partition that is more than `MAX_MISSED_CHUNKS` behind is
-   * counted as only that far behind.
+   * To keep the catching up short, the count skips ahead if it trails by more than `MAX_MISSED_CHUNKS`. For example, a
+   * partition with 10 chunks against another's 100 is treated as if it had 96.
    */
   received: number;
   /**
@@ -70,9 +70,9 @@ interface Entry {
  * {@link accepts} before it fetches. One fetch may return more chunks than there is space for, so the queue can exceed
  * its limit by one chunk per partition.
  *
- * Free space goes to the first fetcher that checks for it. That is unfair to a fetcher that is waiting for a slow fetch
- * response, because it always checks too late. Its partitions could starve. So a partition may be fetched despite a
- * full queue if it has received fewer chunks than the others. It may then have one chunk waiting, or up to
+ * The fetcher of a fast broker could take all free space while the fetcher of a slow broker is still waiting for a
+ * response. The slow broker's partitions would then starve. To prevent that, a partition that has received fewer chunks
+ * than another may be fetched although the queue is full. It may then have one chunk waiting, or up to
  * `MAX_MISSED_CHUNKS` if the stream reads quickly.
  */
 export class BlockingQueue {
@@ -118,9 +118,11 @@ export class BlockingQueue {
   // --- called by the fetchers --------------------------------------------------------------------------------------
 
   /**
-   * True if the queue is empty, or if each partition has its own limit instead of sharing the queue's limit. In both
-   * cases, one partition's unread data cannot block fetches for another. So if a partition runs out of data, the
-   * network is the bottleneck, and larger fetches may help.
+   * True if no partition's unread data can be holding up the fetches of another. That is the case if the queue is
+   * empty, or if each partition has its own limit.
+   *
+   * The fetcher uses this to tell why a partition has run out of data. If the queue is not the cause, the network is,
+   * and larger fetches may help.
    */
   get isDry(): boolean {
     return this.#limitsEach || this.#chunks === 0;

@@ -125,9 +125,9 @@ export class EndOffsets {
     };
     const onError = (partition: PartitionTopicInfo, cause: unknown): void => {
       error = cause;
-      // OFFSET_INVALID means that the end offset is too large for a JavaScript number. Let the loop read this partition
-      // without an end offset, so that it reaches the error that the fetcher will queue. If the end offset stayed
-      // unknown, the loop would never read the partition, and would hang.
+      // OFFSET_INVALID means that the end offset is too large for a JavaScript number. The loop does not read a
+      // partition whose end offset is unknown, so it would hang. Let it read the partition without an end offset
+      // instead. The fetcher will queue an error for the oversized offsets, and the loop will throw that error.
       if (ConnectorError.is(cause) && cause.code === 'OFFSET_INVALID') onOffset(partition, NO_END);
     };
     for (let failures = 0; !signal.aborted;) {

@@ -16,12 +16,12 @@ interface Waiter {
  * Makes the streams yield to the event loop regularly. Without that, iterating over already fetched messages would run
  * entirely in microtasks. It would starve ZooKeeper pings, heartbeats and the application's own timers.
  *
- * All streams share one time slice per iteration of the event loop. Only one stream, called the holder, delivers at a
- * time. Otherwise every stream could take a message before the slice ends, and all those messages would be processed
- * without a break.
+ * All streams share one time slice per iteration of the event loop, and check before each delivery whether it is over.
+ * If ten streams could pass that check at the same moment, ten messages would be processed without a break. So only one
+ * stream, called the holder, may deliver at a time.
  *
- * When the microtask queue is empty, the holder must be waiting for something, such as I/O. The next stream then
- * becomes the holder.
+ * The holder keeps that right until the microtask queue is empty, which means that it is waiting for something, such as
+ * I/O. The next stream then becomes the holder.
  */
 export class EventLoopTurn {
   /** The instance that all connectors in the process use, because they share one event loop. */
@@ -98,8 +98,8 @@ export class EventLoopTurn {
   /**
    * Lets the next waiting stream deliver. Called when the current stream has no more microtasks to run.
    *
-   * The switch is delayed by one `process.nextTick`, in case the current stream is read through `toReadable`. A Node
-   * `Readable` needs that tick to pass its message to the application.
+   * If the current stream is read through `toReadable`, its message may not have reached the application yet, because a
+   * Node `Readable` passes it on in a `process.nextTick` callback. So the next stream starts one tick later.
    */
   readonly #onHolderWaits = (): void => {
     if (this.#waiting.length > 0) afterMicrotasks(this.#passOn);

@@ -279,8 +279,10 @@ export abstract class Loop<K, V> {
    * Called when the loop has nothing to deliver. Starts the timer for `consumer.timeout.ms`, or throws if that timer
    * has expired.
    *
-   * @param hasDelayed - returns true if the loop is holding back messages for later delivery. Unless the stream is
-   *   paused, an expired timer is then restarted, and nothing is thrown.
+   * Messages that have arrived but are being held back for later delivery prevent the timeout: the timer is restarted
+   * instead. A paused stream times out even if it has such messages.
+   *
+   * @param hasDelayed - returns true if the calling loop is holding back such messages
    * @throws ConnectorError CONSUMER_TIMEOUT
    */
   protected checkTimeout(hasDelayed: () => boolean): void {

@@ -254,9 +254,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   }
 
   /**
-   * The message that the body of a `for await` loop is processing, or the last message of the batch being processed.
-   * Null once the application has left the loop. Processing may have failed in that case, so the message must not be
-   * committed.
+   * The message that the body of a `for await` loop is processing. For a batch, this is the batch's last message.
+   *
+   * Null once the application has left the loop. It may have left because processing the message failed, so that
+   * message must not be committed.
    */
   get inProgress(): { readonly partition: PartitionTopicInfo; readonly offset: number } | null {
     const partition = this.#loop === null ? null : this.#inProgress;

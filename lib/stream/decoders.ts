@@ -329,8 +329,10 @@ function decodeField<T>(decoder: Decoder<T>, bytes: Buffer, at: DecodedField): T
 }
 
 /**
- * Decodes a key or value with a synchronous or asynchronous decoder. The result is wrapped in a one-element array. If a
- * synchronous decoder returns a promise, the array keeps that promise from being awaited.
+ * Decodes a key or value with a synchronous or asynchronous decoder.
+ *
+ * A decoder that is not declared as asynchronous may still return a promise, and that promise must be delivered as it
+ * is. Returning it from this async function would await it. So the result is wrapped in a one-element array.
  */
 async function decodeAnyField<T>(
   decoder: AnyDecoder<T> | undefined,

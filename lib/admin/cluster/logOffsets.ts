@@ -63,9 +63,9 @@ async function logOffsets(
       onOffset: (at, offset) => offsets.set(keyOf(at), offset),
       onError: (at, error) => {
         if (!ConnectorError.is(error)) throw error;
-        // If the leader reported success (code NONE) but returned no offset, store null instead of the error. Check
-        // `context.broker` to be sure that a leader answered, because the error for a partition without a leader can
-        // also have the code NONE.
+        // An error with the code NONE has two possible causes. Either the leader reported success but returned no
+        // offset, or the partition has no leader. Only in the first case does the error name a broker. Store null in
+        // that case, and the error in all others.
         const isFromLeader = error.context.broker !== undefined;
         offsets.set(keyOf(at), isFromLeader && error.context.brokerCode === NONE ? null : error);
       },

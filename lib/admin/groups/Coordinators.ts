@@ -53,13 +53,15 @@ export class Coordinators {
   }
 
   /**
-   * Returns the coordinator of a group, or null if ListGroups shows that the brokers do not know the group.
-   * FindCoordinator, which is used otherwise, names a coordinator even for an unknown group.
+   * Returns the coordinator of a group, or null if the brokers are found not to know the group.
    *
-   * If the metadata does not list `__consumer_offsets`, this method uses ListGroups instead of FindCoordinator.
-   * FindCoordinator would make the brokers create that topic, and a read-only call must not change the cluster. The
-   * lookup cannot simply be skipped, because the topic may exist and only be hidden by ACLs. If the list is incomplete
-   * and lacks the group, FindCoordinator is sent after all.
+   * The usual request, FindCoordinator, makes the brokers create `__consumer_offsets` if that topic is missing. A
+   * read-only call must not do that. So if the metadata does not show the topic, this method looks for the group with
+   * ListGroups. (The group may well exist, because ACLs can hide the topic.) It also uses ListGroups if `list` has
+   * already been called.
+   *
+   * If the list lacks the group and is complete, the result is null. If the list may be incomplete, FindCoordinator is
+   * sent after all. That request names a coordinator even for an unknown group.
    */
   async of(group: string): Promise<BrokerEndpoint | null> {
     if (this.#hasOffsetsTopic && this.#listing === undefined) return this.find(group);
@@ -71,12 +73,14 @@ export class Coordinators {
   }
 
   /**
-   * Returns an authorization error if the client may not describe the group, and otherwise null. Use it to find out why
-   * ListGroups omitted a group: the group may not exist, or the client may lack permission.
+   * Finds out why ListGroups has omitted a group. Returns an authorization error if the client may not describe the
+   * group, and otherwise null.
    *
-   * It sends DescribeGroups to an arbitrary broker. That works because a broker checks the permission first, even if it
-   * is not the group's coordinator. If the metadata lists `__consumer_offsets`, it returns null without asking, because
-   * FindCoordinator then reports a missing permission.
+   * The check sends DescribeGroups to an arbitrary broker. Any broker will do, because it checks the permission before
+   * it checks whether it is the group's coordinator.
+   *
+   * The check is skipped if the metadata shows `__consumer_offsets`. The group is then looked up with FindCoordinator,
+   * which reports a missing permission itself.
    */
   async refusalOf(group: string): Promise<ConnectorError | null> {
     if (this.#hasOffsetsTopic || !this.#canList) return null;
@@ -148,8 +152,8 @@ export function groupError(
   if (brokerCode === GROUP_AUTHORIZATION_FAILED) {
     text += `: the client needs ${PERMISSIONS[request] ?? 'Describe'} permission for the group`;
   }
-  // Tell the user which topic permission is missing. Reading a group's assignments and offsets requires Describe
-  // permission. OffsetDelete requires Read permission instead, so the code that sends OffsetDelete adds its own advice.
+  // Tell the user that Describe permission is missing for a topic. That advice would be wrong for OffsetDelete, which
+  // needs Read permission. The code that sends OffsetDelete adds its own advice.
   if (brokerCode === TOPIC_AUTHORIZATION_FAILED && request !== 'OffsetDelete')
     text += ': the client needs Describe permission for every topic that the group reads';
   return new ConnectorError('BROKER_ERROR', text, { broker, brokerCode });

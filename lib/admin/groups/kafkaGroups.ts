@@ -121,10 +121,11 @@ async function readAt(
 }
 
 /**
- * Chooses the topics to name in an OffsetFetch request, because brokers before 0.10.2 return offsets only for named
- * topics. If the caller selects no topic and reads a single group, the result is `'all'`: every topic in the cluster.
- * That would be too expensive for an overview of all groups, so an overview names only the topics that each group is
- * known to use.
+ * Chooses the topics to name in an OffsetFetch request. Brokers before 0.10.2 return offsets only for named topics.
+ *
+ * - If the caller has selected a topic, only that topic is named.
+ * - Otherwise, if a single group is read, every topic in the cluster is named (`'all'`).
+ * - If all groups are read, that would be too expensive. Only the topics that the group is known to use are named.
  */
 function likelyTopics({ isOverview, topic }: Scope, known: readonly string[]): readonly string[] | 'all' {
   if (topic !== undefined) return [topic];

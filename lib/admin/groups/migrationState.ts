@@ -12,9 +12,9 @@ import type { GroupRecord } from './readGroups';
  */
 export function phaseOf({ zookeeper, kafka, hasNodes }: GroupRecord): MigrationPhase | null {
   if (zookeeper?.migration != null) return zookeeper.migration.state.phase;
-  // The group has no migration znode, so use the phase from Kafka's offset metadata. That phase is outdated if the
-  // group has any other znodes. A finished migration leaves no znodes, so their presence means that members have
-  // returned to ZooKeeper.
+  // The group has no migration znode. It may have finished a migration, which deletes all its znodes and leaves the
+  // phase in Kafka's offset metadata. But if the group has znodes again, members have returned to ZooKeeper since then,
+  // and the phase in Kafka is outdated.
   return hasNodes === true ? null : (kafka?.mark ?? null);
 }
 
@@ -32,9 +32,9 @@ export function validStoreOf(record: GroupRecord): Store | null {
   if (migration == null) return phaseOf(record) === null ? null : 'kafka';
   const { phase, store, nodeVersion } = migration.state;
   if (phase !== 'zookeeper') return store;
-  // Prefer the offset store in the live members' settings, if they all agree. The store named in the migration znode
-  // may be outdated, so it is only a fallback. Ignore a znode that has never been updated, because it reflects only the
-  // setting of the member that created it.
+  // The group is in ZooKeeper, so the members' settings decide where its offsets are. If all live members name the same
+  // store, return it. Otherwise fall back on the store in the migration znode, which may be outdated. A znode with
+  // version 0 is of no use here: it holds only the setting of the one member that created it.
   const [declared, other] = new Set(migration.members.flatMap(({ readiness }) => readiness?.store ?? []));
   if (declared !== undefined && other === undefined) return declared;
   return nodeVersion > 0 ? store : null;
@@ -62,9 +62,9 @@ export function notMigrating({ zookeeper }: GroupRecord): string[] {
 export function onlyAtCoordinator(record: GroupRecord): GroupInKafka['members'] {
   const members = record.kafka?.members ?? [];
   const migrating = record.zookeeper?.migration?.members.filter(({ readiness }) => readiness !== null) ?? [];
-  // During a rebalance, the coordinator does not report subscriptions, so we cannot tell which members have
-  // `group.membership=migrating`. If a switch between ZooKeeper and the coordinator is in progress, assume that all
-  // members are migrating.
+  // A migrating member is recognized by its subscription, but the coordinator reports no subscriptions while it is
+  // rebalancing. So guess. If the group is in the middle of a switch, and has migrating members in ZooKeeper, assume
+  // that all members at the coordinator are migrating. Otherwise assume that none is.
   if (coordinatedGroupOf(record).members === null)
     return migrating.length > 0 && isUnderWay(phaseOf(record)) ? [] : members;
   return members.filter((one) => !migrating.some(({ consumerId }) => consumerId === one.consumerId));

@@ -20,10 +20,10 @@ export interface Position extends StoredOffset {
 export type Positions = readonly [Position, ...Position[]];
 
 /**
- * Returns the store that holds the group's authoritative offsets, or null if that is unknown. Both the
- * `offsets.storage` setting and the state of a migration can name a store. The setting takes precedence while the
- * migration is in its initial phase, `zookeeper`. In every other phase, the migration state takes precedence. The
- * group's members follow the same rule.
+ * Returns the store that holds the group's authoritative offsets, or null if that is unknown.
+ *
+ * The `offsets.storage` setting and the group's migration may name different stores. In the migration's initial phase,
+ * `zookeeper`, the setting wins. In every other phase, the migration wins. The group's members follow the same rule.
  */
 export function storeOf(record: GroupRecord, storage: OffsetsStorage | null): Store | null {
   const valid = validStoreOf(record);
@@ -95,9 +95,10 @@ export function assertStoresAgree(positions: readonly Positions[]): void {
 }
 
 /**
- * Determines whether the group's membership is managed in ZooKeeper, by the coordinator, or both. For a group without
- * members, the state of its migration decides. If it has no migration, it counts as a ZooKeeper group only if it has
- * znodes and the coordinator has never managed members for it.
+ * Returns where the group's membership is managed: in ZooKeeper, by the coordinator, or both.
+ *
+ * If a group has no members, its migration state decides. A group with neither members nor a migration is judged by its
+ * past. It is a ZooKeeper group if it has znodes and no member has ever joined it through the coordinator.
  */
 export function kindOf(record: GroupRecord): 'zookeeper' | 'coordinator' | 'both' {
   const { zookeeper, kafka, hasNodes } = record;

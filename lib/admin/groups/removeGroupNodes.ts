@@ -50,9 +50,9 @@ export async function removeOffsetNodes(
  * Deletes the group's `owners/TOPIC` and `offsets/TOPIC` znodes if they are empty. Call it after deleting a topic's
  * last offsets from Kafka.
  *
- * Members take a leftover `owners/TOPIC` znode as a sign that the group has been reading the topic since that znode was
- * created. With `auto.offset.reset=largest`, they would then replay all messages since that time, instead of starting
- * at the end of the log.
+ * A leftover `owners/TOPIC` znode would mislead members that start later. If it was created a month ago, they would
+ * conclude that the group has been reading the topic for a month. They would replay that month's messages, even with
+ * `auto.offset.reset=largest`.
  */
 export async function removeTracesOfOffsets(
   { zookeeper, logger }: ClusterAccess,

@@ -21,9 +21,9 @@ const BACKOFF_MS = 200;
 /**
  * Writes the offsets of a stopped group, and reads them back to check them.
  *
- * The write is unsafe if a member joins in the meantime. If it joins through the coordinator, the coordinator refuses
- * the commit. So Kafka is written first, and a refusal leaves ZooKeeper unchanged. ZooKeeper has no such protection, so
- * this function checks again after the write that the group has no members.
+ * A member that joins during the write may read the old offsets. The coordinator guards against that: it refuses the
+ * commit if the group has a member. Kafka is therefore written first, so that a refusal leaves ZooKeeper unchanged.
+ * ZooKeeper has no such guard, so this function checks for members again after the write.
  */
 export async function writeOffsets(
   access: ClusterAccess,

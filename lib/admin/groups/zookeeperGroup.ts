@@ -112,9 +112,9 @@ export async function readZookeeperGroup(
     partitionsBelow(zookeeper, paths.offsets, committedTopics),
   ]);
   const live = new Set(registrations.filter(({ isLive }) => isLive).map(({ consumerId }) => consumerId));
-  // A migration locks partitions by creating owner znodes. Treat such locks as valid, not stale, as soon as a switch to
-  // the coordinator has been requested. This applies even if the phase is still `zookeeper`, because the members may
-  // have started the switch since the phase was read.
+  // A migration creates owner znodes as locks when it switches the group to the coordinator. In the phase `zookeeper`,
+  // such a lock is normally stale. But if a switch has been requested (`goal`), the members may have begun to create
+  // locks just after the phase was read. So the locks count as valid in that case too.
   const needsLocks =
     migration !== null && (migration.state.phase !== 'zookeeper' || migration.state.goal !== 'zookeeper');
   const [subscribed, owners, offsets] = await Promise.all([

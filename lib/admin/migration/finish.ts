@@ -69,9 +69,11 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
   if (state.phase !== 'finished') {
     if (isEmpty) {
       if (!(await holdState(nodes, state))) return 'the last member to leave ZooKeeper';
-      // Commit the offsets to Kafka before setting the migration znode to `finished`. If the commit fails, the group
-      // can then still switch back to ZooKeeper. The offset metadata says `coordinator` rather than `finished`, because
-      // a concurrent `migrate back` command could still stop the migration from finishing.
+      // Commit the offsets to Kafka first, and set the migration znode to `finished` afterwards. With this order, the
+      // group can still switch back to ZooKeeper if the commit fails.
+      //
+      // The commit records the phase `coordinator` in the offset metadata. It is too early to record `finished`: until
+      // the znode is updated, someone may still run `migrate back`.
       await markOffsets(access, nodes, record, MARKS.coordinator);
     }
     if (!(await nodes.update(state, { phase: 'finished', calledOff: null }))) return 'another command';
@@ -82,9 +84,10 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
     return 'the members to leave ZooKeeper';
   if (isEmpty) await markOffsets(access, nodes, record, MARKS.finished);
   else if (kafka?.mark !== 'finished') {
-    // The group's znodes are about to be deleted, so the offset metadata in Kafka must record that the migration is
-    // finished. Wait for the members to commit that metadata. Only members with `group.membership=migrating` do so, and
-    // commits by other members erase it. If there is no such member, or the wait times out, log a warning.
+    // Once the znodes are deleted, only the offset metadata in Kafka can show that the migration is finished. It does
+    // not show that yet. Members with `group.membership=migrating` write it when they commit, so wait for them. The
+    // wait may be in vain, because the commits of other members erase the metadata. If it times out, or there is no
+    // migrating member, go on with a warning.
     if (!marking.isOver && snapshot.status.members.some(({ isMigrating }) => isMigrating))
       return 'the members to mark their offsets';
     access.logger.warn(

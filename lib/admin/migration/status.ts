@@ -177,8 +177,9 @@ function obstaclesOf({ metadata }: ClusterAccess, record: GroupRecord, phase: Mi
   if (versions != null && !canMigrate(versions)) return [lasting('the brokers are older than Kafka 0.10.2')];
 
   const members = registeredIn(record);
-  // A group without members in ZooKeeper may be moving back from the coordinator, so its members may register soon.
-  // That requires an earlier request to switch, which would have raised the migration znode's version above 0.
+  // Right after a switch back from the coordinator, the members may not have registered in ZooKeeper yet. Their absence
+  // is then only transient. This is possible only if a switch was ever requested. Each request updates the migration
+  // znode, so check that its version is above 0.
   const mayRegister = (record.zookeeper?.migration?.state.nodeVersion ?? 0) > 0;
   const none = { text: 'the group has no members in ZooKeeper', isTransient: mayRegister };
   return [

@@ -5,9 +5,8 @@ import type { TopicPartition } from '../../common/types';
 import type { BatchLimits } from './BatchLimits';
 
 /**
- * Sets how often the event loop is checked for stalls. The interval between checks is `BatchLimits.dangerousMs` divided
- * by this number. (A stall of `dangerousMs` endangers the group session.) Stalls shorter than the interval may be
- * missed.
+ * How many times the event loop is checked for a stall within `BatchLimits.dangerousMs`, which is the length of a stall
+ * that endangers the group session. If that is 4 s, there is a check every 500 ms, and shorter stalls may be missed.
  */
 const SAMPLES_PER_LIMIT = 8;
 

@@ -13,9 +13,10 @@ import type { PartitionReader } from '../partition/PartitionReader';
 const MAX_STEP_MS = 10_000;
 
 /**
- * A message that the option `notBefore` is holding back. `dueMs` is the time at which the message may be delivered. If
- * the `notBefore` callback has thrown, `error` is set instead. This object is valid only while the message is the next
- * one of its partition. A seek or a rebalance therefore makes it stale.
+ * A message that the option `notBefore` is holding back. It comes with the time at which it may be delivered, or with
+ * the error that the `notBefore` callback has thrown for it.
+ *
+ * The entry applies only while this message is next in its partition, so a seek or a rebalance makes it stale.
  */
 type Refused =
   | { readonly message: Message; readonly dueMs: number }

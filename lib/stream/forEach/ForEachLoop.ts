@@ -176,10 +176,11 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   override isWorkingOn(which: Selection): boolean {
     if (this.isWoken) return true;
-    // A partition has unfinished work while one of its tasks is running. The same is true if later tasks have overtaken
-    // its oldest task, which has not started yet (`hasOvertaken`). The commit cannot move past that oldest task, so the
-    // task should run before the partition is released. It may be waiting for a free `concurrency` slot, for the event
-    // loop, or for an interrupted callback with the same message key.
+    // A partition has unfinished work while one of its tasks is running. A task that is still waiting can count too.
+    //
+    // For example, offset 6 has started while offset 5 is waiting (`hasOvertaken`). Offset 6 cannot be committed before
+    // 5 is done, so 5 should run before the partition is released. Count it if it waits for something that will pass: a
+    // free `concurrency` slot, its turn on the event loop, or an interrupted callback with the same key.
     const mayStart = this.waitsForTurn || this.#freeCount <= 0;
     return this.#select(which).some(
       ({ running, hasOvertaken }) =>
@@ -229,16 +230,16 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     if (this.#state !== 'running' || this.isWoken || !work.mayContinueAfter(task) || !this.mayDeliver())
       return undefined;
     const { startedMs, callNumber } = task;
-    // Check whether other work is waiting to run. With `order: 'key'`, always assume so, because the partition's unread
-    // messages may have other keys and could run concurrently.
+    // Other work may be waiting for its turn. With `order: 'key'`, always assume that it is: the partition's unread
+    // messages may have other keys, and only the scheduler can start those concurrently.
     const othersWait = this.#ready.length > 0 || this.#plan.order === 'key';
     if (othersWait && (callNumber >= MAX_RUN_CALLS || startedMs !== this.checkedMs)) return undefined;
     const makesRoom = this.#plan.order === 'key' && work.isFull;
     const next = work.continueAfter(task);
     if (next === undefined) return undefined;
-    // The partition had reached its limit of waiting messages, and the finished task may have made room for more. Read
-    // them now, and wake the scheduler if one has another key. Otherwise it would have to wait until `next` has
-    // finished, which may take long.
+    // Reading had stopped because too many messages were waiting, and the finished task may have made room. Read on
+    // now. If that turns up a message whose key is free, wake the scheduler to start it. It should not have to wait for
+    // `next`, which may take long.
     if (makesRoom && work.readAhead()) {
       this.#enqueue(work);
       if (this.#freeCount > 0) this.resume();
@@ -333,9 +334,11 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   /**
-   * Records a failure, and decides which error the loop rejects with. Normally that is the first error that occurs. But
-   * if a message with a lower offset in the same partition fails later, its error is used instead. Messages before the
-   * failed one in that partition may still be retried. All other retries are cancelled.
+   * Records a failure, and decides which error the loop rejects with.
+   *
+   * The first error is kept, unless an earlier message of the same partition fails afterwards. For example, if offset 8
+   * fails and then offset 5, the loop rejects with the error of offset 5. Messages before offset 5 in that partition
+   * may then still be retried. All other retries are cancelled.
    */
   #fail(failure: Failure): void {
     if (this.#state === 'running') this.#state = 'failing';

@@ -15,12 +15,11 @@ export class KeyOrder {
   readonly #ready: Task[] = [];
   #waitingBytes = 0;
   /**
-   * These two fields decide when to copy the messages of waiting tasks (see `unpin`). Until it is copied, a message
-   * may keep a much larger buffer in memory.
+   * A waiting message may keep a much larger buffer in memory, until `unpin` replaces it with a copy. These two fields
+   * detect that a message has waited long enough to be worth copying.
    *
-   * `#pinningIndex` is the index of the oldest waiting task whose messages have not been copied, or Infinity.
-   * `#passedBytes` is the total message size of the tasks that have overtaken that task. The messages are copied when
-   * this size reaches `MAX_WAITING_BYTES`.
+   * `#pinningIndex` is the index of the oldest waiting task that has not been copied, or Infinity. `#passedBytes` adds
+   * up the message sizes of the later tasks that did not have to wait. At `MAX_WAITING_BYTES`, `unpin` is called.
    */
   #pinningIndex = Infinity;
   #passedBytes = 0;

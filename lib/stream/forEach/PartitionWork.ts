@@ -134,10 +134,11 @@ export class PartitionWork {
   }
 
   /**
-   * While the partition is being stopped, a waiting task may start only if its index is below this limit. The aim is to
-   * run only tasks that let more offsets be committed. A task qualifies if a later task has already started, because
-   * the commit cannot skip the earlier task. No task qualifies after a failed or interrupted one, because the commit
-   * stops there anyway.
+   * While the partition is being stopped, a task may start only if its index is below this limit. Those are the tasks
+   * that stand between the commit and work that has already begun.
+   *
+   * For example, task 7 has started while task 5 is waiting. Task 5 may start, because task 7 cannot be committed
+   * without it. But if task 3 has failed or was interrupted, the commit stops there anyway, so task 5 may not start.
    */
   get #overtakenBelow(): number {
     return Math.min(this.#startedIndex, this.#unfinishedIndex);
@@ -153,18 +154,21 @@ export class PartitionWork {
   }
 
   /**
-   * Returns true if this started task may still call the application's callback. A stale task may not. While the
-   * partition is being stopped, a task may do so only if that lets more offsets be committed. This requires that a
-   * later task has already started, and that no earlier task has failed or been interrupted.
+   * Returns true if this task, which has started, may still call the application's callback. A stale task never may.
+   *
+   * While the partition is being stopped, the call is allowed only if a later task has already started, because that
+   * task cannot be committed without this one. Even then it is refused if an earlier task has failed or was
+   * interrupted, because the commit stops there anyway.
    */
   wants({ isVoid, index }: Task): boolean {
     return !isVoid && (this.#isOpen || index < this.#overtakenBelow);
   }
 
   /**
-   * Records that the `forEachBatch` callback is receiving a batch that ends before `nextOffset`. `PartialBatches` uses
-   * this to warn an application that commits only part of a batch. With `autoMark`, the whole batch still counts as
-   * processed when the callback returns.
+   * Records that the `forEachBatch` callback is receiving a batch that ends before `nextOffset`.
+   *
+   * This is needed only for a warning. An application may commit an offset in the middle of a batch and return,
+   * expecting to get the rest again. With `autoMark`, the whole batch counts as processed, so `PartialBatches` warns.
    */
   handOver(nextOffset: number): void {
     if (this.#schedule.autoMark) this.#partition.reader.markWorkEnd(nextOffset);
@@ -187,9 +191,8 @@ export class PartitionWork {
     this.followSeek();
     if (this.#partition.isPaused || (isFailing && this.#unfinishedIndex === Infinity)) return undefined;
     if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
-    // While the partition is stopping, start a task only if a later task has already started. The later task's offset
-    // cannot be committed until the earlier task is done. Without that commit, the next owner would process the later
-    // messages again.
+    // While the partition is stopping, start only tasks that a later task has overtaken. For example, if offset 6 has
+    // started, offset 5 must still run. Otherwise 6 could not be committed, and the next owner would process it again.
     const isOpen = this.#isOpen && !isFailing;
     if (isOpen && this.#partition.isHeld) return undefined;
     const below = isOpen ? Infinity : this.#overtakenBelow;
@@ -233,11 +236,13 @@ export class PartitionWork {
   }
 
   /**
-   * With `order: 'key'`, reads messages until one could start, because no earlier message has its key. Returns false if
-   * there is no such message, so that calling `startNext` would be pointless. Call it only while a task is running.
+   * Used with `order: 'key'`. Reads on until it finds a message that can start, because no unfinished message has the
+   * same key. Returns false if it finds none, so that the caller need not call `startNext`. Call it only while a task
+   * is running.
    */
   readAhead(): boolean {
-    // Reading would call the application's `notBefore`, which could seek or pause after a task has been chosen to run.
+    // Reading calls the application's `notBefore` callback, which may seek or pause. That must not happen here, because
+    // the caller has already chosen the task that it runs next. So leave the reading to `startNext`.
     if (this.#dueTimes !== null) return true;
     const task = this.#isOpen ? this.#read() : undefined;
     if (task !== undefined) this.#keys?.keepReady(task);
@@ -347,16 +352,17 @@ export class PartitionWork {
   }
 
   /**
-   * Appends new messages to a batch before it is delivered again, as far as the batch size limits allow. A batch is
-   * delivered again if the callback did not mark it as processed. The callback may have been waiting for the messages
-   * that follow, so the same batch alone would not help it.
+   * Appends new messages to a batch that is about to be delivered again, as far as the batch size limits allow.
+   *
+   * The callback has returned without marking this batch as processed, perhaps because it needs the messages that
+   * follow. Delivering the same batch again would not help it.
    */
   #extend(task: Task): void {
     const { reader, queue, isDeliveryPaused } = this.#partition;
     const { maxMessages } = this.#schedule;
-    // Batches are normally made smaller (`safeSize`) if they have blocked the event loop for too long. Skip that if the
-    // callback's last call marked no message as processed, because the callback may need a larger batch to make
-    // progress.
+    // `safeSize` lowers the size limit if batches have blocked the event loop for too long. But if the callback's last
+    // call marked no message as processed, it may need a larger batch to make any progress. So allow the full
+    // `maxMessages` in that case.
     const size =
       task.callsWithoutMark > 0 ? maxMessages : this.#source.loop.safeSize(this.#partition, maxMessages);
     const count = size - task.messages.length;
@@ -401,8 +407,8 @@ export class PartitionWork {
       if (this.#newest === null) this.#oldest = task;
       else this.#newest.next = task;
       this.#newest = task;
-      // If all earlier tasks are finished, advance the partition's position to this task's offset. There can be a gap
-      // before this task, because a previous `forEach` loop may have finished some messages out of order.
+      // If all earlier tasks are finished, advance the position to this task, which may skip some offsets. For example,
+      // a previous `forEach` loop has finished offset 6, but not 5 and 7. This loop then goes from 5 straight to 7.
       if (task === this.#oldest) partition.reader.markProcessed(task.offset);
       if (this.#keys === null || this.#keys.acquire(task)) return task;
     }

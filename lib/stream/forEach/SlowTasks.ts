@@ -6,8 +6,8 @@ import type { Task } from './Task';
 
 export const SLOW_CHECK_MS = 250;
 /**
- * How long a task may run before a warning is logged, if the task has made its partition pause. A partition pauses when
- * too many later messages have piled up behind a task (see the `maxAhead` option).
+ * A partition pauses when too many later messages have piled up behind a slow task (see the `maxAhead` option). The
+ * warning about that task then comes sooner than usual: after it has run for this long.
  */
 const FULL_THRESHOLD_MS = 1_000;
 /** How long a task may normally run before a warning is logged. */
@@ -98,8 +98,9 @@ export function placeOf({ topic, partition, offset }: TaskPlace): TaskPlace {
  * Returns, for each partition, the offset of the task that is holding the partition back. A task is a message or batch
  * that was passed to the application's callback.
  *
- * Normally this is the oldest running task. But the oldest task also counts while it waits to be delivered again, if
- * the callback has returned without marking any of its messages as processed.
+ * Normally a running task is reported, preferably the oldest. But the callback may have returned from the oldest batch
+ * without marking any message as processed. That batch blocks the partition while it waits to be delivered again, so it
+ * is reported although it is not running.
  */
 export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = false): TaskPlace[] {
   return partitions.flatMap((work) => {

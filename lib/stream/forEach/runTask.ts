@@ -48,12 +48,11 @@ export async function runTask<Item, Raw>(
           if (item !== undefined && !(await untilValid(task, owner))) break;
         }
         if (decodeAwaited !== null || retries > 0) {
-          // Yield to the event loop if it has been blocked for too long. That can happen here because several waiting
-          // tasks may resume at the same moment.
+          // This task has just waited for a decoder or a retry, and many other tasks may resume at the same moment.
+          // Their callbacks together could block the event loop for too long, so check whether to yield first.
           //
-          // Do not add an await between this check and the call of the callback. With such an await, all resumed tasks
-          // would pass the check before any callback has run. Their callbacks would then run back to back without
-          // yielding.
+          // Do not add an await between this check and the callback. All resumed tasks would then pass the check before
+          // the first callback has run, and none of them would yield.
           for (let turn = owner.waitForTurn(); turn !== undefined; turn = owner.waitForTurn()) await turn;
           if ((decodeAwaited !== null && item === undefined) || !mayCall(task, work, owner, retries > 0)) {
             outcome = 'split';

@@ -18,10 +18,10 @@ const BATCHES = 1 / 8;
 const POOL = 1 - FETCHED - BATCHES;
 
 /**
- * A fetch that needs more than its partitions' own shares of the memory may borrow from a common pool. All fetches
- * together may borrow at most this fraction of `queued.max.bytes`, because most of the pool must remain for
- * decompressed record batches. The exception is a partition without fetched data, which always gets its minimum fetch
- * size.
+ * The fraction of `queued.max.bytes` that all fetches together may borrow from the common pool. A fetch borrows when it
+ * needs more than its partitions' own shares. The limit leaves most of the pool for decompressed record batches.
+ *
+ * A partition that holds no fetched data always gets its minimum fetch size, even if that exceeds the limit.
  */
 const LOANS = 1 / 4;
 /** The maximum total size of the reusable response buffers, as a fraction of `queued.max.bytes`. */
@@ -89,11 +89,10 @@ export class MemoryBudget {
   }
 
   /**
-   * Returns a limit on what this fetcher's next fetch may borrow from the common memory pool, so that other fetchers
-   * get a fair chance. Without the limit, one fetcher could borrow the whole pool again and again.
+   * Returns the most that this fetcher's next fetch may borrow from the common memory pool.
    *
-   * If another fetcher has a backlog, the limit is half of the memory that can be borrowed now. Otherwise it is
-   * Infinity, and the fetch may borrow all of that memory.
+   * If another fetcher has a backlog, that is half of the memory that can be borrowed now, so that one fetcher cannot
+   * take it all again and again. If no other fetcher has a backlog, there is no extra limit (Infinity).
    */
   loanBytesFor(fetcher: object): number {
     const others = this.#borrowers.size - Number(this.#borrowers.has(fetcher));

@@ -17,14 +17,15 @@ export class CommitState {
   #failure: unknown = null;
   #isManual = false;
   /**
-   * The target offset of the last seek or offset reset. Reset to null once a commit of this or a higher offset has
-   * succeeded, or has been requested with `retryOnFailure`.
+   * The target offset of a seek or offset reset that still needs a commit, or null. It is cleared when a commit of this
+   * or a higher offset succeeds. A commit with `retryOnFailure` clears it as soon as it is requested, because such a
+   * commit retries by itself.
    */
   #jumpOffset: number | null = null;
   /**
-   * The range of offsets that the log has lost after they were delivered to the application. The cause is log
-   * truncation or the recreation of the topic, so other messages may have these offsets now. `isStored` is true if the
-   * committed offset points into the lost part of the log.
+   * Set if the log has lost messages that the application had already received, because the log was truncated or the
+   * topic was recreated. The offsets between `from` and `to` may now belong to other messages. `isStored` is true if
+   * the committed offset points into the lost part of the log.
    */
   #truncation: { readonly from: number; readonly to: number; isStored: boolean } | null = null;
 
@@ -61,10 +62,11 @@ export class CommitState {
   }
 
   /**
-   * True if a seek or offset reset has moved the position, and the new position still needs a commit. Cleared when that
-   * commit succeeds. If the commit uses `retryOnFailure`, requesting it is enough, because it handles its own retries.
+   * True if a seek or offset reset has moved the position, and someone still has to commit the new position. It becomes
+   * false when such a commit succeeds, or when one is requested that retries by itself (`retryOnFailure`).
    *
-   * Even a seek to the committed offset sets this flag, because a commit in flight may be about to replace that offset.
+   * Even a seek to the committed offset needs a commit. For example, 100 is committed, and a commit of 150 is in
+   * flight. After a seek to 100, the store is about to hold 150, so 100 must be written again.
    */
   get hasNewJump(): boolean {
     return this.#jumpOffset !== null;
@@ -109,12 +111,13 @@ export class CommitState {
   }
 
   /**
-   * Returns a replacement for the committed offset, or null if none is needed. There are two cases. An offset in a part
-   * of the log that was truncated moves back to the point of truncation. An offset in a range without messages moves
-   * forward to the end of that range.
+   * Returns the offset that should be committed in place of the current one, or null if the current one is fine.
    *
-   * @param mayChoose - false if only the application may choose a new offset (`auto.offset.reset=none`). An offset in a
-   *   truncated part is then replaced with -1, which means "nothing is committed".
+   * - If the log was truncated below the committed offset, the result is the point of truncation.
+   * - If the committed offset is in a range without messages, the result is the end of that range.
+   *
+   * @param mayChoose - false with `auto.offset.reset=none`, where only the application may choose a new offset. The
+   *   result after a truncation is then -1, which means "nothing is committed".
    */
   correctedOffset(mayChoose: boolean): number | null {
     if (this.#truncation?.isStored === true) return mayChoose ? this.#truncation.from : NO_OFFSET;
@@ -133,8 +136,8 @@ export class CommitState {
   /**
    * Records a successful commit.
    *
-   * @param jumps - how often the position had been set (`reader.jumps`) when the commit was requested. If a seek has
-   *   happened since, the next commit is allowed to be lower than this one.
+   * @param jumps - the partition's count of seeks and resets (`reader.jumps`) when the commit was requested. If the
+   *   count has changed, this commit is from before a seek. The next commit may then have a lower offset.
    */
   stored(nextOffset: number, jumps: number): void {
     this.found(nextOffset === NO_OFFSET ? null : nextOffset);
@@ -207,8 +210,9 @@ export class CommitState {
   }
 
   /**
-   * Called for a commit of `nextOffset`. If that offset is at or after the target of the last seek, the seek counts as
-   * committed. A lower offset does not count, because its commit may come from processing that began before the seek.
+   * Records that the last seek needs no further commit, provided that `nextOffset` is at or after the seek's target.
+   * For example, after a seek to 100, a commit of 41 does not count. It may come from a message that the application
+   * was still processing at the time of the seek.
    */
   #coverJump(nextOffset: number): void {
     if (nextOffset >= (this.#jumpOffset ?? 0)) this.#jumpOffset = null;

@@ -171,9 +171,9 @@ export class FetchCursor {
   /**
    * Makes the fetcher ignore the responses to all fetches in flight for this partition.
    *
-   * @param end - the log's new end offset, if the log has become shorter. The cached high watermark is lowered to
-   *   `end`. With the old high watermark, a position beyond the new end would look valid, and a loop with the `until`
-   *   option could finish too early.
+   * @param end - the log's new end offset, if the log has become shorter. The cached high watermark is lowered to it.
+   *   Otherwise, after the log has shrunk from 100 to 50, position 80 would still look valid, and a loop with the
+   *   `until` option could finish too early.
    */
   stop(end = Infinity): void {
     this.#revision += 1;

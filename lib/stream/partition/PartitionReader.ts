@@ -309,9 +309,11 @@ export class PartitionReader {
   /**
    * Removes and returns the next queued offset reset or error, if no messages come before it.
    *
-   * @param isHeld - true if delivery is paused. Only an authorization error is returned then, even if messages come
-   *   before it. Otherwise a loop with the `until` option could hang: delivery is paused until the loop's end offset
-   *   has been looked up, and that look-up needs the missing permission.
+   * A loop with the `until` option pauses delivery until it has looked up its end offset. If the client lacks
+   * permission for the topic, that look-up never succeeds, and the loop would hang. So during a pause, an authorization
+   * error is returned even if messages come before it. Other errors and resets stay queued.
+   *
+   * @param isHeld - true if delivery is paused
    */
   takeNotice(isHeld: boolean): Notice | undefined {
     const waiting = this.#waiting;
@@ -336,9 +338,9 @@ export class PartitionReader {
   #advance(decoder: MessageDecoder<unknown, unknown>): MessageCursor | null {
     const chunk = this.#chunk;
     if (chunk === null) return null;
-    // Stop once the loop has reached the end offset of its `until` option. But first close the current chunk (fetch
-    // result) if it has no messages left. An open chunk would hide an error that is queued behind it, for example about
-    // a truncated log.
+    // If the loop has reached the end offset of its `until` option, leave the remaining messages unread. But if the
+    // chunk (fetch result) has none left, go on, so that it is closed below. An open chunk would hide an error that is
+    // queued behind it, for example about a truncated log.
     if (this.#partition.isBeyondEnd(this.#readOffset) && this.#readOffset < chunk.nextOffset) return null;
     const { cursor } = chunk;
     try {

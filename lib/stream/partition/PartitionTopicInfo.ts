@@ -168,9 +168,9 @@ export class PartitionTopicInfo implements TopicPartition {
     this.#state = next;
     if (this.isDraining) this.reader.discard();
     else if (!this.isRunning) {
-      // Reading has stopped, so apply any pending offset reset, and make the next fetch start after the last delivered
-      // message. Skip this while `isDraining` is true, because the position can still move while the application
-      // finishes its messages.
+      // Reading has stopped. Apply any pending reset to an earlier offset, and make the next fetch start after the last
+      // delivered message. While the partition is draining, it is too early for this: the application is still
+      // finishing its messages, so the position can still move.
       this.#applyRewind();
       this.#fetchAgain();
     }
@@ -249,8 +249,9 @@ export class PartitionTopicInfo implements TopicPartition {
     const position = this.reader.deliveredOffset;
     if (this.#state !== 'reading' || this.#endOffset === END_UNKNOWN) return false;
     if (position === null || !this.isBeyondEnd(position)) return false;
-    // The position is at or past the end offset of the `until` option. If it is past that offset, it may be out of
-    // range and about to be reset. In that case, return true only once a fetch has shown that the position is valid.
+    // A position past the end offset may be invalid. For example, the log ends at 100, but the committed offset is 500.
+    // That position is about to be reset, and there may be messages to read afterwards. So a position past the end
+    // offset counts only once a fetch has shown that it is inside the log.
     return (
       position === this.#endOffset || position <= this.highWatermark || position < (this.fetch.offset ?? 0)
     );
@@ -271,9 +272,9 @@ export class PartitionTopicInfo implements TopicPartition {
 
   setHeld(isHeld: boolean): void {
     this.#isHeld = isHeld;
-    // Wake the stream and its fetchers only if the partition has something to deliver. This avoids many useless
-    // wake-ups, because delivery is suspended and resumed periodically for thousands of mostly idle partitions. (That
-    // happens when their committed offsets are rewritten to keep them from expiring.)
+    // Delivery is held when a committed offset is rewritten to keep it from expiring. That happens periodically for
+    // thousands of mostly idle partitions. To avoid useless wake-ups, wake the stream and its fetchers only if the
+    // partition has something to deliver.
     if (!this.reader.isEmpty) this.queue.changed(this);
   }
 
@@ -371,11 +372,13 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Called when the application commits `nextOffset`. Returns true if the position must also move to that offset,
-   * because the application's choice takes precedence over `auto.offset.reset`. There are two such cases:
+   * Called when the application commits `nextOffset`. Returns true if reading must also move to that offset.
+   *
+   * A commit normally leaves the position alone. But if the partition had no committed offset, the application's commit
+   * takes precedence over `auto.offset.reset`. There are two such cases:
    *
    * - The partition has no position yet.
-   * - `auto.offset.reset` has chosen a higher offset, and nothing has been delivered since.
+   * - `auto.offset.reset` has chosen an offset above `nextOffset`, and nothing has been delivered since.
    */
   overridesAutoReset(nextOffset: number): boolean {
     const position = this.reader.deliveredOffset;
@@ -449,9 +452,11 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Moves the position back immediately if the log was truncated to an earlier offset. Normally that move waits until
-   * the application has read the messages fetched before the truncation. It cannot wait when the partition is stopped:
-   * the final commit needs the corrected position, because the next owner may be unable to detect the truncation.
+   * Moves the position back to the point at which the log was truncated, if that move is still pending.
+   *
+   * After a truncation, the application normally reads the messages that were already fetched, and only then does the
+   * position move back. When the partition is stopped, the move cannot wait. The final commit must store the corrected
+   * position, because the next owner may be unable to detect the truncation.
    */
   #applyRewind(): void {
     const { deliveredOffset, processedOffset } = this.reader;

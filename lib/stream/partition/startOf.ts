@@ -6,8 +6,8 @@ export interface StartEvidence {
    */
   readonly isAdded: boolean;
   /**
-   * Checks again whether the partition existed before the group began to read the topic, and resolves with true if it
-   * did. Present only if the first check got no answer. In that case, `isAdded` is just a guess. Called once the
+   * Present only if the look-up of the partition's age got no answer, so that `isAdded` is just a guess. It repeats the
+   * look-up, and resolves with true if the partition existed before the group began to read the topic. Called once the
    * partition has a leader.
    */
   readonly provesOld?: ((signal: AbortSignal) => Promise<boolean>) | undefined;
@@ -17,9 +17,11 @@ export interface StartEvidence {
    */
   readonly readSinceMs?: number;
   /**
-   * The partition's end offset at the time of its assignment to this member. Present only if the committed offset could
-   * not be read at that time. A later read may show that no offset is committed. Consumption then starts at this offset
-   * or earlier, so that messages produced since the assignment are not skipped.
+   * The partition's end offset when it was assigned to this member. Present only if the committed offset could not be
+   * read at that time.
+   *
+   * A later read may show that nothing is committed. Starting at the end of the log would then skip the messages
+   * produced since the assignment. So reading starts at this offset at the latest.
    */
   readonly endAtClaim?: number | undefined;
   /** True if the group is known to have committed an offset for any partition. */
