@@ -253,9 +253,9 @@ export class ServerAttempts {
       logger.warn(text, { ...this.server, attemptTimeoutMs });
       this.#giveUpAttempt();
     });
-    // While this attempt is pending, probe all servers to find one that is available. Skip the probes if the target of
-    // this attempt is already known to be available. If that target does not respond, it is merely slow, and starting a
-    // new attempt would not help.
+    // While this attempt is pending, probe all servers to find one that is available. No probes are needed if this
+    // attempt's server is already known to be available. A missing response then only means that the server is slow,
+    // and a new attempt would not help.
     if (!isKnownToServe) this.#probeTimer = this.#scheduleProbes();
     const { signal } = (this.#routing = new AbortController());
     const route = await this.#routeTo(server, signal).catch((error: unknown) => ({ why: errorText(error) }));

@@ -136,9 +136,9 @@ export class ServerFailures {
   }
 
   /**
-   * Called if the caller gives up while the connection attempt at `address` is still pending. It stores "no response
-   * yet" as the failure of that address. If the address already has an earlier failure, that failure is kept instead,
-   * because it is more informative.
+   * Records "no response yet" as the failure of `address`. Called when opening a session fails while the connection
+   * attempt at that address is still pending. An earlier failure of the address is not overwritten, because it says
+   * more about the cause.
    */
   addUnfinished(address: Server): void {
     if (!this.#last.has(placeOf(address))) this.add(address, { why: 'no response yet' });

@@ -41,17 +41,15 @@ export interface HeartbeatOptions {
  * Sends heartbeats to confirm with the ensemble's leader that the session is alive. If a heartbeat gets no response,
  * the connection is dropped, because a dead socket may look open forever.
  *
- * A response renews the lease, which is the period in which the session cannot expire. The new lease does not start at
- * the heartbeat that was just answered. It starts at an earlier heartbeat, sent at least a quarter of the session
- * timeout before. The reason is that the client may be connected to a follower:
+ * A response renews the lease, which is the period in which the session cannot expire. For example, with a session
+ * timeout of 8 s, heartbeat A is sent at 0 s and heartbeat B at 2 s. The response to B extends the lease to 8 s, not to
+ * 10 s. The lease counts from A, because the client may be connected to a follower:
  *
- * 1. A request to a follower does not restart the session timeout on the leader. The timeout restarts only when the
- *    follower reports the session as active. The latest heartbeat may never be reported, because the follower may lose
- *    its link to the leader.
- * 2. The follower reports every half `tickTime`. Session timeouts are at least two ticks, so the two heartbeats are at
- *    least half a tick apart. The follower has therefore sent a report between them.
- * 3. The follower forwards reports and requests in order. So the leader received that report before it answered the
- *    latest heartbeat.
+ * 1. The leader restarts the session timeout only when the follower reports the session as active. The follower may
+ *    lose its link to the leader before it reports B, so the lease cannot count from B.
+ * 2. The follower reports every half `tickTime`. A and B are at least a quarter of the session timeout apart, and a
+ *    session timeout is at least two ticks. So the follower has reported A before it receives B.
+ * 3. The follower forwards reports and requests in order. So the leader had the report of A when it answered B.
  *
  * A blocked event loop delays both timers and responses. So if the timer for the next heartbeat is likely to be late,
  * that heartbeat is sent immediately. As a result, the application can repeatedly block the event loop for up to a
@@ -101,8 +99,8 @@ export class ZookeeperHeartbeat {
     const { client, logger } = this.#options;
     const sent = thisMoment();
     const intervalMs = client.timeoutMs / BEATS_PER_TIMEOUT;
-    // If this heartbeat is sent early, keep the originally scheduled heartbeat as the next one. An early heartbeat may
-    // be too close to the previous one to extend the period in which the session is known to be alive.
+    // If the event loop seems to be blocked, a heartbeat is sent before it is due (`dueMs`). It may then follow the
+    // previous heartbeat too closely to prove anything new about the session. So still send one at `dueMs`.
     const nextMs = sent.ms < dueMs ? dueMs : sent.ms + intervalMs;
     void this.#send(new Deadline(intervalMs)).then((hasResponse) => {
       if (hasResponse) this.#isKindKnown = true;

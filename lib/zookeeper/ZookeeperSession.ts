@@ -27,9 +27,9 @@ import { ZookeeperHeartbeat } from './ZookeeperHeartbeat';
 export type { SessionOptions, WatchOption, Znode, ZnodeKind, ZnodeStat } from './sessionTypes';
 
 /**
- * The client divides the requested session timeout among its attempts to connect to each ZooKeeper server. If the
- * connection timeout is shorter, it divides that instead. A requested session timeout below this minimum counts as the
- * minimum. Servers would not grant such a short timeout anyway.
+ * The client must be able to try every ZooKeeper server within one session timeout, so each connection attempt gets a
+ * share of that time. A very short requested timeout would make the shares too small, and servers would not grant it
+ * anyway. So the calculation uses at least this value as the session timeout.
  */
 const MIN_ROUND_MS = 1_000;
 
@@ -58,9 +58,9 @@ export class ZookeeperSession {
   /** The period in which the session cannot have expired. Check it before any action that requires a live session. */
   readonly lease = new SessionLease({
     over: () => this.#loseIfLeaseOver(),
-    // The wall clock has jumped, so the session may have expired. Reconnect to find out. A successful reconnect proves
-    // that the session timeout has just been restarted. A heartbeat response would prove that only for the time of an
-    // earlier heartbeat.
+    // The wall clock has jumped, perhaps because the machine was suspended, so the session may have expired. Reconnect
+    // to find out: if a server accepts the session, it is alive, and its timeout has just been restarted. A heartbeat
+    // would not do, because its response renews the lease only from the time of an earlier heartbeat.
     clockJumped: () => {
       this.#options.logger.info(
         'the clock has changed: asking ZooKeeper whether the session is still alive',
@@ -419,9 +419,9 @@ export class ZookeeperSession {
   }
 
   /**
-   * Drops the connection after a jump of the wall clock, because the session may have expired. `lease.check` detects
-   * the jump, and its `clockJumped` callback disconnects. The method then yields to the event loop, so that the
-   * disconnect can take effect.
+   * Called if the client is connected, but a jump of the wall clock suggests that the session may have expired.
+   * `lease.check` then drops the connection, so that a reconnect shows whether the session is alive. This method waits
+   * for one turn of the event loop, so that the disconnect can take effect.
    */
   async #untilDropped(): Promise<void> {
     this.lease.check();

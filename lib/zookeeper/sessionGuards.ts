@@ -243,8 +243,9 @@ function forgetWatches({ watcherManager }: ConnectionManager): void {
 }
 
 /**
- * The longest session timeout that the client accepts from a server without further checks. It is ZooKeeper's default
- * maximum. If a server grants more than this and more than was requested, it must grant the same value a second time.
+ * A server may grant a longer session timeout than the client has requested. Up to this value, which is ZooKeeper's
+ * default maximum, the client accepts that at once. A higher value may come from a corrupt response, so the server must
+ * grant it again on a new connection.
  */
 const DEFAULT_MAX_TIMEOUT_MS = 60_000;
 /**

@@ -165,9 +165,9 @@ export class SessionRequests {
         const node = await this.exists(path, false, deadline);
         if (node === null) return 'removed';
         if (version !== -1 && node.version !== version) return 'changed';
-        // The response to the delete was lost, and the znode exists. Do not repeat the delete if the znode belongs to
-        // another session. The first delete may have succeeded, and the other session may have created a new znode
-        // since.
+        // The response to the delete was lost, and a znode exists at the path. Our delete may have succeeded, and
+        // another session may have created a new znode there since. So do not repeat the delete if the znode belongs to
+        // another session.
         return node.ephemeralOwner === '0x0' || node.ephemeralOwner === client.sessionId
           ? 'repeat'
           : 'unknown';

@@ -68,9 +68,9 @@ export interface CoordinatedGroup {
   /** True if the group has, or once had, members at the coordinator. */
   readonly isManaged: boolean;
   /**
-   * True if the group has members with `group.protocol=consumer`. Migrating members then cannot be recognised, so
-   * `consumerId` is null for every member. Also true for a group that does not exist, if the broker knows
-   * ConsumerGroupDescribe.
+   * True if the group had to be described with ConsumerGroupDescribe (KIP-848), because DescribeGroups reported it as
+   * dead. Such a group either has had a member with `group.protocol=consumer`, or does not exist. Migrating members
+   * cannot be recognised in that description, so `consumerId` is null for every member.
    */
   readonly isConverted?: true;
   /** The group's members. Null during a rebalance, when the coordinator does not return their subscriptions. */

@@ -151,7 +151,8 @@ export class MigratingMembership implements GroupMembership {
     this.#watch.start();
     while (this.#watch.phase === null && !signal.aborted) {
       const { error, nodes } = this.#watch;
-      // Do not fail early if ZooKeeper is unreachable, because the offset metadata in Kafka may still reveal the phase.
+      // Fail before the deadline only if ZooKeeper is connected and the error is permanent. While ZooKeeper is
+      // unreachable, keep waiting, because the phase may still be found in the metadata of the offsets in Kafka.
       const isFinal = error !== null && nodes !== null && kindOfFailure(error) === 'permanent';
       if (error !== null && (isFinal || deadline.isOver)) throw withAdvice(error, nodes);
       await this.#changed();
@@ -215,9 +216,9 @@ export class MigratingMembership implements GroupMembership {
       const role = phase === null ? undefined : ROLES[phase][name];
       side.follow(role === 'reads' && (this.#holder ?? side) !== side ? 'waits' : role);
     }
-    // Forget the cached topic znodes while consuming through the coordinator. In that phase, the member detects a
-    // recreated topic from broker metadata. With an outdated znode in the cache, the next read of ZooKeeper would
-    // report the same recreation a second time.
+    // A member normally detects a recreated topic by the changed creation zxid of its znode. While it consumes through
+    // the coordinator, it uses broker metadata instead. So forget the cached zxids. Otherwise, the next read of
+    // ZooKeeper would report a recreation that the member has already handled.
     if (this.#holder === this.#sides.coordinator) this.#options.cluster.metadata.forgetNodes();
     this.#changes.abort();
     this.#changes = new AbortController();
@@ -281,15 +282,15 @@ export class MigratingMembership implements GroupMembership {
   #atCoordinator(): ClassicHooks {
     const watch = this.#watch;
     /**
-     * The member id at the last successful check that the group has moved to the coordinator. The check is repeated
-     * only when the id changes. An unchanged id means that this member has never left the coordinator, and a group
-     * cannot move back to ZooKeeper until all members have left.
+     * Before it starts partitions, a member checks that its group has moved to the coordinator. This variable holds the
+     * member id with which that check last passed. The check can be skipped while the id stays the same, because the
+     * member has then never left the coordinator. A group cannot move back to ZooKeeper until all members have left.
      */
     let confirmedId: string | null = null;
     return {
       report: (bytes) => {
-        // Check the phase again, because the group may have moved back to ZooKeeper while the coordinator was being
-        // looked up.
+        // This hook runs right before each JoinGroup request. The group may have moved back to ZooKeeper while the
+        // coordinator was being looked up. In that case, cancel the request, unless this member has already joined.
         const isAway = watch.phase === null || ROLES[watch.phase].coordinator === undefined;
         if (isAway && this.#sides.coordinator.membership?.generation == null) throw this.#outdated();
         return withConsumerId(bytes, this.#options.consumerId);

@@ -157,7 +157,8 @@ export class MigrationNodes {
     const data = encodeRegistration({ pattern: 'static', subscription: new Map(), timestampMs: Date.now() });
     const { connection } = this.session;
     await Promise.all([this.session.create(path, data, 'ephemeral'), this.session.remove(path)]);
-    // After a reconnect, the two requests are retried independently, so the create may have been applied last.
+    // If the connection was lost meanwhile, the create and the delete were retried independently. The create may then
+    // have run after the delete, so delete the dummy registration again.
     if (this.session.connection !== connection) await this.session.remove(path);
   }
 

@@ -36,9 +36,11 @@ export interface OffsetCopiesOptions {
 }
 
 /**
- * Copies all offsets of a group between ZooKeeper and Kafka, no matter which member committed them. If a partition has
- * no offset in the source store, its offset in the target store is removed. The exceptions are `kafkaToZookeeper` and
- * `refresh`, which keep the offset in ZooKeeper, because Kafka may have expired its own.
+ * Copies all offsets of a group between ZooKeeper and Kafka, no matter which member committed them.
+ *
+ * A partition may have an offset in the target store, but none in the source store. Most methods then remove the offset
+ * from the target. The two that copy from Kafka to ZooKeeper (`kafkaToZookeeper` and `refresh`) keep it, because
+ * Kafka's offset may be missing only because it has expired.
  */
 export class OffsetCopies {
   readonly #options: OffsetCopiesOptions;
@@ -111,8 +113,8 @@ export class OffsetCopies {
    * this method first deletes the group at the coordinator. Committing the copied offsets then creates a new group.
    * Returns false if the deletion was needed but not possible.
    *
-   * @param inUse - partitions whose Kafka offsets are left alone, because their current owners have never used the
-   *   offsets in ZooKeeper
+   * @param inUse - partitions that are still being consumed by members that take no part in the migration. Those
+   *   members have kept committing to Kafka, so their offsets are not overwritten, and the group is not deleted.
    */
   async zookeeperToHome(
     existing: readonly TopicPartition[],
@@ -134,10 +136,10 @@ export class OffsetCopies {
    * Copies the offsets from Kafka to ZooKeeper. If Kafka has no offset for a partition, ZooKeeper's offset is kept. The
    * group must have no members at the coordinator.
    *
-   * The metadata of the Kafka offsets contains a mark, a string that says that the group has moved to the coordinator.
-   * This method first erases the marks by committing the offsets again. That keeps members from consuming through the
-   * coordinator during the copy. If a member has already joined there, the commit fails. If a member joins later, it
-   * finds no mark, and so does not consume.
+   * A member that has lost ZooKeeper could still join at the coordinator, and consume during the copy. It would do so
+   * if it found a mark: a metadata string on a Kafka offset that says that the group has moved to the coordinator. So
+   * this method first erases the marks, by committing the offsets again without them. If the member joins before that
+   * commit, the commit fails, and nothing is copied. If it joins afterwards, it finds no mark, and does not consume.
    */
   async kafkaToZookeeper(existing: readonly TopicPartition[]): Promise<void> {
     const rows = await this.#read(existing);
@@ -151,9 +153,9 @@ export class OffsetCopies {
   /**
    * Updates ZooKeeper's copy of the offsets while the group consumes through the coordinator.
    *
-   * It reads the offset znodes first, then the migration phase, and then Kafka's offsets. It writes a znode only if
-   * that znode has not changed since the first step. A delayed update therefore never overwrites a newer update, or a
-   * member's commit.
+   * A slow call could overwrite newer offsets. Another call may have written them, or a member may have committed them
+   * after the group moved back to ZooKeeper. To prevent that, the method notes the version of each offset znode before
+   * it checks the migration phase and reads Kafka's offsets. It then writes a znode only if its version is unchanged.
    */
   async refresh(): Promise<void> {
     const { nodes, kafka } = this.#options;

@@ -20,10 +20,11 @@ export interface HeldPartition extends TopicPartition {
 }
 
 /**
- * Locks partitions during a migration by creating persistent owner znodes. A lock can be created only after the last
- * owner has released the partition or lost its session, or after `seize` has deleted its znode. While it exists, no
- * member of any release can consume the partition through ZooKeeper. Only the steward, the member that performs the
- * migration, changes locks.
+ * Locks partitions during a migration. A lock is a persistent znode at the path of the partition's owner znode. To
+ * members of every release, the partition then looks taken, so none of them can consume it through ZooKeeper.
+ *
+ * A partition cannot be locked while a member owns it. The member must first release it or lose its session, or `seize`
+ * must delete the member's znode. Only the `Steward`, which performs the migration's steps, changes locks.
  */
 export class OwnerLocks {
   readonly #session: ZookeeperSession;

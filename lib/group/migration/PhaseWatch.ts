@@ -95,7 +95,8 @@ export class PhaseWatch {
     const phase = state?.phase ?? markedPhase(await this.#options.kafka.offsets());
     const role = phase === null ? undefined : ROLES[phase].coordinator;
     if (role === 'reads' || (orIsMoving && role === 'waits')) return;
-    // Forget the cached phase, because the group may have moved back to ZooKeeper while this member was disconnected.
+    // The cached phase may say that the group consumes through the coordinator, although Kafka's offsets no longer show
+    // that. If ZooKeeper is not connected, forget that phase: the group may have moved back without our noticing.
     if (phase === null && this.nodes === null && readsThrough(this.phase) === 'coordinator')
       this.#enter(null);
     this.lookAgain();
@@ -171,14 +172,15 @@ export class PhaseWatch {
       await this.#tie(nodes);
     }
     this.error = null;
-    // The state may record that an earlier switch to the coordinator was cancelled. On this member's first read, that
-    // is old news, so mark it as already reported.
+    // `state.calledOff` says why the last switch was cancelled, and `#enter` reports each new reason in an event. A
+    // reason that is already there on this member's first read is not new, so record it as already reported.
     if (this.phase === null) this.#calledOff = state.calledOff;
     this.#enter(state.phase, state.calledOff);
     if (state.phase === 'finished' || !(await nodes.claimSteward())) return config['metadata.max.age.ms'];
     if (this.#steward !== null) return this.#steward.step(state);
-    // This member has just taken over performing the migration. Read the state again before acting, because the
-    // previous `Steward` may have changed it.
+    // This member has just acquired the `steward` lock, so it performs the migration's steps from now on. `state` was
+    // read before that, and the lock's previous holder may have changed it since. So take no step yet. Returning 0
+    // makes the caller call this method again at once, which reads the current state.
     this.#steward = new Steward({ config, logger, signal, nodes, kafka, cluster, generation });
     return 0;
   }
@@ -192,8 +194,9 @@ export class PhaseWatch {
     const named = await clusterOf(nodes.session, nodes.paths);
     const { config, logger, signal } = this.#context;
     const { cluster } = this.#options;
-    // If ZooKeeper has no cluster id, the brokers may run Kafka 0.9, which never responds to ApiVersions. Read the
-    // brokers' registrations in ZooKeeper before connecting, because those reveal whether the brokers are that old.
+    // If ZooKeeper has no cluster id, the brokers may be as old as Kafka 0.9. Such brokers never answer the ApiVersions
+    // request with which a connection normally starts. So before connecting, read the brokers' registrations in
+    // ZooKeeper, from which the client can tell whether they are that old.
     if (named === null)
       await cluster.brokers.all(new ZookeeperRegistry(nodes.session, config['security.protocol'], logger));
     await cluster.tieTo(named, signal);

@@ -25,8 +25,8 @@ import { markedPhase } from './marks';
 import { missingOffsets } from './missingOffsets';
 
 /**
- * How long a rebalance waits for the group's offsets in Kafka, which show whether the group has migrated. After this
- * time, the rebalance continues, but does not start the partitions that have no offset in the member's own store.
+ * If a partition has no offset in the member's own store, a past migration may have left one in Kafka. This is how long
+ * a rebalance waits for Kafka's answer. After that, the rebalance continues without starting such partitions.
  */
 const WAIT_MS = 2_000;
 const LOOK_LIMIT_MS = 10_000;
@@ -95,8 +95,8 @@ export class RolledBackOffsets implements OffsetStore {
       for (const at of missing) positions.set(keyOf(at), error);
     } else if (inKafka === null) this.#warnOfUnmarked(missing);
     else {
-      // Let `oldPartitions` work out from Kafka's offsets which partitions were added after the group began to consume
-      // the topic. An added partition without a committed offset must start at its first message.
+      // A partition without a committed offset must start at its first message if it was added after the group began to
+      // consume the topic. `oldPartitions` infers which ones were added from the committed offsets, so give it Kafka's.
       await oldPartitions.checkCommits({ read: () => Promise.resolve(inKafka), mayHaveCopies: true }, signal);
       const copies = missing.flatMap(({ topic, partition }) => {
         const stored = inKafka.get(keyOf({ topic, partition }));
@@ -123,8 +123,8 @@ export class RolledBackOffsets implements OffsetStore {
   }
 
   /**
-   * Warns if partitions have offsets only in Kafka, but the offsets' metadata does not show that the group has
-   * migrated. The member ignores such offsets, because they may be stale leftovers. They could be valid, though: the
+   * Warns that this member ignores offsets that exist only in Kafka. It ignores them if their metadata shows no
+   * migration, because they may then be stale leftovers. The warning is needed because they may also be valid: the
    * group may have migrated, and another client may have overwritten the metadata since.
    */
   #warnOfUnmarked(missing: readonly TopicPartition[]): void {

@@ -168,9 +168,9 @@ export class Steward {
         const held = await this.#lock(visit);
         if (held.length > 0) return this.#waitForOwners(state, visit, held);
         // The offsets may be copied to Kafka only if all members at the coordinator use `group.membership=migrating`.
-        // Read the generation first, then check the members, and then commit the offsets in that generation. If the
-        // members change after the check, so does the generation, and the coordinator refuses the commit. Members that
-        // join after the commit start at the copied offsets.
+        // Another consumer could join between that check and the copy. To detect this, read the generation before the
+        // check, and commit the copies in that generation. A join starts a new generation, so the coordinator would
+        // refuse the commit. A join after the commit is harmless, because that member starts at the copied offsets.
         const generation = ownGeneration();
         if (generation === null || (await this.#assertNoStrangers()) === null)
           throw failed('the members at the coordinator have changed meanwhile');
@@ -194,9 +194,9 @@ export class Steward {
         if (joined?.length !== 0) {
           const who = joined === null ? 'the members' : listOf(joined);
           if (!this.#isOverdue(visit)) return `${who} to leave the coordinator's group`;
-          // The members have not left the coordinator in time. If one of our own requests has failed in this phase,
-          // throw a temporary error instead of a permanent one. There may have been an outage in which the members'
-          // LeaveGroup requests were lost.
+          // The members have not left the coordinator in time. That is normally a permanent error (`blocked`), which
+          // cancels the move back. But if an earlier step in this phase has failed, there may have been an outage that
+          // also lost the members' LeaveGroup requests. So throw a temporary error (`failed`) in that case.
           if (visit.hasFailed === true) throw failed(`${who} did not leave the coordinator's group in time`);
           throw blocked(`${who} did not leave the coordinator's group: check that they can reach ZooKeeper`);
         }
@@ -223,15 +223,16 @@ export class Steward {
 
       case 'restoring': {
         if (goal === 'coordinator') return { phase: 'unlocking' };
-        // This step may delete the group's offsets in Kafka before it writes them again. If it fails in between,
-        // members without `group.membership=migrating` would start with no offsets. So if any such member is
-        // registered, keep the partitions locked after a failure, provided that all of them could be locked.
+        // This step may delete the group's offsets in Kafka and then write them again, and it can fail in between. A
+        // failure normally unlocks the partitions. Members without `group.membership=migrating` would then start with
+        // no offsets. So if such a member is registered, set `keepsLocks`, which keeps the partitions locked after a
+        // failure. This applies only once all partitions are locked.
         visit.keepsLocks = await nodes.hasOldMembers();
         const held = await this.#lock(visit);
         visit.keepsLocks &&= held.length === 0;
-        // Wait only for partition owners that use `group.membership=migrating`. Other members never release their
-        // partitions for a migration. They need no copied offsets either, because they have always committed to the
-        // configured store.
+        // Some partitions may still have an owner. Wait only for owners that use `group.membership=migrating`, because
+        // other owners never release partitions for a migration. Those other owners need no copied offsets, because
+        // they have kept committing to the group's configured store.
         const owners = await inParallel(held, ({ path }) => nodes.readinessBehind(path));
         const awaited = held.filter((_, at) => owners[at] !== null);
         if (awaited.length > 0) return this.#waitForOwners(state, visit, awaited);
@@ -246,9 +247,14 @@ export class Steward {
   }
 
   /**
-   * Decides what to do after a migration step has failed. Normally the step is retried later, and if it had paused the
-   * group, the members resume consuming until then. A permanent error cancels the switch instead, because an operator
-   * has to act first. The exceptions are the phase `unlocking`, and a group that is already on the side of its goal.
+   * Decides what to do after a migration step has failed. There are two outcomes:
+   *
+   * - The step is retried later. If it had paused the group, the members normally resume consuming until then.
+   * - The switch is cancelled, by setting the goal to where the group is now (ZooKeeper or the coordinator). This
+   *   happens after a permanent error, because an operator has to act first.
+   *
+   * Even a permanent error leads to a retry in two cases. In the phase `unlocking`, the locks must be removed whatever
+   * the goal is. And if the goal already is where the group is now, there is no switch to cancel.
    */
   #afterFailure({ phase, goal }: MigrationState, visit: Visit, error: ConnectorError): Outcome {
     visit.hasFailed = true;
@@ -258,8 +264,9 @@ export class Steward {
     if (isPermanent && goal !== side && phase !== 'unlocking')
       return { phase: before ?? phase, goal: side, calledOff: error.message };
     const text = `this to pass: ${error.message}`;
-    // Stay in the current phase and retry if there is no phase to fall back to. Also stay in `returning` until that
-    // phase times out. Its fallback is to consume through the coordinator again, and the coordinator may be down.
+    // `before` is the phase to fall back to, so that the members can consume again. If there is none, retry in the
+    // current phase. From `returning`, fall back only after that phase has timed out. The members would have to consume
+    // through the coordinator again, and the step may have failed because the coordinator is down.
     if (before === undefined || (phase === 'returning' && !this.#isOverdue(visit))) return text;
     this.#options.logger.warn(`the phase "${phase}" of the migration has failed, and will be tried again`, {
       error,
@@ -270,9 +277,11 @@ export class Steward {
   }
 
   /**
-   * Enters a phase in which no member consumes, unless the backoff after a failed pause is still running. That phase
-   * needs the list of partitions, so this method reads the list first. A failed read then does not pause the group for
-   * nothing.
+   * Returns the state change that enters `phase`, a phase in which no member consumes. If the backoff after a failed
+   * pause is still running, returns a status text instead.
+   *
+   * The method first lists the group's partitions, only to test that this works. The new phase needs that list, and
+   * would pause the group for nothing if it could not get it.
    */
   async #pause(phase: MigrationPhase): Promise<Outcome> {
     if (performance.now() < this.#notBeforeMs) return this.#lastFailure;
@@ -297,17 +306,18 @@ export class Steward {
   }
 
   /**
-   * Returns true if the migration has paused the group for too long. Except in `returning`, the limit grows with each
-   * failed attempt, because other members may have a longer `rebalance.drain.timeout.ms` than this one.
+   * Returns true if the migration has paused the group for too long. The limit is based on this member's
+   * `rebalance.drain.timeout.ms`. Other members may have a longer timeout, so the limit grows with each failed attempt.
+   * Only the phase `returning` has a fixed limit.
    */
   #isOverdue({ phase, sinceMs }: Visit): boolean {
     const { config } = this.#options;
     // Allow the drain timeout twice, because a member first waits for its current messages to be processed, and then
     // for its rebalance listener.
     const workMs = 2 * config['rebalance.drain.timeout.ms'] + MARGIN_MS;
-    // In the phase `returning`, all members must leave the coordinator's group, so allow time for a dead member's
-    // session to expire. Giving up earlier would gain little. The group would go back to the coordinator, where the
-    // rebalance would wait for the dead member too.
+    // The phase `returning` waits until all members have left the coordinator's group. A crashed member leaves only
+    // when its session expires, so allow time for that. Giving up earlier would not end the pause much sooner: to
+    // consume through the coordinator again, the group needs a rebalance, which also waits for the crashed member.
     const limitMs =
       phase === 'returning' ? workMs + 2 * config['session.timeout.ms'] : workMs * (1 + this.#failures);
     return performance.now() - sinceMs > limitMs;
@@ -401,11 +411,9 @@ interface Visit extends Pick<MigrationState, 'phase' | 'goal'> {
    */
   partitions?: readonly TopicPartition[];
   isListedAgain?: true;
-  /**
-   * When `#keepUp` is next due to lock new partitions and copy offsets. `hasOldMembers` is true if its last run found
-   * members without `group.membership=migrating`.
-   */
+  /** When `#keepUp` is next due to lock new partitions and copy offsets. */
   upkeepMs?: number;
+  /** True if the last run of `#keepUp` found members without `group.membership=migrating`. */
   hasOldMembers?: boolean;
 }
 

@@ -30,8 +30,8 @@ export async function clusterOf(
 }
 
 /**
- * Looks for a chroot that the user may have left out of `zookeeper.connect`. Returns a top-level znode that contains
- * our cluster id. A znode without any cluster id also qualifies if it contains this group.
+ * Looks for a chroot that the user may have left out of `zookeeper.connect`. Returns the first top-level znode below
+ * which `clusterId` is stored. A znode with no cluster id below it also matches if this group's znode is there.
  */
 export async function forgottenChroot(
   { session, paths }: MigrationNodes,

@@ -18,16 +18,18 @@ interface Caller extends OffsetCopiesOptions {
   /** True if the caller has seen a migration state in this ZooKeeper before. */
   readonly hasSeenState?: boolean;
   /**
-   * True if the caller is the command `migrate finish`. Normally, it is an error if members have used ZooKeeper again
-   * after a finished migration. This flag skips that check, so that the operator can repeat the command.
+   * True if the caller is the command `migrate finish`. Other callers get an error if members have consumed through
+   * ZooKeeper again after a finished migration. That error tells the operator to repeat `migrate finish`, so the
+   * command itself must not get it.
    */
   readonly isFinishing?: boolean;
 }
 
 /**
- * Determines the phase if ZooKeeper has no migration state, which happens before a migration, after it, and with a
- * wrong chroot. A wrong guess could skip or repeat messages, or let two groups consume at once. So this rejects with
- * MIGRATION_BLOCKED unless the data in ZooKeeper and in Kafka agree.
+ * Determines the phase if ZooKeeper has no migration state. The state can be missing for three reasons: the migration
+ * has not begun, it has finished, or `zookeeper.connect` has the wrong chroot. A wrong guess could skip or repeat
+ * messages, or let two groups consume at once. So this function rejects with MIGRATION_BLOCKED unless the data in
+ * ZooKeeper and in Kafka point to the same phase.
  */
 export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | 'finished'> {
   const {
@@ -51,14 +53,14 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
   try {
     [offsets, described] = await Promise.all([kafka.offsets(), kafka.describe()]);
   } catch (error) {
-    // The coordinator could not be queried. Unless the caller has already consumed through the coordinator, assume that
-    // the group is still in ZooKeeper if either of these holds:
-    // - The brokers refuse this client permanently. Such a client cannot consume through the coordinator.
+    // The coordinator could not be queried. A caller that has already consumed through the coordinator gets the error.
+    // For any other caller, assume that the group is still in ZooKeeper in these two cases:
+    // - The brokers refuse this client permanently, so it could not consume through the coordinator anyway.
     // - The group has data in ZooKeeper. Such a group must be able to start without a working coordinator.
     const isRefused = ConnectorError.is(error) && kindOfFailure(error) === 'permanent';
     if (!hasMoved && (isRefused || isInZookeeper)) return 'zookeeper';
-    // If no brokers are known yet, fetch the list of brokers, so that the retry can ask a different one. The bootstrap
-    // server may have failed to find the coordinator only because it has just started.
+    // The client may so far know only a bootstrap server. If that server has just started, it may be unable to name the
+    // coordinator. So fetch the list of brokers, which lets the caller's retry ask a different broker.
     if (cluster.brokers.advertised.length === 0)
       await cluster.refresh('all', { signal }).catch(() => undefined);
     throw error;

@@ -68,11 +68,12 @@ export interface Plan {
   readonly topics: readonly TopicToAssign[];
   readonly members: ReadonlyMap<string, RegisteredMember>;
   /**
-   * A string that encodes the partitions and subscribers of this member's topics. Two plans are compared by this string
-   * to decide whether the member has to rebalance.
+   * A string that encodes the partitions and subscribers of this member's topics. If it differs between two plans, the
+   * member has to rebalance.
    *
-   * Topics that this member does not consume are left out. Otherwise, every restart of a consumer of those topics would
-   * interrupt this member. If such a topic changes this member's assignment, the change is visible in `mine`.
+   * Topics that this member does not consume are left out, so that restarts of their consumers do not interrupt this
+   * member. With `roundrobin`, such a topic can still change this member's assignment. The caller detects that by
+   * comparing `mine`.
    */
   readonly inputs: string;
   /**
@@ -261,12 +262,14 @@ export class GroupMember {
   }
 
   /**
-   * Returns true for an internal Kafka topic that this member must not consume, even if partitions of the topic are
-   * assigned to it. Such partitions get assigned because members of older releases do not know that the topic is
-   * internal.
+   * Returns true if this member must leave its assigned partitions of the topic unread.
    *
-   * Returns false if any member subscribes to the topic by name. That member gets only some of the partitions, so the
-   * other members have to consume the rest.
+   * With `exclude.internal.topics`, a topic filter should not deliver Kafka's internal topics. But older releases do
+   * not know all of those topics, and every member must compute the same assignment as they do. So this member can be
+   * assigned partitions of an internal topic, and then does not read them.
+   *
+   * It does read them if any member subscribes to the topic by name. That member is assigned only some of the
+   * partitions, so the rest would otherwise never be consumed.
    */
   #isUnread(topic: string, group: GroupSubscriptions): boolean {
     const isExcluding = this.#context.config['exclude.internal.topics'];

@@ -27,9 +27,10 @@ interface Readers {
  * Finds out whether a partition was added after the group began to consume its topic. One instance serves all of a
  * member's ZooKeeper sessions.
  *
- * Consumption begins with the earlier of two events: the oldest known subscriber registers, or the group first commits
- * an offset for the topic. The zxid of the earlier event is compared with the creation zxid of the partition's znode.
- * In KRaft mode, partitions have no znodes, so timestamps are compared instead.
+ * The group began to consume the topic when its oldest known subscriber registered, or when it first committed an
+ * offset for the topic, whichever came first. Each of these events created a znode. A partition counts as added if its
+ * own znode was created later, which the zxids show. In KRaft mode, partitions have no znodes. The caller then gets the
+ * time of the event instead, to compare with the timestamps of the partition's messages.
  */
 export class NodeAges {
   readonly #context: Context;
@@ -68,12 +69,13 @@ export class NodeAges {
       const stored = await this.#firstCommit(topic, first, member);
       const since = earlierOf(first, stored ?? first);
       const hasCommitted = isBefore(stored, own) || isBefore(anyOffsets, own);
-      // `readSinceMs` is the time at which the group began to read the topic. It is later compared with message
-      // timestamps.
+      // `readSinceMs` is the time at which the group began to read the topic. A partition that has a message from
+      // before this time counts as old, and not as added later.
       //
-      // If the time comes from the group's first commit, subtract a margin for producers whose clocks lag. If it comes
-      // from the first member's registration, subtract nothing. With a margin, members that join a new group late would
-      // consume messages from before the group existed.
+      // A producer with a lagging clock could make an added partition look old. So if the time is that of the group's
+      // first commit, move it back by a margin. If it is that of the first member's registration, leave it, because the
+      // group may be new. With a margin, a partition created just before the group would count as added. A member that
+      // joins late would then consume messages from before the group existed.
       const readSinceMs = since.createdMs - (since === first ? 0 : CLOCK_MARGIN_MS);
       for (const key of asked.map(keyOf)) {
         const made = createdBy?.get(key);
@@ -113,8 +115,9 @@ export class NodeAges {
   }
 
   /**
-   * Returns when the group first committed an offset for the topic, or null if it never has. For offsets that are only
-   * in Kafka, the creation of the topic's `owners` znode stands in for that time.
+   * Returns when the group first committed an offset for the topic, or null if it never has. That is when the topic's
+   * `offsets` znode was created. A group that commits only to Kafka has no such znode. For that group, the method
+   * returns when the topic's `owners` znode was created, which happened when a member first claimed a partition.
    */
   async #firstCommit(
     { topic, partitions }: TopicToAssign,

@@ -21,8 +21,9 @@ export interface OwnershipConflict {
 /** An owner znode that this session has created. */
 interface OwnNode extends AssignedPartition {
   /**
-   * Identifies an uninterrupted period of ownership; see {@link OwnershipToken}. When we delete and recreate the znode,
-   * the symbol is reused if a ZooKeeper watch shows that no other member owned the partition in between.
+   * Identifies a period in which we were the partition's only owner; see {@link OwnershipToken}. A claim normally gets
+   * a new symbol. It keeps the previous claim's symbol if a ZooKeeper watch has shown that no other member owned the
+   * partition between the two claims.
    */
   readonly watched: symbol;
   /** True if a watch has shown that no other member owned the partition between our last release and this claim. */
@@ -30,8 +31,8 @@ interface OwnNode extends AssignedPartition {
   /** True if we keep a watch on the znode, to notice if someone else deletes or changes it. */
   isGuarded: boolean;
   /**
-   * Identifies the ZooKeeper connection on which we last verified that this znode is ours. A session numbers its
-   * connections, so a different number shows that it has reconnected since. It is set only while `isGuarded` is true.
+   * The value of `session.connection` when we last verified that this znode is ours. If the two differ, the session has
+   * reconnected since. Undefined if we have never watched the znode (see `isGuarded`).
    */
   checkedOn?: number;
 }
@@ -91,8 +92,9 @@ export class PartitionOwnership {
   /** The owner znodes that we have deleted and whose watch has not fired yet, by path. */
   readonly #free = new Map<string, FreeNode>();
   /**
-   * The owner znodes that we are deleting ourselves while we have a watch on them. Each path maps to the number of the
-   * connection that sends the deletion. The watch event caused by our own deletion is ignored.
+   * The paths of the watched owner znodes that we are deleting ourselves. Each deletion fires our own watch, and this
+   * map lets `watchFired` ignore that event. The value is `session.connection` at the time of the deletion, because an
+   * event after a reconnect may have another cause.
    */
   readonly #deleting = new Map<string, number>();
   readonly #onLost: (at: TopicPartition) => void;
@@ -132,12 +134,12 @@ export class PartitionOwnership {
 
   /**
    * Claims each of these partitions that has no owner. Cooperative members use this method. Unlike `claim`, it keeps
-   * the claimed partitions even if the rest still belong to other members. This cannot cause a deadlock, because each
-   * member releases partitions without waiting for the others.
+   * the claimed partitions even if the rest still belong to other members. Two members may then each wait for a
+   * partition that the other owns. That is no deadlock, because each releases its own without waiting for the other.
    *
-   * The method also watches our owner znodes, because we keep them across rebalances and a Scala consumer may delete
-   * one by mistake. After its session expires, a Scala consumer deletes the owner znodes of its former partitions, even
-   * if they now belong to another member.
+   * The method also watches our owner znodes, because we keep them across rebalances, and someone else may delete one.
+   * A Scala consumer does that after its session has expired: it deletes the owner znodes of its former partitions,
+   * even if they are ours by now.
    */
   async claimFree(partitions: readonly AssignedPartition[]): Promise<ClaimResult> {
     const isHeld = ({ topic, partition }: TopicPartition): boolean =>
@@ -156,9 +158,9 @@ export class PartitionOwnership {
   /**
    * Deletes our owner znodes. Znodes that no longer exist or now belong to another session are left alone.
    *
-   * The method also watches some of the deleted paths, so that our next claim can tell whether another member has owned
-   * the partition in between. It watches the partitions that `matters` selects, and those whose watch after the
-   * previous release showed no other owner (`isKept`).
+   * We may claim a partition again later, and then need to know whether another member has owned it in between. To find
+   * out, this method can leave a watch on the deleted znode's path. It does so for the partitions that `matters`
+   * selects. It also does so if the previous release left such a watch, and that watch saw no other owner (`isKept`).
    *
    * @param staying - the partitions whose znodes are not deleted
    */
@@ -191,9 +193,11 @@ export class PartitionOwnership {
   }
 
   /**
-   * Rejects if we have lost the partition's owner znode. Called before a commit. It checks only znodes that `claimFree`
-   * has set a watch on. After a reconnect the znode is read again, because the watch might report a loss only after the
-   * commit has been sent.
+   * Called before a commit, and rejects if we have lost the partition's owner znode. Only cooperative members watch
+   * their znodes (see `claimFree`), so for other members this method does nothing.
+   *
+   * Normally the watch has already reported any loss, and no request is needed. After a reconnect, that report might
+   * arrive too late to stop the commit, so the method reads the znode.
    */
   async assertOwned({ topic, partition }: TopicPartition): Promise<void> {
     const path = this.#paths.owner(topic, partition);

@@ -266,14 +266,13 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Computes the assignment.
+   * Computes the assignment. Two problems with the members' registrations can make that impossible:
    *
-   * Returns null if one of the group's topic filters is not supported by this library. Other members may be able to
-   * evaluate that filter, and may need this member's partitions. The caller therefore releases all partitions, and then
-   * fails the rebalance attempt.
-   *
-   * Throws if a consumer's registration is so malformed that no member can compute an assignment. In that case, this
-   * member keeps its partitions.
+   * - A topic filter uses syntax that this library does not support. Other members may understand the filter, and may
+   *   need this member's partitions. So the method returns null, and the caller releases all partitions before it fails
+   *   the attempt.
+   * - A registration is so malformed that no member can compute an assignment. The method then throws, and this member
+   *   keeps its partitions.
    */
   async #planOrNull(member: GroupMember): Promise<Plan | null> {
     try {
@@ -285,9 +284,9 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /**
-   * Returns true if this member can keep its current partitions for now. That is the case if `plan` assigns it the same
-   * partitions. It is also the case while a change is being postponed (see `PostponedMove`), provided that every
-   * partition of this member's topics has an owner.
+   * Returns true if this member can keep its current partitions for now. It always can if `plan` assigns it the same
+   * partitions. If `plan` assigns it different ones, it may put off the change for a short time (see `PostponedMove`).
+   * That is allowed only while every partition of its topics has an owner, so that no partition is left unread.
    */
   async #mayKeep(member: GroupMember, plan: Plan): Promise<boolean> {
     if (!this.#parts.handover.isReading(plan.mine)) return this.#move.postpone() && member.areAllOwned(plan);
