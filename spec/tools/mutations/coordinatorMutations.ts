@@ -19,10 +19,10 @@ const inSession = (find: string, replace: string): Edit => ({
 const spec =
   (file: string) =>
   (test: string): NamedSpec => ({ file: `integration/${file}.spec.ts`, test });
-const members = spec('coordinatorGroup/members');
+const members = spec('coordinatorGroup/members.ci');
 const faults = spec('coordinatorGroup/faults.ci');
-const offsets = spec('coordinatorGroup/offsets');
-const topics = spec('coordinatorGroup/topics');
+const offsets = spec('coordinatorGroup/offsets.ci');
+const topics = spec('coordinatorGroup/topics.ci');
 
 const COMMITTED = offsets(
   'the offsets of a coordinated group are committed before a member joins again, so the next owner repeats nothing',

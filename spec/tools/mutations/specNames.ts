@@ -11,7 +11,7 @@ const onKafka =
 const order = onKafka('rebalanceOrder');
 const inFlight = onKafka('inFlightMessages');
 const reclaimed = onKafka('reclaimedPartitions');
-const filters = onKafka('topicFilters');
+const filters = onKafka('topicFilters.ci');
 const ownership = (test: string): NamedSpec => ({ file: OWNERSHIP, test });
 const kept = (test: string): NamedSpec => ({
   file: 'integration/zookeeperGroup/keptPartitions.spec.ts',
