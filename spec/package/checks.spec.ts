@@ -1,8 +1,8 @@
 import { scripts } from '../../package.json';
 import { LIMIT_MS, ROOT, run } from './support/commands';
 
-/** Other specs read dist/ meanwhile. It is fresh, so nothing may build it again. The linter has its own spec. */
-const STEPS = scripts.check.split(' && ').filter((step) => !['npm run build', 'npm run lint'].includes(step));
+/** Other specs read dist/ meanwhile. It is fresh, so nothing may build it again. */
+const STEPS = scripts.check.split(' && ').filter((step) => step !== 'npm run build');
 
 it.each(STEPS)(
   '"npm run check" passes its step %s',

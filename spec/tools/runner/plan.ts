@@ -11,7 +11,6 @@ const ON_BOTH = /(?<!readonly )\bon: 'both'/;
 
 /** Slow specs start first, so that no worker is left alone with one at the end. */
 const START_ORDER = [
-  'package/lint',
   'package/checks',
   'integration/schedules',
   'package/',
