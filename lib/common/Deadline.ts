@@ -15,6 +15,11 @@ export class Deadline {
   #endMs: MonotonicMs;
   /** One timer for each active `watch`. The oldest timer determines the remaining time. */
   readonly #timers = new Set<ResponseTimer>();
+  /**
+   * True once any timer has expired. Stalls can make a newer timer expire before the oldest one. Without this flag, the
+   * caller would retry in the few milliseconds that seem to remain, and that attempt's error would hide the real cause.
+   */
+  #hasExpired = false;
 
   constructor(limitMs: number, signal?: AbortSignal) {
     this.limitMs = limitMs;
@@ -32,6 +37,7 @@ export class Deadline {
 
   /** The remaining time, or 0 if the deadline has passed. */
   get leftMs(): number {
+    if (this.#hasExpired) return 0;
     const [oldest] = this.#timers;
     return oldest?.leftMs ?? Math.max(0, this.#endMs - performance.now());
   }
@@ -58,7 +64,10 @@ export class Deadline {
    * whether or not the deadline has expired.
    */
   watch(onOver: () => void): () => void {
-    const timer = new ResponseTimer(this.leftMs, onOver);
+    const timer = new ResponseTimer(this.leftMs, () => {
+      this.#hasExpired = true;
+      onOver();
+    });
     this.#timers.add(timer);
     return () => {
       this.#endMs = performance.now() + this.leftMs;

@@ -68,6 +68,21 @@ describe('a deadline that is shorter than a block of the event loop', () => {
   });
 });
 
+describe('a deadline with two waits under it', () => {
+  it('is over as soon as one of them has timed out', async () => {
+    const deadline = new Deadline(400);
+    await deadline.during(async () => {
+      // The outer timer's first step of 50 ms is nearly over when the inner timer starts. So the second block uses up
+      // more of the inner timer, which then expires first.
+      blockEventLoop(45);
+      const inner = deadline.run(never, () => LATE);
+      blockEventLoop(60);
+      await expect(inner).rejects.toBe(LATE);
+      expect(deadline.leftMs).toBe(0);
+    });
+  });
+});
+
 describe('retry', () => {
   it('returns the first result that is final', async () => {
     const onRetry = jest.fn();
