@@ -129,7 +129,7 @@ export function partitionOf({ name, partitions }: TopicState, partition: number)
   );
 }
 
-/** Returns an error message if a timestamp in the batch is too far in the future, and otherwise an empty list. */
+/** Checks that no timestamp in the batch is too far in the future. Returns the error messages: one or none. */
 function refusalOfTime(
   topic: string,
   { partition: { partition, log }, indexes }: EncodedBatch,
@@ -143,7 +143,7 @@ function refusalOfTime(
   ];
 }
 
-/** Returns an error message if the batch exceeds max.message.bytes, and otherwise an empty list. */
+/** Checks that the batch does not exceed max.message.bytes. Returns the error messages: one or none. */
 function refusalOfSize(
   topic: string,
   { partition: { partition, log }, records }: EncodedBatch,

@@ -2,9 +2,9 @@ const STARTED = 0;
 const FINISHED = 1;
 
 /**
- * The state that the main thread and the worker thread share while a batch runs. It is in shared memory, because a busy
- * thread cannot receive posted messages. The main thread writes the time until which messages may start, and the worker
- * thread writes how many have started and finished.
+ * The state that the main thread and the worker thread share while the worker processes a batch of Kafka messages. The
+ * main thread writes a deadline, after which the worker must not begin another message. The worker writes how many
+ * messages it has begun and finished. The state is in shared memory, because `postMessage` cannot reach a busy thread.
  */
 export class SharedProgress {
   readonly memory: SharedArrayBuffer;

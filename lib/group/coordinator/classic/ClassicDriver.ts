@@ -248,9 +248,8 @@ export class ClassicDriver extends CoordinatorDriver {
     if (signal.aborted) return false;
     if (!handover.mayClaim) return true;
     await this.#hooks?.beforeClaiming(assigned.memberId);
-    // Record each topic's partition count, so that partitions that are added later can be recognised. `attempt` has
-    // already made this call before the join. But if a migration kept this member from consuming at that time, the
-    // counts were not checked against the committed offsets. This call makes up for that.
+    // `attempt` has already called `recordOldPartitions` before the join. But that call skipped its second step, which
+    // reads the committed offsets, if a migration kept this member from consuming at that time. So call it again.
     await this.recordOldPartitions(wanted);
     const mine = this.#streamAssignor.assign(assigned.partitions, wanted);
     if (this.isCooperative) await handover.revoke(handover.allBut(mine), { reason: 'rebalance' });
