@@ -7,6 +7,7 @@ import path from 'node:path';
 import { build } from 'esbuild';
 
 import { startCluster } from '../support/cluster/startCluster';
+import { isFull } from '../support/isFull';
 import { waitFor } from '../support/waitFor';
 import { npmInstall, ROOT, run } from './support/commands';
 import { installedIn } from './support/installedIn';
@@ -217,31 +218,34 @@ describe('the package, installed in an empty folder', () => {
     expect(help).toContain('Usage: zkconsumer');
   });
 
-  describe.each(COMPILERS)('for TypeScript with $name', ({ name, type, options }) => {
-    it('has the types that it promises, and "await using" shuts down', async () => {
-      const project = path.join(folder, name);
-      await mkdir(project);
-      await writeFile(path.join(project, 'package.json'), JSON.stringify({ type }));
-      const files = ['consumer.ts', 'dispose.ts', 'embedded.ts'];
-      for (const file of files) await copyFile(path.join(FIXTURES, file), path.join(project, file));
-      const compilerOptions = {
-        target: 'es2022',
-        lib: ['es2022', 'esnext.disposable'],
-        types: ['node'],
-        outDir: 'out',
-        rootDir: '.',
-        strict: true,
-        skipLibCheck: false,
-        skipDefaultLibCheck: true,
-        exactOptionalPropertyTypes: true,
-        ...options,
-      };
-      await writeFile(path.join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
-      await run(process.execPath, [TSC, '-p', project], project);
-      for (const version of WITH_DISPOSE) {
-        const printed: unknown = JSON.parse(await run(nodeBinary(version), ['out/dispose.js'], project));
-        expect({ version, printed }).toEqual({ version, printed: ['idle', 'closed'] });
-      }
-    });
-  });
+  describe.each(isFull() ? COMPILERS : COMPILERS.slice(0, 2))(
+    'for TypeScript with $name',
+    ({ name, type, options }) => {
+      it('has the types that it promises, and "await using" shuts down', async () => {
+        const project = path.join(folder, name);
+        await mkdir(project);
+        await writeFile(path.join(project, 'package.json'), JSON.stringify({ type }));
+        const files = ['consumer.ts', 'dispose.ts', 'embedded.ts'];
+        for (const file of files) await copyFile(path.join(FIXTURES, file), path.join(project, file));
+        const compilerOptions = {
+          target: 'es2022',
+          lib: ['es2022', 'esnext.disposable'],
+          types: ['node'],
+          outDir: 'out',
+          rootDir: '.',
+          strict: true,
+          skipLibCheck: false,
+          skipDefaultLibCheck: true,
+          exactOptionalPropertyTypes: true,
+          ...options,
+        };
+        await writeFile(path.join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
+        await run(process.execPath, [TSC, '-p', project], project);
+        for (const version of WITH_DISPOSE) {
+          const printed: unknown = JSON.parse(await run(nodeBinary(version), ['out/dispose.js'], project));
+          expect({ version, printed }).toEqual({ version, printed: ['idle', 'closed'] });
+        }
+      });
+    },
+  );
 });

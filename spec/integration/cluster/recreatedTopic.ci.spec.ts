@@ -1,4 +1,4 @@
-// The runner repeats these on real servers. recreatedTopic.evidence.ci.spec.ts has the cases that need embedded ones.
+// The runner repeats these on real servers. recreatedTopic.evidence.release.spec.ts has the cases that need embedded ones.
 import { startCluster } from '../../support/cluster/startCluster';
 import type { TestCluster } from '../../support/cluster/TestCluster';
 import { numbered } from '../../support/group/embeddedGroup';
