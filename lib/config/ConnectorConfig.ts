@@ -8,7 +8,7 @@ export interface ConnectorConfig {
   /**
    * The consumer group to join. With `group.membership=none` it is optional, and only names the group under
    * which offsets are stored.
-   * - Allowed: one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."
+   * - Allowed: a name made of ASCII letters, digits, dots, underscores and hyphens, other than "." and ".."
    * - Allowed in coordinator groups: any text that is not empty
    * - Default: none, this setting is required
    */
@@ -52,7 +52,7 @@ export interface ConnectorConfig {
    * A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member can
    * restart within its session timeout and keep its partitions, without a rebalance. It must subscribe to the
    * same topics as before.
-   * - Allowed: one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."
+   * - Allowed: a name made of ASCII letters, digits, dots, underscores and hyphens, other than "." and ".."
    * - Default: none
    * - Only for coordinator groups
    */
@@ -102,7 +102,7 @@ export interface ConnectorConfig {
   /**
    * The name under which brokers record this client in their logs, metrics and quotas. If there is no
    * `group.id`, the default is `zookeeper-consumer-connector`.
-   * - Allowed: any of the characters a-z A-Z 0-9 . _ -
+   * - Allowed: text made of ASCII letters, digits, dots, underscores and hyphens
    * - Allowed in coordinator groups: any text
    * - Default: the value of `group.id`
    */

@@ -7,7 +7,7 @@ export const GROUP_SETTINGS = {
   'group.id': {
     type: 'string',
     default: 'required',
-    expected: 'one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."',
+    expected: 'a name made of ASCII letters, digits, dots, underscores and hyphens, other than "." and ".."',
     problem: (text) => nameProblem(text, { mayBeEmpty: false }),
     inCoordinatorGroups: {
       expected: 'any text that is not empty',
@@ -61,7 +61,7 @@ export const GROUP_SETTINGS = {
   'group.instance.id': {
     type: 'string',
     default: 'none',
-    expected: 'one or more of the characters a-z A-Z 0-9 . _ -, but not "." or ".."',
+    expected: 'a name made of ASCII letters, digits, dots, underscores and hyphens, other than "." and ".."',
     problem: (text) => nameProblem(text, { mayBeEmpty: false }),
     kinds: ONLY_COORDINATOR,
     doc: 'A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member can restart within its session timeout and keep its partitions, without a rebalance. It must subscribe to the same topics as before.',
@@ -112,7 +112,7 @@ export const GROUP_SETTINGS = {
   'client.id': {
     type: 'string',
     default: { from: 'group.id' },
-    expected: 'any of the characters a-z A-Z 0-9 . _ -',
+    expected: 'text made of ASCII letters, digits, dots, underscores and hyphens',
     problem: (text) => nameProblem(text, { mayBeEmpty: true }),
     inCoordinatorGroups: { expected: 'any text', problem: textProblem },
     doc: 'The name under which brokers record this client in their logs, metrics and quotas. If there is no `group.id`, the default is `zookeeper-consumer-connector`.',
