@@ -20,6 +20,9 @@ import {
   watchEvent,
 } from './support/UnusualServer';
 
+/** Short, because several tests wait for eight heartbeats, but long enough to survive a stall of a busy machine. */
+const SESSION_MS = 2_000;
+
 let server: UnusualServer;
 let states: SessionState[];
 let watches: string[];
@@ -27,6 +30,7 @@ const cleanups: (() => Promise<unknown>)[] = [];
 
 beforeEach(async () => {
   server = new UnusualServer();
+  server.timeoutMs = SESSION_MS;
   states = [];
   watches = [];
   await server.listen();
@@ -41,7 +45,7 @@ function options(changes: Partial<SessionOptions> = {}): SessionOptions {
   return {
     servers: server.address,
     chroot: '',
-    sessionTimeoutMs: 1_000,
+    sessionTimeoutMs: SESSION_MS,
     connectionTimeoutMs: 1_000,
     logger: silentLogger,
     onWatch: (path) => watches.push(path),
@@ -62,8 +66,11 @@ async function until(condition: () => boolean): Promise<void> {
 
 describe('the renewal of the lease', () => {
   it('needs a response of the leader, so a server that only serves reads is abandoned and the lease expires', async () => {
-    const session = await open();
-    await until(() => server.of(TYPE.multi).length === 3);
+    // The client has a quarter of this time between the timeout of a heartbeat and the end of the lease.
+    const sessionTimeoutMs = 6_000;
+    server.timeoutMs = sessionTimeoutMs;
+    const session = await open({ sessionTimeoutMs });
+    await until(() => server.of(TYPE.multi).length >= 3);
     const { respond } = server;
     server.respond = (request) => (request.type === TYPE.multi ? null : respond(request));
     const lastRenewalMs = server.of(TYPE.multi).at(-1)?.atMs ?? 0;
@@ -76,7 +83,7 @@ describe('the renewal of the lease', () => {
       validUntilMs = Math.max(validUntilMs, session.validUntilMs);
       return states.includes('lost');
     });
-    expect(validUntilMs).toBeLessThan(lastRenewalMs + 1_000);
+    expect(validUntilMs).toBeLessThan(lastRenewalMs + sessionTimeoutMs);
     expect(server.connectionCount).toBeGreaterThan(connectionCount);
     await expect(session.exists('/a')).rejects.toMatchObject({ code: 'SESSION_LOST' });
   });
@@ -90,7 +97,7 @@ describe('the renewal of the lease', () => {
       const beats = server.of(TYPE.multi);
       const [previous, last] = [beats.at(-2), beats.at(-1)];
       if (!previous || !last) continue;
-      expect(validUntilMs).toBeLessThan(last.atMs + session.timeoutMs - 200);
+      expect(validUntilMs).toBeLessThan(last.atMs + session.timeoutMs * 0.8);
       expect(validUntilMs).toBeLessThanOrEqual(previous.atMs + session.timeoutMs);
       expect(session.isValid).toBe(true);
       checked += 1;

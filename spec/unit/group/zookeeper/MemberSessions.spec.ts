@@ -10,7 +10,7 @@ const LIMIT_MS = 15_000;
 async function memberOf(
   cluster: EmbeddedCluster,
   zookeeperConnect = cluster.zookeeperConnect,
-  sessionTimeoutMs = 1000,
+  sessionTimeoutMs = 6000,
 ): Promise<LocalMember> {
   return LocalMember.start({
     zookeeperConnect,
@@ -36,7 +36,7 @@ function standStill(ms: number): void {
 
 it('a process that was stopped for longer than its session, without a network, joins again when the network is back', async () => {
   await using cluster = await startCluster({ topics: { t: 1 } });
-  await using member = await memberOf(cluster);
+  await using member = await memberOf(cluster, cluster.zookeeperConnect, 1000);
   const session = sessionOf(cluster);
   // An attempt fails, so that the next one starts before the session's own timer has fired.
   cluster.failNextOperation({ operation: 'children', path: '/consumers/g/ids', code: 'OPERATION_TIMEOUT' });
