@@ -36,7 +36,8 @@ The constructor checks all settings before it connects, and throws a single \`CO
 lists every invalid value and every conflict between settings.
 
 - A value can be typed (\`30000\`) or a string (\`'30000'\`), and \`undefined\` counts as not set. Numbers must be integers of at
-  most ${MAX_INT}. Spaces around a string are ignored, except in secrets.
+  most ${MAX_INT}. A larger value is an error, except for ${cappedNumbers().join(', ')}, where it is capped.
+- Spaces around a string are ignored, except in secrets.
 - Values are case-sensitive, except for booleans and for
   ${caseInsensitive().join(', ')}.
 - Some settings have a different name in the Java consumer. For example, \`auto.commit.enable\` is \`enable.auto.commit\` there.
@@ -137,7 +138,7 @@ function section(name: string, setting: Setting): string {
 
 ${setting.doc.replace(/docs\/reference\/([\w-]+\.md)/g, '[$1]($1)')}
 
-${[...shortFacts(setting), origin(setting)].join('. ')}.
+${[...defaultsFirst(withZookeeperLabels(shortFacts(setting))), origin(setting)].join('. ')}.
 `;
 }
 
@@ -167,6 +168,22 @@ function shortFacts(setting: Setting): string[] {
     );
 }
 
+/** If coordinator groups have their own limit or default, says that the other one is for ZooKeeper groups. */
+function withZookeeperLabels(facts: readonly string[]): string[] {
+  return facts.map((fact) =>
+    fact.replace(/^(?:Default|Minimum|Allowed values)(?=:)/, (label) =>
+      facts.some((other) => other.startsWith(`${label} in coordinator groups:`))
+        ? `${label} in ZooKeeper groups`
+        : label,
+    ),
+  );
+}
+
+function defaultsFirst(facts: readonly string[]): string[] {
+  const isDefault = (fact: string): boolean => /^(?:Default|Required)/.test(fact);
+  return [...facts.filter(isDefault), ...facts.filter((fact) => !isDefault(fact))];
+}
+
 /** Properties with the same reason share a line. */
 function notNeeded(): string {
   const namesByReason = new Map<string, string[]>();
@@ -188,6 +205,12 @@ function links(settings: Settings): string {
   return Object.keys(settings)
     .map((name) => `[${name}](#${name.replaceAll('.', '').toLowerCase()})`)
     .join(', ');
+}
+
+function cappedNumbers(): string[] {
+  return Object.entries<Setting>(CONFIG_TABLE)
+    .filter(([, setting]) => setting.type === 'int' && setting.isLong)
+    .map(([name]) => `\`${name}\``);
 }
 
 function caseInsensitive(): string[] {
