@@ -1,57 +1,36 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { decoders, type ConnectorConfig, type ConsumerRebalanceListener } from '../../../lib';
-
-import { silentLogger } from '../../../lib/common/logger';
-import type { EmbeddedCluster } from '../../../lib/testing';
+import { decoders, type ConsumerRebalanceListener } from '../../../lib';
 import { startCluster } from '../../support/cluster/startCluster';
-import { TestGroup, type JoinOptions } from '../../support/group/TestGroup';
+import type { EmbeddedGroup } from '../../support/group/embeddedGroup';
+import type { GroupKind } from '../../support/group/Member';
+import { TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { range } from '../../support/members/readOn';
 
-/** A group whose topic has one partition with 100 messages. */
-class Scene implements AsyncDisposable {
-  readonly warnings: string[] = [];
-  readonly at = { topic: 't', partition: 0 };
-  readonly cluster: EmbeddedCluster;
-  readonly group: TestGroup;
+const AT = { topic: 't', partition: 0 };
 
-  private constructor(cluster: EmbeddedCluster, group: TestGroup) {
-    this.cluster = cluster;
-    this.group = group;
-  }
+/** A group on a cluster of its own. Its topic has one partition with 100 messages. */
+async function groupWith(membership: GroupKind): Promise<EmbeddedGroup> {
+  const cluster = await startCluster();
+  const properties = { 'rebalance.drain.timeout.ms': 50, 'metadata.max.age.ms': 1000 };
+  const group = await TestGroup.on(cluster, { membership, topics: { t: 1 }, properties });
+  cluster.produce('t', range(0, 100).map(String));
+  return group.defer(() => cluster.stop());
+}
 
-  static async of(membership: 'zookeeper' | 'coordinator'): Promise<Scene> {
-    const cluster = await startCluster();
-    const properties = { 'rebalance.drain.timeout.ms': 50, 'metadata.max.age.ms': 1000 };
-    const group = await TestGroup.on(cluster, { membership, topics: { t: 1 }, properties });
-    cluster.produce('t', range(0, 100).map(String));
-    return new Scene(cluster, group);
-  }
+function joinWithListener(
+  group: TestGroup,
+  listener: (member: LocalMember) => ConsumerRebalanceListener,
+): Promise<LocalMember> {
+  const member = group.prepare({ properties: { 'auto.commit.enable': false } });
+  member.connector.setConsumerRebalanceListener(listener(member));
+  return member.start();
+}
 
-  prepare(properties: Partial<ConnectorConfig> = {}, options: JoinOptions = {}): LocalMember {
-    const note = (text: string): number => this.warnings.push(text);
-    return this.group.prepare({
-      properties,
-      logger: { ...silentLogger, warn: note, error: note },
-      ...options,
-    });
-  }
-
-  start(listener: (member: LocalMember) => ConsumerRebalanceListener): Promise<LocalMember> {
-    const member = this.prepare({ 'auto.commit.enable': false });
-    member.connector.setConsumerRebalanceListener(listener(member));
-    return member.start();
-  }
-
-  logged(words: string): string[] {
-    return this.warnings.filter((text) => text.includes(words));
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.group[Symbol.asyncDispose]();
-    await this.cluster.stop();
-  }
+/** The warnings and errors that a member has logged, or only those that contain these words. */
+function loggedBy({ logged }: LocalMember, words = ''): string[] {
+  return [...logged.warnings, ...logged.errors].filter((text) => text.includes(words));
 }
 
 function latch(): { readonly opened: Promise<void>; readonly open: () => void } {
@@ -65,23 +44,23 @@ const codesOf = ({ connector }: LocalMember): string[] => connector.health().pro
 describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membership) => {
   describe('a slow beforeStartingFetchers', () => {
     it.concurrent('holds back delivery, also through the next rebalance, and is reported', async () => {
-      await using scene = await Scene.of(membership);
+      await using group = await groupWith(membership);
       const database = latch();
       let calls = 0;
-      const member = await scene.start(({ connector }) => ({
+      const member = await joinWithListener(group, ({ connector }) => ({
         async beforeStartingFetchers() {
           if (++calls > 1) return;
           await database.opened;
-          await connector.seek({ ...scene.at, nextOffset: 90 });
+          await connector.seek({ ...AT, nextOffset: 90 });
         },
       }));
-      scene.cluster.addPartitions('t', 2);
-      await scene.group.until(
+      group.cluster.addPartitions('t', 2);
+      await group.until(
         'the problem',
         () => member.owned.length === 2 && codesOf(member).includes('LISTENER_STALLED'),
       );
       expect(offsetsOf(member)).toEqual([]);
-      expect(scene.logged('deliver nothing until')).toHaveLength(1);
+      expect(loggedBy(member, 'deliver nothing until')).toHaveLength(1);
       database.open();
       await member.untilReceived(10);
       expect(offsetsOf(member)).toEqual(range(90, 100));
@@ -89,12 +68,12 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
     });
 
     it.concurrent('that fails late is called again before anything is delivered', async () => {
-      await using scene = await Scene.of(membership);
+      await using group = await groupWith(membership);
       const timeout = latch();
       let calls = 0;
-      const member = await scene.start(({ connector }) => ({
+      const member = await joinWithListener(group, ({ connector }) => ({
         async beforeStartingFetchers() {
-          if (++calls > 1) return connector.seek({ ...scene.at, nextOffset: 90 });
+          if (++calls > 1) return connector.seek({ ...AT, nextOffset: 90 });
           await timeout.opened;
           throw new Error('the database is down');
         },
@@ -102,30 +81,30 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
       timeout.open();
       await member.untilReceived(10);
       expect(offsetsOf(member)).toEqual(range(90, 100));
-      expect(scene.logged('threw an error')).toHaveLength(1);
+      expect(loggedBy(member, 'threw an error')).toHaveLength(1);
     });
 
     it.concurrent('that keeps failing late is a problem until it succeeds', async () => {
-      await using scene = await Scene.of(membership);
+      await using group = await groupWith(membership);
       let isDown = true;
-      const member = await scene.start((own) => ({
+      const member = await joinWithListener(group, (own) => ({
         async beforeStartingFetchers() {
-          if (!isDown) return own.connector.seek({ ...scene.at, nextOffset: 90 });
+          if (!isDown) return own.connector.seek({ ...AT, nextOffset: 90 });
           const finished = (): number => own.eventsOf('rebalance:finished').length;
           const before = finished();
-          await scene.group.until('the end of the rebalance', () => finished() > before);
+          await group.until('the end of the rebalance', () => finished() > before);
           throw new Error('the database is down');
         },
       }));
-      await scene.group.until('the problem', () => codesOf(member).includes('LISTENER_STALLED'));
+      await group.until('the problem', () => codesOf(member).includes('LISTENER_STALLED'));
       isDown = false;
       await member.untilReceived(10);
       expect(codesOf(member)).toEqual([]);
     });
 
     it.concurrent('does not hold up a shutdown', async () => {
-      await using scene = await Scene.of(membership);
-      const member = scene.prepare({ 'rebalance.drain.timeout.ms': 250_000 });
+      await using group = await groupWith(membership);
+      const member = group.prepare({ properties: { 'rebalance.drain.timeout.ms': 250_000 } });
       const called = latch();
       member.connector.setConsumerRebalanceListener({
         beforeStartingFetchers: () => new Promise(() => called.open()),
@@ -139,55 +118,54 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
 
   describe('an explicit commit', () => {
     it.concurrent.each([true, false])('seeds a new group (auto.commit.enable=%s)', async (isAutomatic) => {
-      await using scene = await Scene.of(membership);
-      const settings = { 'auto.offset.reset': 'largest', 'auto.commit.enable': isAutomatic } as const;
-      const seeder = await scene.prepare(settings, { consume: false }).start();
-      await seeder.connector.commitOffsets([{ ...scene.at, nextOffset: 95 }]);
-      await scene.group.leave(seeder);
-      const reader = await scene.prepare(settings).start();
+      await using group = await groupWith(membership);
+      const properties = { 'auto.offset.reset': 'largest', 'auto.commit.enable': isAutomatic } as const;
+      const seeder = await group.join({ properties, consume: false });
+      await seeder.connector.commitOffsets([{ ...AT, nextOffset: 95 }]);
+      await group.leave(seeder);
+      const reader = await group.join({ properties });
       await reader.untilReceived(5);
       expect(offsetsOf(reader)).toEqual(range(95, 100));
-      expect(scene.warnings).toEqual([]);
+      expect([...loggedBy(seeder), ...loggedBy(reader)]).toEqual([]);
     });
 
     it.concurrent('that would go back is ignored with one warning', async () => {
-      await using scene = await Scene.of(membership);
-      const member = await scene.prepare().start();
+      await using group = await groupWith(membership);
+      const member = await group.join();
       await member.untilReceived(100);
       for (const nextOffset of [100, 100, 50, 40])
-        await member.connector.commitOffsets([{ ...scene.at, nextOffset }]);
-      expect(member.eventsOf('offsets:committed').at(-1)?.offsets).toEqual([
-        { ...scene.at, nextOffset: 100 },
-      ]);
-      expect(scene.warnings).toEqual([expect.stringMatching(/ignored offset 50 of t\/0: 100 .*seek/)]);
+        await member.connector.commitOffsets([{ ...AT, nextOffset }]);
+      expect(member.eventsOf('offsets:committed').at(-1)?.offsets).toEqual([{ ...AT, nextOffset: 100 }]);
+      expect(loggedBy(member)).toEqual([expect.stringMatching(/ignored offset 50 of t\/0: 100 .*seek/)]);
     });
   });
 
   it.concurrent('resume does nothing for a partition that is not paused', async () => {
-    await using scene = await Scene.of(membership);
-    const member = await scene.prepare().start();
+    await using group = await groupWith(membership);
+    const member = await group.join();
     const { connector } = member;
-    expect(() => connector.resume([scene.at, { topic: 't', partition: 7 }])).not.toThrow();
-    await scene.group.leave(member);
-    expect(() => connector.resume([scene.at])).not.toThrow();
+    expect(() => connector.resume([AT, { topic: 't', partition: 7 }])).not.toThrow();
+    await group.leave(member);
+    expect(() => connector.resume([AT])).not.toThrow();
   });
 
   it.concurrent.each(['forEach', 'for await'])(
     '%s waits for the interrupted work of the last loop',
     async (loop) => {
-      await using scene = await Scene.of(membership);
-      const member = await scene
-        .prepare({ 'consumer.timeout.ms': loop === 'forEach' ? 100 : -1 }, { consume: false })
-        .start();
+      await using group = await groupWith(membership);
+      const member = await group.join({
+        properties: { 'consumer.timeout.ms': loop === 'forEach' ? 100 : -1 },
+        consume: false,
+      });
       // The short timeout must not have to cover a fetch, which can take longer on a busy machine.
       const isFetched = (): boolean =>
         member.connector.ownedPartitions().every(({ highWatermark }) => highWatermark >= 0);
-      await scene.group.until('the first fetch', isFetched);
+      await group.until('the first fetch', isFetched);
       const [slow, first] = [latch(), new AbortController()];
       const log: string[] = [];
       await member.stream().forEach(
         async () => {
-          scene.cluster.addPartitions('t', 2);
+          group.cluster.addPartitions('t', 2);
           first.abort();
           await slow.opened;
           log.push('returned');
@@ -201,7 +179,7 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
       };
       const second =
         loop === 'forEach' ? member.stream().forEach(work, { ...options, concurrency: 5 }) : iterate();
-      await scene.group.until(
+      await group.until(
         'the rebalance, and the next fetch',
         () =>
           member.connector.state === 'running' &&
@@ -218,14 +196,14 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
 });
 
 it('a decoder that returns a promise gets one warning, and its rejection is handled', async () => {
-  await using scene = await Scene.of('coordinator');
+  await using group = await groupWith('coordinator');
   const promises: jest.SpyInstance[] = [];
   const valueDecoder = (): Buffer => {
     const rejected = Promise.reject(new Error('broken'));
     promises.push(jest.spyOn(rejected, 'catch'));
     return rejected as unknown as Buffer;
   };
-  const member = await scene.prepare({}, { consume: false, streams: { valueDecoder } }).start();
+  const member = await group.join({ consume: false, streams: { valueDecoder } });
   const failed: number[] = [];
   await member.stream().forEach(({ offset, value }) => (offset === 7 ? value : undefined), {
     until: 'end',
@@ -233,7 +211,7 @@ it('a decoder that returns a promise gets one warning, and its rejection is hand
   });
   expect(promises.map(({ mock }) => mock.calls.length)).toEqual(range(0, 100).map(() => 1));
   expect(failed).toEqual([7]);
-  expect(scene.warnings).toEqual([
+  expect(loggedBy(member)).toEqual([
     expect.stringContaining('value decoder returns a promise'),
     'the message at offset 7 of t/0 has failed, and goes to onFailure',
   ]);

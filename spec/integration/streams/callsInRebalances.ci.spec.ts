@@ -1,12 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { ZookeeperConsumerConnector, type ConnectorConfig, type Message } from '../../../lib';
+import type { ConnectorConfig, KafkaStream, Message } from '../../../lib';
 import { GroupAdmin } from '../../../lib/admin';
-import { silentLogger } from '../../../lib/common/logger';
-import type { EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
-import { GROUP_G, numbered } from '../../support/group/embeddedGroup';
+import { GROUP_G, numbered, type EmbeddedGroup } from '../../support/group/embeddedGroup';
 import { TestGroup } from '../../support/group/TestGroup';
+import type { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 import { LONG_TIMEOUT } from '../../support/zkconsumer';
 import { COOPERATIVE } from '../support/coordinatorOptions';
@@ -27,67 +26,55 @@ const KINDS = {
 /** Longer than any wait of these specs, so a call that waits for the drain fails them. */
 const DRAIN_MS = 120_000;
 
-/** Two partitions with ten messages each. */
-class Scene implements AsyncDisposable {
-  readonly cluster: EmbeddedCluster;
-  readonly warnings: string[] = [];
-  readonly #settings: Partial<ConnectorConfig>;
-  readonly #connectors: ZookeeperConsumerConnector[] = [];
+/** Unsets what `TestGroup` and `LocalMember` would set, so that the connector's own defaults apply. */
+const CONNECTOR_DEFAULTS: object = {
+  'consumer.id': undefined,
+  'client.id': undefined,
+  'zookeeper.session.timeout.ms': undefined,
+  'zookeeper.connection.timeout.ms': undefined,
+  'rebalance.backoff.ms': undefined,
+  'auto.commit.interval.ms': undefined,
+};
 
-  constructor(cluster: EmbeddedCluster, settings: Partial<ConnectorConfig>) {
-    this.cluster = cluster;
-    this.#settings = settings;
-    cluster.produce('t', numbered(20));
-  }
-
-  static async start(settings: Partial<ConnectorConfig>): Promise<Scene> {
-    const isNew = settings['group.protocol'] === 'consumer';
-    const brokerProperties = {
-      'group.initial.rebalance.delay.ms': '0',
-      ...(isNew && {
-        'group.consumer.heartbeat.interval.ms': '100',
-        'group.consumer.min.heartbeat.interval.ms': '100',
-      }),
-    };
-    const cluster = await startCluster({
-      kafka: isNew ? '4' : '3.9',
-      topics: { t: 2 },
-      brokerProperties,
-    });
-    return new Scene(cluster, settings);
-  }
-
-  member(settings: Partial<ConnectorConfig> = {}): ZookeeperConsumerConnector {
-    const config = {
-      'zookeeper.connect': this.cluster.zookeeperConnect,
-      'bootstrap.servers': this.cluster.bootstrapServers,
-      'group.id': 'g',
-      'auto.offset.reset': 'smallest',
+/** The group `g` on a cluster of its own. Its topic has two partitions with ten messages each. */
+async function groupWith(settings: Partial<ConnectorConfig>): Promise<EmbeddedGroup> {
+  const isNew = settings['group.protocol'] === 'consumer';
+  const brokerProperties = {
+    'group.initial.rebalance.delay.ms': '0',
+    ...(isNew && {
+      'group.consumer.heartbeat.interval.ms': '100',
+      'group.consumer.min.heartbeat.interval.ms': '100',
+    }),
+  };
+  const cluster = await startCluster({ kafka: isNew ? '4' : '3.9', brokerProperties });
+  const group = await TestGroup.on(cluster, {
+    name: 'g',
+    membership: settings['group.membership'] === 'coordinator' ? 'coordinator' : 'zookeeper',
+    topics: { t: 2 },
+    properties: {
+      ...CONNECTOR_DEFAULTS,
+      'bootstrap.servers': cluster.bootstrapServers,
       'rebalance.drain.timeout.ms': DRAIN_MS,
-      ...this.#settings,
       ...settings,
-    } as const;
-    const logger = { ...silentLogger, warn: (text: string) => void this.warnings.push(text) };
-    const connector = new ZookeeperConsumerConnector(config, { logger });
-    this.#connectors.push(connector);
-    return connector;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#connectors.map((connector) => connector.shutdown()));
-    await this.cluster.stop();
-  }
+    },
+  });
+  cluster.produce('t', numbered(20));
+  return group.defer(() => cluster.stop());
 }
 
-async function streamOf(connector: ZookeeperConsumerConnector) {
-  const [stream] = (await connector.createMessageStreams({ t: 1 })).get('t') ?? [];
-  if (stream === undefined) throw new Error('there is no stream');
-  return stream;
+/** A member that has not started yet, and whose stream the test reads itself. */
+function prepare(group: TestGroup, properties: Partial<ConnectorConfig> = {}): LocalMember {
+  return group.prepare({ consume: false, properties });
 }
 
-/** Resolves with the message that a loop body is then processing. Disposing leaves the loop. */
-async function inBody(connector: ZookeeperConsumerConnector) {
-  const stream = await streamOf(connector);
+/** Starts the member. */
+async function streamOf(member: LocalMember): Promise<KafkaStream> {
+  return (await member.start()).stream();
+}
+
+/** Starts the member, and resolves with the message that a loop body is then processing. Disposing leaves the loop. */
+async function inBody(member: LocalMember) {
+  const stream = await streamOf(member);
   const loop = stream.messages();
   const message = (await loop.next()).value as Message;
   return {
@@ -112,24 +99,25 @@ async function outcomeOf(call: Promise<void>): Promise<unknown> {
 
 describe.each(Object.entries(KINDS))('in %s', (_, settings) => {
   it('a commit and a seek wait for the first join', async () => {
-    await using scene = await Scene.start(settings);
-    const member = scene.member();
-    void member.createMessageStreams({ t: 1 });
-    const calls = [member.commitOffsets(), member.seek({ topic: 't', partition: 1, nextOffset: 7 })];
+    await using group = await groupWith(settings);
+    const member = prepare(group);
+    const { connector } = member;
+    void member.start();
+    const calls = [connector.commitOffsets(), connector.seek({ topic: 't', partition: 1, nextOffset: 7 })];
     expect(await Promise.all(calls.map(outcomeOf))).toEqual(['resolved', 'resolved']);
   });
 
   it('a seek after the last commit holds for the next owner', async () => {
-    await using scene = await Scene.start(settings);
-    const first = scene.member();
+    await using group = await groupWith(settings);
+    const first = prepare(group);
     const seen: Message[] = [];
     const sought: number[] = [];
-    first.setConsumerRebalanceListener({
+    first.connector.setConsumerRebalanceListener({
       async beforeReleasingPartitions(owned) {
         for (const partition of owned.get('t') ?? []) {
           if (sought.includes(partition)) continue;
           sought.push(partition);
-          await first.seek({ topic: 't', partition, nextOffset: 7 });
+          await first.connector.seek({ topic: 't', partition, nextOffset: 7 });
         }
       },
     });
@@ -137,40 +125,40 @@ describe.each(Object.entries(KINDS))('in %s', (_, settings) => {
     await waitFor(() => seen.length === 20, { description: 'all messages' });
 
     const second: number[] = [];
-    void (await streamOf(scene.member())).forEach(({ offset }) => second.push(offset));
+    void (await streamOf(prepare(group))).forEach(({ offset }) => second.push(offset));
     await waitFor(() => second.length >= 3, { description: 'the messages after the seek' });
     expect(second).toEqual([7, 8, 9]);
   });
 
   it('a loop body can seek to a place while a rebalance waits for it', async () => {
-    await using scene = await Scene.start(settings);
-    const first = scene.member();
+    await using group = await groupWith(settings);
+    const first = prepare(group);
     await using body = await inBody(first);
     const { topic, partition } = body.message;
-    const removing = first.removeMessageStreams(['t']);
-    await waitFor(() => first.state === 'rebalancing', { description: 'the stop' });
+    const removing = first.connector.removeMessageStreams(['t']);
+    await waitFor(() => first.connector.state === 'rebalancing', { description: 'the stop' });
 
     for (const nextOffset of ['earliest', new Date(0), 'latest'] as const)
-      expect(await outcomeOf(first.seek({ topic, partition, nextOffset }))).toBe('resolved');
+      expect(await outcomeOf(first.connector.seek({ topic, partition, nextOffset }))).toBe('resolved');
     await body.loop.return?.();
     await removing;
-    const next = scene.member();
-    await streamOf(next);
-    expect(next.ownedPartitions().find((at) => at.partition === partition)?.nextOffset).toBe(10);
+    const next = prepare(group);
+    await next.start();
+    expect(next.connector.ownedPartitions().find((at) => at.partition === partition)?.nextOffset).toBe(10);
   });
 });
 
 it('a seek that comes while the listener runs is stored if the member shuts down instead of starting', async () => {
-  await using scene = await Scene.start(ZOOKEEPER);
-  const first = scene.member();
-  first.setConsumerRebalanceListener({
+  await using group = await groupWith(ZOOKEEPER);
+  const first = prepare(group);
+  first.connector.setConsumerRebalanceListener({
     async beforeStartingFetchers() {
-      await first.seek({ topic: 't', partition: 1, nextOffset: 4 });
-      void first.shutdown();
+      await first.connector.seek({ topic: 't', partition: 1, nextOffset: 4 });
+      void first.connector.shutdown();
     },
   });
   await streamOf(first);
-  expect(scene.cluster.znodes().get('/consumers/g/offsets/t/1')).toBe('4');
+  expect(group.cluster.znodes().get('/consumers/g/offsets/t/1')).toBe('4');
 });
 
 it('a late seek to the stored position holds, although a commit of a later one is on its way', async () => {
@@ -219,19 +207,20 @@ it('a late seek holds, although earlier work then commits its own position', asy
 it.each(['commit', 'seek'] as const)(
   'a loop body can %s after a lost session, without holding up the rebalance',
   async (call) => {
-    await using scene = await Scene.start({ ...ZOOKEEPER, 'auto.commit.enable': false });
-    const connector = scene.member();
+    await using group = await groupWith({ ...ZOOKEEPER, 'auto.commit.enable': false });
+    const member = prepare(group);
+    const { connector } = member;
     const sessions: string[] = [];
     connector.on('session:connected', ({ sessionId }) => sessions.push(sessionId));
-    await using body = await inBody(connector);
-    scene.cluster.expireSession(sessions[0] ?? '');
+    await using body = await inBody(member);
+    group.cluster.expireSession(sessions[0] ?? '');
     await waitFor(() => connector.ownedPartitions().length === 0, { description: 'the loss' });
 
     const { topic, partition } = body.message;
     const seeking = call === 'seek' ? connector.seek({ topic, partition, nextOffset: 5 }) : Promise.resolve();
     expect(await outcomeOf(seeking)).toBe('resolved');
     expect(await outcomeOf(body.stream.commitOffsets())).toBe('resolved');
-    expect(scene.cluster.znodes().get(`/consumers/g/offsets/t/${partition}`)).toBe(
+    expect(group.cluster.znodes().get(`/consumers/g/offsets/t/${partition}`)).toBe(
       call === 'seek' ? '5' : '1',
     );
   },
@@ -240,32 +229,34 @@ it.each(['commit', 'seek'] as const)(
 it.each(['beforeReleasingPartitions', 'beforeStartingFetchers'] as const)(
   '%s can wait for a commit from elsewhere, in a member without partitions',
   async (method) => {
-    await using scene = await Scene.start(ZOOKEEPER);
-    for (const id of ['a', 'b']) await streamOf(scene.member({ 'consumer.id': id }));
-    const connector = scene.member({ 'consumer.id': 'z' });
+    await using group = await groupWith(ZOOKEEPER);
+    for (const id of ['a', 'b']) await prepare(group, { 'consumer.id': id }).start();
+    const member = prepare(group, { 'consumer.id': 'z' });
+    const { connector } = member;
     let committing = Promise.resolve();
     connector.setConsumerRebalanceListener({ [method]: () => committing });
     const sessions: string[] = [];
     connector.on('session:connected', ({ sessionId }) => sessions.push(sessionId));
-    await streamOf(connector);
+    await member.start();
     const stop = connector.on('rebalance:started', () => {
       stop();
       committing = Promise.resolve().then(() => connector.commitOffsets());
     });
-    scene.cluster.expireSession(sessions[0] ?? '');
+    group.cluster.expireSession(sessions[0] ?? '');
     await waitFor(() => sessions.length === 2, { description: 'the next session' });
     expect(await outcomeOf(committing)).toBe('resolved');
   },
 );
 
 it('a seek after the last commit is stored although an automatic commit fails before the release', async () => {
-  await using scene = await Scene.start({ ...CLASSIC, 'auto.commit.interval.ms': 50 });
-  const connector = scene.member();
+  await using group = await groupWith({ ...CLASSIC, 'auto.commit.interval.ms': 50 });
+  const member = prepare(group);
+  const { connector } = member;
   const failedCommits = (): number => connector.metrics()['failed-commit-total'];
   connector.setConsumerRebalanceListener({
     async beforeReleasingPartitions(owned) {
       if (owned.size === 0) return;
-      scene.cluster.failNextRequest({
+      group.cluster.failNextRequest({
         api: 'OffsetCommit',
         errorCode: 'COORDINATOR_LOAD_IN_PROGRESS',
         times: 1000,
@@ -273,45 +264,50 @@ it('a seek after the last commit is stored although an automatic commit fails be
       await connector.seek({ topic: 't', partition: 0, nextOffset: 5 });
       const before = failedCommits();
       await waitFor(() => failedCommits() > before + 1, { description: 'a failed commit' });
-      scene.cluster.clearFailures();
+      group.cluster.clearFailures();
     },
   });
-  await streamOf(connector);
+  await member.start();
   await connector.removeMessageStreams(['t']);
-  expect(scene.cluster.committedOffsets('g').get('t')?.get(0)?.offset).toBe(5);
+  expect(group.cluster.committedOffsets('g').get('t')?.get(0)?.offset).toBe(5);
 });
 
 it('a loop body is warned if its commit is not stored, because its partition has moved', async () => {
-  await using scene = await Scene.start({ ...ZOOKEEPER, 'rebalance.drain.timeout.ms': 100 });
-  await using body = await inBody(scene.member({ 'consumer.id': 'm' }));
+  await using group = await groupWith({ ...ZOOKEEPER, 'rebalance.drain.timeout.ms': 100 });
+  const member = prepare(group, { 'consumer.id': 'm' });
+  await using body = await inBody(member);
   const { partition } = body.message;
-  const other = scene.member({ 'consumer.id': partition === 0 ? 'a' : 'z' });
-  await streamOf(other);
-  await waitFor(() => other.ownedPartitions()[0]?.partition === partition, { description: 'the move' });
+  const other = prepare(group, { 'consumer.id': partition === 0 ? 'a' : 'z' });
+  await other.start();
+  await waitFor(() => other.connector.ownedPartitions()[0]?.partition === partition, {
+    description: 'the move',
+  });
 
   expect(await outcomeOf(body.stream.commitOffsets())).toBe('resolved');
-  expect(scene.cluster.znodes().get(`/consumers/g/offsets/t/${partition}`)).toBe('0');
-  expect(scene.warnings).toContainEqual(
+  expect(group.cluster.znodes().get(`/consumers/g/offsets/t/${partition}`)).toBe('0');
+  expect(member.logged.warnings).toContainEqual(
     expect.stringContaining(`commitOffsets has ignored offset 1 of t/${partition}: this member has given up`),
   );
 });
 
 it('a commit without arguments warns if it lies before the stored offset', async () => {
-  await using scene = await Scene.start(ZOOKEEPER);
-  const connector = scene.member();
-  await using body = await inBody(connector);
+  await using group = await groupWith(ZOOKEEPER);
+  const member = prepare(group);
+  const { connector } = member;
+  await using body = await inBody(member);
   const { topic, partition } = body.message;
   await connector.commitOffsets([{ topic, partition, nextOffset: 9 }]);
   await body.stream.commitOffsets();
-  expect(scene.warnings).toEqual([
+  expect(member.logged.warnings).toEqual([
     expect.stringContaining(`has ignored offset 1 of t/${partition}: 9 was committed before it`),
   ]);
 });
 
 it('a member that has left because of max.poll.interval.ms names the slow stream', async () => {
-  await using scene = await Scene.start(CLASSIC);
-  const connector = scene.member({ 'max.poll.interval.ms': 1000, 'rebalance.drain.timeout.ms': 100 });
-  await using body = await inBody(connector);
+  await using group = await groupWith(CLASSIC);
+  const member = prepare(group, { 'max.poll.interval.ms': 1000, 'rebalance.drain.timeout.ms': 100 });
+  const { connector } = member;
+  await using body = await inBody(member);
   await waitFor(() => connector.state === 'suspended', { description: 'that the member leaves' });
   const message = expect.stringMatching(
     /stream \S+-0 of topic "t" has not .* max\.poll\.interval\.ms/,
@@ -387,9 +383,9 @@ it('max.poll.interval.ms does not count for a stream until addMessageStreams has
 
 describe('between two attempts of an eager ZooKeeper member', () => {
   /** A second member, whose claim fails because the first one is still processing a message. */
-  async function blocked(scene: Scene, settings: Partial<ConnectorConfig> = {}) {
-    const body = await inBody(scene.member({ 'consumer.id': 'a' }));
-    const second = scene.member({ 'consumer.id': 'b', ...settings });
+  async function blocked(group: TestGroup, settings: Partial<ConnectorConfig> = {}) {
+    const body = await inBody(prepare(group, { 'consumer.id': 'a' }));
+    const second = prepare(group, { 'consumer.id': 'b', ...settings }).connector;
     const failures: unknown[] = [];
     second.on('rebalance:failed', (failure) => void failures.push(failure));
     void second.createMessageStreams({ t: 1 });
@@ -398,47 +394,47 @@ describe('between two attempts of an eager ZooKeeper member', () => {
   }
 
   it('a commit and a seek wait for the claim', async () => {
-    await using scene = await Scene.start(ZOOKEEPER);
-    const group = await blocked(scene, { 'rebalance.backoff.ms': 50 });
-    const { second, failures } = group;
+    await using group = await groupWith(ZOOKEEPER);
+    const blockage = await blocked(group, { 'rebalance.backoff.ms': 50 });
+    const { second, failures } = blockage;
     const calls = [second.commitOffsets(), second.seek({ topic: 't', partition: 1, nextOffset: 7 })].map(
       outcomeOf,
     );
     await waitFor(() => failures.length > 2, { description: 'further attempts' });
-    await group[Symbol.asyncDispose]();
+    await blockage[Symbol.asyncDispose]();
     expect(await Promise.all(calls)).toEqual(['resolved', 'resolved']);
     expect(second.ownedPartitions()).toMatchObject([{ partition: 1, nextOffset: 7 }]);
   });
 
   it('they reject once the claim has failed for longer than a drain and a commit take', async () => {
-    await using scene = await Scene.start(ZOOKEEPER);
-    await using group = await blocked(scene, {
+    await using group = await groupWith(ZOOKEEPER);
+    await using blockage = await blocked(group, {
       'rebalance.drain.timeout.ms': 100,
       'offsets.channel.socket.timeout.ms': 100,
     });
-    expect(await outcomeOf(group.second.commitOffsets())).toMatchObject({ code: 'COMMIT_FAILED' });
+    expect(await outcomeOf(blockage.second.commitOffsets())).toMatchObject({ code: 'COMMIT_FAILED' });
   });
 
   it('they go on waiting if the group switches to the coordinator meanwhile', async () => {
-    await using scene = await Scene.start({ ...ZOOKEEPER, ...CLASSIC, 'group.membership': 'migrating' });
+    await using group = await groupWith({ ...ZOOKEEPER, ...CLASSIC, 'group.membership': 'migrating' });
     // The join ends with the first failure, so the commit waits for an ordinary rebalance.
-    await using group = await blocked(scene, { 'rebalance.max.retries': 1, 'rebalance.backoff.ms': 50 });
-    const { second } = group;
+    await using blockage = await blocked(group, { 'rebalance.max.retries': 1, 'rebalance.backoff.ms': 50 });
+    const { second } = blockage;
     const phase = (): unknown => second.health().migrationPhase;
     const commit = outcomeOf(second.commitOffsets().then(() => expect(phase()).toBe('coordinator')));
-    const { zookeeperConnect, bootstrapServers } = scene.cluster;
+    const { zookeeperConnect, bootstrapServers } = group.cluster;
     const settings = { 'zookeeper.connect': zookeeperConnect, 'bootstrap.servers': bootstrapServers };
     await new GroupAdmin(settings, LONG_TIMEOUT).switchToCoordinator('g');
     await waitFor(() => phase() === 'switching', { description: 'the pause of the group' });
-    await group[Symbol.asyncDispose]();
+    await blockage[Symbol.asyncDispose]();
     expect(await commit).toBe('resolved');
   });
 
   it('they end with a shutdown', async () => {
-    await using scene = await Scene.start(ZOOKEEPER);
-    await using group = await blocked(scene);
-    const commit = outcomeOf(group.second.commitOffsets());
-    await group.second.shutdown();
+    await using group = await groupWith(ZOOKEEPER);
+    await using blockage = await blocked(group);
+    const commit = outcomeOf(blockage.second.commitOffsets());
+    await blockage.second.shutdown();
     expect(await commit).toMatchObject({ message: expect.stringContaining('shutting down') as string });
   });
 });
