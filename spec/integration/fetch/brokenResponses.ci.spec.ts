@@ -6,7 +6,7 @@ import { flipped } from '../../support/flipped';
 import { offsetsIn, range, readOn } from '../../support/members/readOn';
 import type { Tampered } from '../../support/proxy/KafkaTap';
 import { waitFor } from '../../support/waitFor';
-import { memberOf } from '../support/streams';
+import { soleMemberOf } from '../support/streams';
 import {
   LIMIT_MS,
   newTopic,
@@ -100,7 +100,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
           return tamper(response);
         };
         const startedMs = performance.now();
-        await using member = await memberOf(topic, {
+        await using member = await soleMemberOf(topic, {
           ...properties,
           'refresh.leader.backoff.ms': BACKOFF_MS,
         });
@@ -169,7 +169,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         if (fault === 'garbage') return withLength(response, -1);
         return fault === 'cut' ? { last: Buffer.alloc(0) } : response;
       };
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       readOn(member);
       const failures = (): number =>
         member.eventsOf('partition:failed').length + member.eventsOf('fetch:failed').length;

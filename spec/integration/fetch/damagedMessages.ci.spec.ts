@@ -5,7 +5,7 @@ import { changed } from '../../support/corruption/corruption';
 import { flipped } from '../../support/flipped';
 import { offsetsIn, range, readOn } from '../../support/members/readOn';
 import { craftedSet, craftedWrapper, GZIP, SNAPPY } from '../../support/produce/craftedSets';
-import { memberOf, stored } from '../support/streams';
+import { soleMemberOf, stored } from '../support/streams';
 import {
   newTopic,
   sendEach,
@@ -34,7 +34,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         VALUES.map((_, n) => ({ value: String(n) })),
       );
       tap.tamper = (response) => flipped(response, 'to-be-damaged');
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const read = readOn(member);
       await untilErrors(read, 1);
       await untilRead(read, 1, range(0, 10));
@@ -66,12 +66,12 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       const topic = await newTopic();
       await sendEach(topic, VALUES);
       tap.tamper = (response) => flipped(response, 'to-be-damaged');
-      await using first = await memberOf(topic);
+      await using first = await soleMemberOf(topic);
       const read = readOn(first);
       await untilErrors(read, 1);
       await first.stop();
       await expect(stored(topic)).resolves.toBe('5');
-      await using second = await memberOf(topic);
+      await using second = await soleMemberOf(topic);
       const reread = readOn(second);
       await untilErrors(reread, 1);
       const [error] = reread.errors;
@@ -91,7 +91,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       const at = response.indexOf('to-be-damaged') - valueAt;
       return at < 0 ? response : changed(response, (copy) => copy.writeInt32BE(-1, at + 8));
     };
-    await using member = await memberOf(topic);
+    await using member = await soleMemberOf(topic);
     const read = readOn(member);
     await untilErrors(read, 1);
     expect(offsetsIn(read.messages, 0)).toEqual(range(0, 5));
@@ -108,7 +108,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       await producer.send(topic, 0, VALUES.slice(0, 3), { magic });
       await producer.sendRaw(topic, 0, craftedWrapper(SNAPPY, VALUES.slice(3, 7), magic), { magic });
       await producer.send(topic, 0, VALUES.slice(7), { magic });
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const read = readOn(member);
       await untilRead(read, 0, range(0, 10));
       await member.stop();
@@ -122,7 +122,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       await sendEach(topic, VALUES);
       await producer.send(topic, 1, VALUES.slice(6));
       tap.tamper = (response) => withCodec(response, 5, valueAt);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const read = readOn(member);
       await untilErrors(read, 1);
       await untilRead(read, 1, range(0, 4));
@@ -146,7 +146,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       await producer.send(topic, 0, large, { gzip: true, magic: isOld ? 0 : 1 });
       await producer.send(topic, 0, VALUES);
       const small = { 'fetch.message.max.bytes': 1000 };
-      await using enough = await memberOf(topic, { ...small, 'fetch.max.bytes': 100_000 });
+      await using enough = await soleMemberOf(topic, { ...small, 'fetch.max.bytes': 100_000 });
       const all = readOn(enough);
       await untilRead(all, 0, range(0, 30));
       await enough.stop();
@@ -154,7 +154,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       expect(all.errors).toEqual([]);
 
       await zookeeper.set(`/consumers/group-${topic}/offsets/${topic}/0`, '0');
-      await using tooSmall = await memberOf(topic, { ...small, 'fetch.max.bytes': 20_000 });
+      await using tooSmall = await soleMemberOf(topic, { ...small, 'fetch.max.bytes': 20_000 });
       const read = readOn(tooSmall);
       // Since 0.10.1 a broker always returns at least one message (or set).
       const failures = isOld ? 1 : 0;
@@ -181,7 +181,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       await producer.send(topic, 0, VALUES.slice(0, 2));
       // This broker checks only the outer checksum.
       await producer.sendRaw(topic, 0, craftedWrapper(GZIP, messages));
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const read = readOn(member);
       await untilErrors(read, 1);
       const [error] = read.errors;
@@ -208,7 +208,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       await producer.send(topic, 0, VALUES, { magic: 1 });
       await producer.send(topic, 0, VALUES.slice(0, 2), { magic: 1 });
       tap.tamper = (response) => flipped(response, 'to-be-damaged');
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const read = readOn(member);
       await untilErrors(read, 1);
       await member.connector.seek({ topic, partition: 0, nextOffset: 8 });
@@ -230,7 +230,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       async (codec) => {
         const topic = await newTopic({ config: { 'compression.type': codec } });
         await producer.send(topic, 0, VALUES, { magic: 1 });
-        await using member = await memberOf(topic);
+        await using member = await soleMemberOf(topic);
         const read = readOn(member);
         await untilRead(read, 0, range(0, 10));
         await member.stop();

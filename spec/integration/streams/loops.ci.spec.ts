@@ -7,7 +7,7 @@ import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { waitFor } from '../../support/waitFor';
 import {
   LIMIT_MS,
-  memberOf,
+  soleMemberOf,
   numbered,
   offsetsOf,
   range,
@@ -26,7 +26,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         [{ key: 'k0', value: 'v0' }, { value: 'v1' }],
         [{ key: 'k', value: 'v' }],
       ]);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const messages = await take(member.stream(), 3);
       const first = messages.find(({ partition, offset }) => partition === 0 && offset === 0);
       expect(first).toEqual({
@@ -66,7 +66,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('end when their signal is aborted, and the next loop continues from there', async () => {
       const topic = await topicWith([numbered(5)]);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const abort = new AbortController();
       const got: number[] = [];
       for await (const { offset } of member.stream().messages({ signal: abort.signal })) {
@@ -86,7 +86,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
     it('all end when the signal of the streams is aborted', async () => {
       const topic = await topicWith([numbered(2), numbered(2)]);
       const abort = new AbortController();
-      await using member = await memberOf(
+      await using member = await soleMemberOf(
         topic,
         {},
         { topics: { [topic]: 2 }, streams: { signal: abort.signal }, consume: true },
@@ -100,7 +100,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('deliver batches, each from one partition and with at most maxMessages', async () => {
       const topic = await topicWith([numbered(25), numbered(25)]);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const batches: MessageBatch[] = [];
       let count = 0;
       for await (const batch of member.stream().batches({ maxMessages: 7 })) {
@@ -131,7 +131,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('can use a Readable, which ends on destroy, signal and shutdown', async () => {
       const topic = await topicWith([numbered(6)]);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const got: number[] = [];
       for await (const message of member.stream().toReadable()) {
         got.push((message as Message).offset);
@@ -157,7 +157,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('run one at a time, with one call of next at a time', async () => {
       const topic = await topicWith([numbered(3)]);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const stream = member.stream();
       const first = stream.messages();
       await expect(first.next()).resolves.toMatchObject({ value: { offset: 0 } });
@@ -176,7 +176,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('reject with CONSUMER_TIMEOUT when no message arrives, and can be started again', async () => {
       const topic = await topicWith([[]]);
-      await using member = await memberOf(topic, { 'consumer.timeout.ms': 300 });
+      await using member = await soleMemberOf(topic, { 'consumer.timeout.ms': 300 });
       for (let n = 0; n < 2; n += 1) {
         const startedMs = performance.now();
         const { messages, error } = await untilError(member.stream());
@@ -196,7 +196,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       'leave the current message unprocessed after a %s, so the next member gets it again',
       async (how) => {
         const topic = await topicWith([numbered(6)]);
-        await using first = await memberOf(topic);
+        await using first = await soleMemberOf(topic);
         const stream =
           how === 'throw in a loop over a Readable' ? first.stream().toReadable() : first.stream();
         const leave = async (): Promise<void> => {
@@ -212,14 +212,14 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         });
         await first.stop();
         await expect(stored(topic)).resolves.toBe('3');
-        await using second = await memberOf(topic);
+        await using second = await soleMemberOf(topic);
         expect(offsetsOf(await take(second.stream(), 3))).toEqual([3, 4, 5]);
       },
     );
 
     it('count a batch as processed when the next one is requested', async () => {
       const topic = await topicWith([numbered(9)]);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const sizes: number[] = [];
       for await (const { messages } of member.stream().batches({ maxMessages: 4 })) {
         sizes.push(messages.length);
@@ -234,7 +234,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       'yield to the event loop while many %s are ready, however long the application processes each',
       async (how) => {
         const topic = await topicWith([numbered(500)]);
-        await using member = await memberOf(topic);
+        await using member = await soleMemberOf(topic);
         const stream = member.stream();
         using turns = new TurnMeter();
         for await (const one of how === 'messages' ? stream : stream.batches({ maxMessages: 1 })) {
@@ -254,7 +254,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         for (const partition of [0, 1]) await producer.send(topic, partition, numbered(200, n * 200));
       }
       const properties = { 'fetch.message.max.bytes': 2000, 'queued.max.message.chunks': 1 };
-      await using member = await memberOf(topic, properties, { topics: { [topic]: 2 } });
+      await using member = await soleMemberOf(topic, properties, { topics: { [topic]: 2 } });
       const [slow] = await take(member.stream(topic, 0), 1); // and then nothing for a long time
       expect(slow?.partition).toBe(0);
       const fast = await take(member.stream(topic, 1), 2000);

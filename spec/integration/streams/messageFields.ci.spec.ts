@@ -1,7 +1,7 @@
 import { decoders } from '../../../lib';
 import { producer, useCluster } from '../../support/cluster/useCluster';
 import {
-  memberOf,
+  soleMemberOf,
   numbered,
   offsetsOf,
   range,
@@ -24,7 +24,7 @@ describe.each([
         { key: 'k', value: '[2]' },
       ];
       const topic = await topicWith([messages]);
-      await using member = await memberOf(
+      await using member = await soleMemberOf(
         topic,
         {},
         {
@@ -38,7 +38,7 @@ describe.each([
       ]);
       await member.stop();
 
-      await using copier = await memberOf(
+      await using copier = await soleMemberOf(
         topic,
         {},
         {
@@ -53,12 +53,12 @@ describe.each([
     it('are views of the fetched data, or copies that keep nothing else in memory', async () => {
       const value = 'v'.repeat(40_000); // too large for Node's pool
       const topic = await topicWith([[{ value }, { value }, { value }]]);
-      await using viewer = await memberOf(topic);
+      await using viewer = await soleMemberOf(topic);
       const [view] = await take(viewer.stream(), 1);
       expect(view?.value?.toString()).toBe(value);
       expect(view?.value?.buffer.byteLength).toBeGreaterThan(120_000);
       await viewer.stop();
-      await using copier = await memberOf(topic, {}, { streams: { valueDecoder: decoders.copy } });
+      await using copier = await soleMemberOf(topic, {}, { streams: { valueDecoder: decoders.copy } });
       const [copy] = await take(copier.stream(), 1);
       expect(copy?.value?.toString()).toBe(value);
       expect(copy?.value?.buffer.byteLength).toBe(40_000);
@@ -69,7 +69,7 @@ describe.each([
         [{ value: '{"n":0}' }, { value: 'broken' }, { value: '{"n":2}' }],
         [{ value: '{"n":10}' }],
       ]);
-      await using member = await memberOf(topic, {}, { streams: { valueDecoder: decoders.json } });
+      await using member = await soleMemberOf(topic, {}, { streams: { valueDecoder: decoders.json } });
       const { messages, error } = await untilError(member.stream());
       expect(error).toMatchObject({
         code: 'DECODE_FAILED',
@@ -94,7 +94,7 @@ describe.each([
 
     it('that a decoder rejects within a batch cause an error after the valid ones before them are delivered', async () => {
       const topic = await topicWith([[{ value: '0' }, { value: '1' }, { value: '}' }, { value: '3' }]]);
-      await using member = await memberOf(topic, {}, { streams: { valueDecoder: decoders.json } });
+      await using member = await soleMemberOf(topic, {}, { streams: { valueDecoder: decoders.json } });
       const batches = member.stream().batches();
       await expect(batches.next()).resolves.toMatchObject({
         value: { nextOffset: 2, messages: [{ value: 0 }, { value: 1 }] },
@@ -110,7 +110,7 @@ describe.each([
     it.each(formats)('distinguish null from empty keys and values, in format %j', async (format) => {
       const all = [null, '', 'x'].flatMap((key) => [null, '', 'y'].map((value) => ({ key, value })));
       const topic = await topicWith([all], format);
-      await using member = await memberOf(topic, {}, { streams: { keyDecoder: decoders.utf8 } });
+      await using member = await soleMemberOf(topic, {}, { streams: { keyDecoder: decoders.utf8 } });
       const messages = await take(member.stream(), all.length);
       expect(messages.map(({ key, value }) => ({ key, value: value?.toString() ?? null }))).toEqual(all);
     });
@@ -118,7 +118,7 @@ describe.each([
     it.each(formats)('in gzip sets are delivered one by one, in format %j', async (format) => {
       const topic = await topicWith([numbered(100)], { ...format, gzip: true });
       await producer.send(topic, 0, numbered(50, 100), { ...format, gzip: true });
-      await using first = await memberOf(topic);
+      await using first = await soleMemberOf(topic);
       const messages = await take(first.stream(), 41);
       expect(messages.map(({ offset, value }) => [offset, value?.toString()])).toEqual(
         range(41).map((n) => [n, String(n)]),
@@ -126,7 +126,7 @@ describe.each([
       await first.stop();
       await expect(stored(topic)).resolves.toBe('40');
       // It starts in the middle of a set.
-      await using second = await memberOf(topic);
+      await using second = await soleMemberOf(topic);
       expect(offsetsOf(await take(second.stream(), 110))).toEqual(range(110, 40));
     });
 
@@ -135,7 +135,7 @@ describe.each([
       const timestamp = 1_700_000_000_123;
       const magic = kafka === '0.8.2.2' ? 0 : 1;
       await producer.send(topic, 0, [{ value: 'with', timestamp }], { magic });
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const times = (await take(member.stream(), 2)).map((message) => [
         message.timestamp,
         message.timestampType,
@@ -150,7 +150,7 @@ describe.each([
         numbered(3),
       ]);
       const properties = { 'fetch.message.max.bytes': 300, 'fetch.max.bytes': 60_000 };
-      await using member = await memberOf(topic, properties);
+      await using member = await soleMemberOf(topic, properties);
       const messages = await take(member.stream(), 6);
       const sizes = messages
         .filter(({ partition }) => partition === 0)
@@ -169,7 +169,7 @@ describe.each([
       await producer.send(topic, 0, [{ value: 'x'.repeat(50_000) }]);
       await producer.send(topic, 0, [{ value: 'small again' }]);
       const properties = { 'fetch.message.max.bytes': 300, 'fetch.max.bytes': 20_000 };
-      await using member = await memberOf(topic, properties);
+      await using member = await soleMemberOf(topic, properties);
       const [first] = await take(member.stream(), 1);
       expect(first?.offset).toBe(0);
       const outcome = await take(member.stream(), 1).catch((error: unknown) => error);

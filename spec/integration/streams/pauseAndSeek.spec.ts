@@ -1,7 +1,16 @@
 import type { Message } from '../../../lib';
 import { producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { waitFor } from '../../support/waitFor';
-import { LIMIT_MS, memberOf, numbered, offsetsOf, range, stored, take, topicWith } from '../support/streams';
+import {
+  LIMIT_MS,
+  soleMemberOf,
+  numbered,
+  offsetsOf,
+  range,
+  stored,
+  take,
+  topicWith,
+} from '../support/streams';
 
 describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ kafka }) => {
   useCluster({ kafka, brokers: 2 });
@@ -9,7 +18,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
   describe('pausing', () => {
     it('a stream stops its delivery until it is resumed, while the other stream continues', async () => {
       const topic = await topicWith([numbered(3), numbered(3)]);
-      await using member = await memberOf(topic, {}, { topics: { [topic]: 2 }, consume: true });
+      await using member = await soleMemberOf(topic, {}, { topics: { [topic]: 2 }, consume: true });
       await waitFor(() => member.messages.length === 6, { timeoutMs: LIMIT_MS, description: 'all messages' });
       member.stream(topic, 0).pause();
       await producer.send(topic, 0, numbered(3, 3));
@@ -31,7 +40,11 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('a partition lasts through a rebalance, while the other partition of the stream continues', async () => {
       const topic = await topicWith([numbered(3), numbered(3)]);
-      await using member = await memberOf(topic, {}, { consume: true, topics: { [topic]: 1, absent: 1 } });
+      await using member = await soleMemberOf(
+        topic,
+        {},
+        { consume: true, topics: { [topic]: 1, absent: 1 } },
+      );
       await waitFor(() => member.messages.length === 6, { timeoutMs: LIMIT_MS, description: 'all messages' });
       member.connector.pause([{ topic, partition: 0 }]);
       await producer.send(topic, 0, numbered(40, 3));
@@ -47,7 +60,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         member.eventsOf('rebalance:finished').filter(({ changed }) => changed).length;
       const before = changes();
       // It shares only a topic without partitions, so nothing moves.
-      await using other = await memberOf(topic, {}, { topics: { absent: 1 } });
+      await using other = await soleMemberOf(topic, {}, { topics: { absent: 1 } });
       await waitFor(() => changes() > before, { timeoutMs: LIMIT_MS, description: 'a rebalance' });
       await producer.send(topic, 1, numbered(40, 43));
       await waitFor(() => of(1).length === 83, {
@@ -69,9 +82,9 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('a stream lasts through a rebalance', async () => {
       const topic = await topicWith([[], [], []]);
-      await using member = await memberOf(topic, {}, { topics: { [topic]: 2 }, consume: true });
+      await using member = await soleMemberOf(topic, {}, { topics: { [topic]: 2 }, consume: true });
       member.stream(topic, 0).pause();
-      await using other = await memberOf(topic, { 'consumer.id': 'z' });
+      await using other = await soleMemberOf(topic, { 'consumer.id': 'z' });
       await waitFor(() => member.owned.length === 2 && other.owned.length === 1, {
         timeoutMs: LIMIT_MS,
         description: 'one partition for each stream',
@@ -89,7 +102,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('also holds back messages that were already fetched, and stops fetching', async () => {
       const topic = await topicWith([numbered(20), numbered(20)]);
-      await using member = await memberOf(topic, { 'queued.max.message.chunks': 1 });
+      await using member = await soleMemberOf(topic, { 'queued.max.message.chunks': 1 });
       const [first] = await take(member.stream(), 1);
       const paused = first?.partition ?? 0;
       member.connector.pause([{ topic, partition: paused }]);
@@ -105,7 +118,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
   describe('seeking', () => {
     it('moves back, forward, to the first message and to the end of the log', async () => {
       const topic = await topicWith([numbered(20)]);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const { connector } = member;
       const next = async (count: number): Promise<number[]> => offsetsOf(await take(member.stream(), count));
       await expect(next(10)).resolves.toEqual(range(10));
@@ -133,7 +146,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('inside a loop takes effect immediately, and the current message no longer moves the position', async () => {
       const topic = await topicWith([numbered(20)]);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       const got: number[] = [];
       for await (const { offset } of member.stream()) {
         got.push(offset);
@@ -147,7 +160,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('finishes after a rebalance that starts in the meantime', async () => {
       const topic = await topicWith([numbered(5)]);
-      await using member = await memberOf(topic);
+      await using member = await soleMemberOf(topic);
       await take(member.stream(), 3);
       const { connector } = member;
       const sought = new Promise<void>((resolve) => {
@@ -157,7 +170,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         });
       });
       // Its id sorts last, so it does not get the only partition.
-      await using other = await memberOf(topic, { 'consumer.id': 'z' });
+      await using other = await soleMemberOf(topic, { 'consumer.id': 'z' });
       await sought;
       expect(offsetsOf(await take(member.stream(), 5))).toEqual(range(5));
       await other.stop();
@@ -165,7 +178,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
 
     it('to an offset outside the log applies auto.offset.reset', async () => {
       const topic = await topicWith([numbered(5)]);
-      await using member = await memberOf(topic, { 'auto.offset.reset': 'smallest' });
+      await using member = await soleMemberOf(topic, { 'auto.offset.reset': 'smallest' });
       await take(member.stream(), 2);
       await member.connector.seek({ topic, partition: 0, nextOffset: 1000 });
       expect(offsetsOf(await take(member.stream(), 5))).toEqual(range(5));
@@ -189,7 +202,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
         await zookeeper.create(at(0), '9999');
         await zookeeper.create(at(2), 'abc');
         await zookeeper.create(at(3), '2');
-        await using member = await memberOf(topic, { 'auto.offset.reset': reset });
+        await using member = await soleMemberOf(topic, { 'auto.offset.reset': reset });
 
         const messages: Message[] = [];
         const errors: unknown[] = [];

@@ -60,7 +60,7 @@ export async function topicWith(
 /**
  * A member alone in its group. Nothing reads its streams yet. Proxies of brokers affect it, see `KafkaTap`.
  */
-export function memberOf<K = Buffer, V = Buffer>(
+export function soleMemberOf<K = Buffer, V = Buffer>(
   topic: string,
   properties: Partial<ConnectorConfig> = {},
   more: Partial<LocalMemberOptions<K, V>> = {},

@@ -7,8 +7,8 @@ import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { ownersOf } from '../../support/ownership';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
-import { idPath, LIMIT_MS, memberOf, ownerPath, untilOwned } from '../support/members';
 
+const LIMIT_MS = 90_000;
 /** The JVM connector's defaults. */
 const BACKOFF_MS = 2000;
 const RETRIES = 4;
@@ -30,55 +30,52 @@ describe('an owner node held by another client', () => {
     ms: number,
     minAttempts: number,
   ): Promise<{ attempts: number; more: number; heldMs: number; startedMs: number }> {
-    const group = `held-${ms}`;
-    await cluster.createTopic(group, { partitions: 4 });
+    const name = `held-${ms}`;
+    await using group = await TestGroup.on(cluster, {
+      name,
+      topics: { [name]: 4 },
+      properties: { 'client.id': name, 'rebalance.backoff.ms': BACKOFF_MS, 'rebalance.max.retries': RETRIES },
+    });
     const foreign = await cluster.zookeeper();
-    await zookeeper.mkdirp(ownerPath(group, 0).slice(0, -2));
-    await foreign.create(ownerPath(group, 0), `${group}_foreign-0`, { ephemeral: true });
+    await zookeeper.mkdirp(group.paths.ownersOf(name));
+    await foreign.create(group.owner(0), `${name}_foreign-0`, { ephemeral: true });
     const sinceMs = performance.now();
-    const settings = { 'rebalance.backoff.ms': BACKOFF_MS, 'rebalance.max.retries': RETRIES };
-    await using a = memberOf(group, 'a', settings);
-    await using b = memberOf(group, 'b', settings);
+    const a = group.prepare({ name: 'a' });
+    const b = group.prepare({ name: 'b' });
     const starts = Promise.all([a.start(), b.start()]);
     let startedMs = 0;
     void starts.then(() => (startedMs = performance.now() - sinceMs)).catch(() => undefined);
     try {
-      await untilOwned(b, group, [2, 3]);
-      for (const partition of [0, 1, 2, 3]) await producer.send(group, partition, [{ value: 'first' }]);
-      await waitFor(() => b.messages.length === 2, {
-        timeoutMs: LIMIT_MS,
-        description: 'messages of the unaffected member',
-      });
+      await group.untilOwned(b, [2, 3]);
+      for (const partition of [0, 1, 2, 3]) await producer.send(name, partition, [{ value: 'first' }]);
+      await group.until('messages of the unaffected member', () => b.messages.length === 2);
       await untilPassed(sinceMs + ms - performance.now());
-      await waitFor(() => a.eventsOf('rebalance:failed').length >= minAttempts, {
-        timeoutMs: LIMIT_MS,
-        description: `${minAttempts} attempts`,
-      });
+      await group.until(
+        `${minAttempts} attempts`,
+        () => a.eventsOf('rebalance:failed').length >= minAttempts,
+      );
       // Claims are all or nothing: the first member does not own its other partition either, but keeps trying.
       expect(a.owned).toEqual([]);
       expect(a.messages).toEqual([]);
       expect(a.connector.state).toMatch(/connecting|rebalancing/);
-      await expect(zookeeper.exists(idPath(group, 'a'))).resolves.toBe(true);
+      await expect(zookeeper.exists(group.paths.id(a.consumerId))).resolves.toBe(true);
       // Each attempt claims it for a few milliseconds, and attempts are seconds apart.
-      await waitFor(async () => !(await zookeeper.exists(ownerPath(group, 1))), {
-        description: `rollback of the claim on ${ownerPath(group, 1)}`,
+      await waitFor(async () => !(await zookeeper.exists(group.owner(1))), {
+        description: `rollback of the claim on ${group.owner(1)}`,
       });
       const changes = b.eventsOf('rebalance:finished').filter(({ changed }) => changed).length;
 
       const attempts = a.eventsOf('rebalance:failed').length;
       const heldMs = performance.now() - sinceMs;
       await foreign.close();
-      await untilOwned(a, group, [0, 1]);
+      await group.untilOwned(a, [0, 1]);
       const more = a.eventsOf('rebalance:failed').length - attempts;
       await starts;
-      await waitFor(() => a.messages.length === 2, {
-        timeoutMs: LIMIT_MS,
-        description: 'messages of the first member',
-      });
-      await expect(ownersOf(zookeeper, group, [group])).resolves.toEqual(
+      await group.until('messages of the first member', () => a.messages.length === 2);
+      await expect(ownersOf(zookeeper, name, [name])).resolves.toEqual(
         new Map(
           [0, 1, 2, 3].map((partition) => [
-            `${group}/${partition}`,
+            `${name}/${partition}`,
             `${(partition < 2 ? a : b).consumerId}-0`,
           ]),
         ),
@@ -88,7 +85,7 @@ describe('an owner node held by another client', () => {
       expect(b.messages).toHaveLength(2);
       expect([...a.errors, ...b.errors]).toEqual([]);
       for (const { error } of a.eventsOf('rebalance:failed')) {
-        expect(error).toMatchObject({ code: 'REBALANCE_FAILED', context: { path: ownerPath(group, 0) } });
+        expect(error).toMatchObject({ code: 'REBALANCE_FAILED', context: { path: group.owner(0) } });
       }
       return { attempts, more, heldMs, startedMs };
     } finally {
@@ -126,7 +123,7 @@ describe('a registration that was deleted by hand', () => {
     expect(before.subscription).toContain(`"subscription":{"${group.topic}":1}`);
     for (let times = 1; times <= 3; times += 1) {
       await zookeeper.remove(path);
-      await waitFor(() => zookeeper.exists(path), { timeoutMs: LIMIT_MS, description: 'the registration' });
+      await group.until('the registration', () => zookeeper.exists(path));
       await expect(read()).resolves.toEqual(before);
       await group.settle();
     }
@@ -137,23 +134,26 @@ describe('a registration that was deleted by hand', () => {
 
 describe('a second member with the same consumer.id', () => {
   it('fails with CONSUMER_ID_IN_USE once a crashed session would have expired, while the first member keeps reading', async () => {
-    const group = 'same';
-    await cluster.createTopic(group, { partitions: 2 });
-    await using load = new SteadyLoad(cluster, group, 2);
-    const settings = { 'zookeeper.session.timeout.ms': 3000 };
-    await using first = await memberOf(group, 'one', settings).start();
-    await using second = memberOf(group, 'one', settings);
-    await waitFor(() => first.messages.length > 0, { timeoutMs: LIMIT_MS, description: 'messages' });
-    const registered = await zookeeper.get(idPath(group, 'one'));
+    await using group = await TestGroup.on(cluster, {
+      name: 'same',
+      topics: { same: 2 },
+      properties: { 'client.id': 'same', 'zookeeper.session.timeout.ms': 3000 },
+    });
+    await using load = new SteadyLoad(cluster, group.topic, 2);
+    const first = await group.join({ name: 'one' });
+    const second = group.prepare({ name: 'one' });
+    const path = group.paths.id('same_one');
+    await group.until('messages', () => first.messages.length > 0);
+    const registered = await zookeeper.get(path);
     const sessionMs = await timeoutOf(cluster, registered?.ephemeralOwner ?? '');
     const attempts = first.eventsOf('rebalance:started').length;
     const had = first.messages.length;
 
     const startedMs = performance.now();
-    await expect(second.connector.createMessageStreams({ [group]: 1 })).rejects.toMatchObject({
+    await expect(second.connector.createMessageStreams({ same: 1 })).rejects.toMatchObject({
       code: 'CONSUMER_ID_IN_USE',
       retriable: true,
-      context: { path: idPath(group, 'one') },
+      context: { path },
     });
     const tookMs = performance.now() - startedMs;
     // A session can outlive its timeout by one and a half ticks of 3 s each.
@@ -162,13 +162,13 @@ describe('a second member with the same consumer.id', () => {
 
     expect(first.eventsOf('rebalance:started')).toHaveLength(attempts);
     expect(first.messages.length).toBeGreaterThan(had + 20);
-    const now = await zookeeper.get(idPath(group, 'one'));
+    const now = await zookeeper.get(path);
     expect([now?.ephemeralOwner, now?.version]).toEqual([registered?.ephemeralOwner, registered?.version]);
     const produced = await load.stop();
-    await waitFor(() => compareDeliveries(produced, [first]).missing.length === 0, {
-      timeoutMs: LIMIT_MS,
-      description: 'all produced messages',
-    });
+    await group.until(
+      'all produced messages',
+      () => compareDeliveries(produced, [first]).missing.length === 0,
+    );
     expect(compareDeliveries(produced, [first]).repeated).toEqual([]);
   });
 });

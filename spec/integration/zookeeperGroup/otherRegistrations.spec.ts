@@ -1,26 +1,27 @@
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
-import { LocalMember } from '../../support/members/LocalMember';
-import { waitFor } from '../../support/waitFor';
-import { idPath, LIMIT_MS, memberOf, names, untilOwned } from '../support/members';
+import { TestGroup } from '../../support/group/TestGroup';
+import type { LocalMember } from '../../support/members/LocalMember';
 
 useCluster({ kafka: '0.8.2.2' });
 
 describe('the registration of another member', () => {
-  /** The other member's name sorts last, so the member under test keeps the first of the four partitions. */
   const GROUP = 'dotted.name';
-  const OTHER = 'zz';
+  /** The other member's name sorts last, so the member under test keeps the first of the four partitions. */
+  const OTHER_PATH = `/consumers/${GROUP}/ids/${GROUP}_zz`;
+  const ALL_PARTITIONS = [0, 1, 2, 3].map((partition) => `${GROUP}/${partition}`);
+  let group: TestGroup;
   let member: LocalMember;
 
   beforeAll(async () => {
-    await cluster.createTopic(GROUP, { partitions: 4 });
-    member = await memberOf(GROUP, 'aa', {
-      'rebalance.backoff.ms': 60_000,
-      'rebalance.max.retries': 1,
-    }).start();
-    await untilOwned(member, GROUP, [0, 1, 2, 3]);
+    group = await TestGroup.on(cluster, { name: GROUP, topics: { [GROUP]: 4 } });
+    member = await group.join({
+      name: 'aa',
+      properties: { 'client.id': GROUP, 'rebalance.backoff.ms': 60_000, 'rebalance.max.retries': 1 },
+    });
+    await group.untilOwned(member, [0, 1, 2, 3]);
   });
 
-  afterAll(() => member.stop());
+  afterAll(() => group[Symbol.asyncDispose]());
 
   const registration = (fields: object): string =>
     JSON.stringify({
@@ -35,20 +36,17 @@ describe('the registration of another member', () => {
   async function readsOn(partitions: readonly number[]): Promise<void> {
     const before = member.messages.length;
     for (const partition of partitions) await producer.send(GROUP, partition, [{ value: 'on' }]);
-    await waitFor(() => member.messages.length === before + partitions.length, {
-      timeoutMs: LIMIT_MS,
-      description: `a message from each of partitions ${partitions.join(' ')}`,
-    });
+    await group.until(
+      `a message from each of partitions ${partitions.join(' ')}`,
+      () => member.messages.length === before + partitions.length,
+    );
   }
 
   /** Removes the registration, and resolves when the member owns all partitions again. */
   async function removed(): Promise<void> {
-    await zookeeper.remove(idPath(GROUP, OTHER));
-    await untilOwned(member, GROUP, [0, 1, 2, 3]);
-    await waitFor(() => member.connector.state === 'running', {
-      timeoutMs: LIMIT_MS,
-      description: 'the end of the rebalance',
-    });
+    await zookeeper.remove(OTHER_PATH);
+    await group.untilOwned(member, [0, 1, 2, 3]);
+    await group.until('the end of the rebalance', () => member.connector.state === 'running');
   }
 
   it.each([
@@ -107,13 +105,9 @@ describe('the registration of another member', () => {
   ])('is accepted $what', async ({ text, left }) => {
     const before = member.eventsOf('rebalance:failed').length;
     const finished = member.eventsOf('rebalance:finished').length;
-    await zookeeper.create(idPath(GROUP, OTHER), text);
-    await waitFor(() => member.eventsOf('rebalance:finished').length > finished, {
-      timeoutMs: LIMIT_MS,
-      description: 'a rebalance',
-      details: () => JSON.stringify(member.eventsOf('rebalance:failed').slice(-1)),
-    });
-    await untilOwned(member, GROUP, left);
+    await zookeeper.create(OTHER_PATH, text);
+    await group.until('a rebalance', () => member.eventsOf('rebalance:finished').length > finished);
+    await group.untilOwned(member, left);
     await readsOn(left);
     expect(member.eventsOf('rebalance:failed')).toHaveLength(before);
     await removed();
@@ -138,19 +132,16 @@ describe('the registration of another member', () => {
     async ({ text }) => {
       const steps = member.eventsOf('rebalance:step').length;
       const before = member.eventsOf('rebalance:failed').length;
-      await zookeeper.create(idPath(GROUP, OTHER), text);
-      await waitFor(() => member.eventsOf('rebalance:failed').length > before, {
-        timeoutMs: LIMIT_MS,
-        description: 'a failed attempt',
-      });
+      await zookeeper.create(OTHER_PATH, text);
+      await group.until('a failed attempt', () => member.eventsOf('rebalance:failed').length > before);
       for (const { error, retryInMs } of member.eventsOf('rebalance:failed').slice(before)) {
         expect(error).toMatchObject({
           code: 'REGISTRATION_INVALID',
-          context: { path: idPath(GROUP, OTHER) },
+          context: { path: OTHER_PATH },
         });
         expect(retryInMs).toBeGreaterThan(0);
       }
-      expect(member.owned).toEqual(names(GROUP, [0, 1, 2, 3]));
+      expect(member.owned).toEqual(ALL_PARTITIONS);
       await readsOn([0, 1, 2, 3]);
       await removed();
       await readsOn([0, 1, 2, 3]);
@@ -168,20 +159,17 @@ describe('the registration of another member', () => {
     async (_what, regex) => {
       const before = member.eventsOf('rebalance:failed').length;
       const text = registration({ pattern: 'white_list', subscription: { [regex]: 1 } });
-      await zookeeper.create(idPath(GROUP, OTHER), text);
-      await waitFor(() => member.eventsOf('rebalance:failed').length > before, {
-        timeoutMs: LIMIT_MS,
-        description: 'a failed attempt',
-      });
+      await zookeeper.create(OTHER_PATH, text);
+      await group.until('a failed attempt', () => member.eventsOf('rebalance:failed').length > before);
       expect(member.eventsOf('rebalance:failed').at(-1)?.error).toMatchObject({
         code: 'REGISTRATION_INVALID',
-        context: { path: idPath(GROUP, OTHER) },
+        context: { path: OTHER_PATH },
       });
       expect(member.owned).toEqual([]);
       await expect(zookeeper.children(`/consumers/${GROUP}/owners/${GROUP}`)).resolves.toEqual([]);
       await removed();
       await readsOn([0, 1, 2, 3]);
-      expect(member.owned).toEqual(names(GROUP, [0, 1, 2, 3]));
+      expect(member.owned).toEqual(ALL_PARTITIONS);
       expect(member.errors).toEqual([]);
     },
   );
