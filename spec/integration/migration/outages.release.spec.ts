@@ -82,8 +82,7 @@ function flawsAfterRecovery(scenes: readonly Scene[]): Promise<Flaws[]> {
 }
 
 describe('groups in the middle of a migration', () => {
-  // At the same time, because they mostly wait.
-  it.concurrent.each(RELEASES)('outlast a minute without ZooKeeper on Kafka %s', async (kafka) => {
+  it.each(RELEASES)('outlast a minute without ZooKeeper on Kafka %s', async (kafka) => {
     await using cluster = await startCluster({
       on: 'both',
       kafka,
@@ -107,7 +106,7 @@ describe('groups in the middle of a migration', () => {
     expect(await flawsAfterRecovery(scenes)).toEqual(scenes.map(() => FLAWLESS));
   });
 
-  it.concurrent.each(RELEASES)('outlast a minute without the coordinator on Kafka %s', async (kafka) => {
+  it.each(RELEASES)('outlast a minute without the coordinator on Kafka %s', async (kafka) => {
     await using cluster = await startCluster({
       on: 'both',
       kafka,
