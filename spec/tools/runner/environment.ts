@@ -33,6 +33,13 @@ export default class SpecEnvironment extends TestEnvironment {
     // Specs get a copy of this environment, and their child processes the original.
     Object.assign(process.env, config.projectConfig.testEnvironmentOptions['env']);
     super(config, context);
+    // If a test fails and its `await using` then fails too, the code that swc 1.16 generates creates a
+    // `_SuppressedError`, which it does not define. The resulting ReferenceError would hide both errors.
+    this.global['_SuppressedError'] = class extends this.global.AggregateError {
+      constructor(ofDisposal: unknown, ofTest: unknown) {
+        super([ofTest, ofDisposal], 'The test has failed, and so has its clean-up');
+      }
+    };
     // Node opens these at their first use, which must not look like a leak.
     for (const stream of [process.stdout, process.stderr]) stream.uncork();
     this.#openBefore = process.getActiveResourcesInfo();
