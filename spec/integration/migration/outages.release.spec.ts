@@ -38,22 +38,31 @@ interface Scene extends Step {
 /** One group for each of these phases, all held there. */
 async function scenesOn(cluster: TestCluster): Promise<Scene[] & AsyncDisposable> {
   const steps = stepsIn('joining', 'switching', 'coordinator', 'returning');
+  const groups: Group[] = [];
+  const dispose = async (): Promise<void> => {
+    await Promise.all(groups.map((group) => group[Symbol.asyncDispose]()));
+  };
   const scenes = steps.map(async (step) => {
     let name = `${step.phase}-`;
     while ((await new GroupOffsets(cluster.brokers, name).coordinator()).id !== 2) name += 'x';
     const topics = { [step.phase]: ON_FIRST_BROKER };
     const group = await newGroup({ name, topics, store: step.store, properties: SESSIONS }, cluster);
+    groups.push(group);
     const tap = await tapFor(group);
     const members = [await group.join({ zookeeperConnect: tap.connectString }), await group.join()];
     await group.settle();
     return { ...step, group, members, hold: await reach(step, group, tap) };
   });
-  const all = await Promise.all(scenes);
-  await sceneIn('coordinator', all).group.settle();
-  const dispose = async (): Promise<void> => {
-    await Promise.all(all.map(({ group }) => group[Symbol.asyncDispose]()));
-  };
-  return Object.assign(all, { [Symbol.asyncDispose]: dispose });
+  try {
+    const all = await Promise.all(scenes);
+    await sceneIn('coordinator', all).group.settle();
+    return Object.assign(all, { [Symbol.asyncDispose]: dispose });
+  } catch (error) {
+    // Members that are left running would slow down the later spec files of this process.
+    await Promise.allSettled(scenes);
+    await dispose();
+    throw error;
+  }
 }
 
 function sceneIn(phase: string, scenes: readonly Scene[]): Scene {
