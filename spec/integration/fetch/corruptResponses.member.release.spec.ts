@@ -101,12 +101,12 @@ describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
       subject.startCounting();
       await subject.command('heal', STOP_LIMIT_MS);
       corrupt(true);
-      await subject.until(
+      await subject.untilCount(
         () =>
-          ofZookeeper.log.deliveredCount >= RESPONSES.zookeeper &&
-          ofBroker.log.deliveredCount >= RESPONSES.broker,
-        `${RESPONSES.zookeeper} corrupted responses from ZooKeeper and ${RESPONSES.broker} from the broker`,
-        LIMIT_MS,
+          Math.min(ofZookeeper.log.deliveredCount, RESPONSES.zookeeper) +
+          Math.min(ofBroker.log.deliveredCount, RESPONSES.broker),
+        RESPONSES.zookeeper + RESPONSES.broker,
+        'corrupted responses from ZooKeeper and the broker',
       );
       corrupt(false);
       const produced = await load.stop();

@@ -15,10 +15,9 @@ const SEED = 20_151_130;
 const RESPONSES = 2000;
 const MIB = 1024 * 1024;
 const LIMITS = { largestBytes: MIB + 65_536, growthBytes: 64 * MIB };
-const LIMIT_MS = 240_000;
 /** Unchanged responses before the first corruption, so that normal memory use does not count as growth. */
 const WARM_UP = 2000;
-const STOP_LIMIT_MS = 90_000;
+const COMMAND_LIMIT_MS = 90_000;
 const SESSION_TIMEOUT_MS = 1000;
 
 const API_VERSIONS = 18;
@@ -43,19 +42,15 @@ async function throwAt(
   corruptor: Corruptor,
   subject: SubjectProcess,
 ): Promise<{ readonly outcomes: Readonly<Record<string, number>>; readonly sound: unknown }> {
-  await subject.command('start', LIMIT_MS);
+  await subject.command('start', COMMAND_LIMIT_MS);
   const before = corruptor.passedCount;
-  await subject.until(() => corruptor.passedCount - before >= WARM_UP, 'unchanged responses', LIMIT_MS);
+  await subject.untilCount(() => corruptor.passedCount - before, WARM_UP, 'unchanged responses');
   subject.startCounting();
   corruptor.isCorrupting = true;
-  await subject.until(
-    () => corruptor.log.deliveredCount >= RESPONSES,
-    `${RESPONSES} corrupted responses`,
-    LIMIT_MS,
-  );
-  const outcomes = (await subject.command('stop', STOP_LIMIT_MS)) as Readonly<Record<string, number>>;
+  await subject.untilCount(() => corruptor.log.deliveredCount, RESPONSES, 'corrupted responses');
+  const outcomes = (await subject.command('stop', COMMAND_LIMIT_MS)) as Readonly<Record<string, number>>;
   corruptor.isCorrupting = false;
-  const sound = await subject.command('sound', STOP_LIMIT_MS);
+  const sound = await subject.command('sound', COMMAND_LIMIT_MS);
   await subject.end();
   return { outcomes, sound };
 }

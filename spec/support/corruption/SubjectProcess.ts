@@ -12,6 +12,7 @@ const MIB = 1024 * 1024;
 /** The process reports five times a second that it is alive. */
 const MAX_SILENCE_MS = 30_000;
 const MAX_WORK_MS = 1000;
+const MAX_MS_WITHOUT_PROGRESS = 90_000;
 
 /** The limits of a process whose network corrupts responses. */
 export interface SubjectLimits {
@@ -65,7 +66,7 @@ export class SubjectProcess implements AsyncDisposable {
   /** Resolves with the result of the command. */
   async command(name: string, timeoutMs: number): Promise<unknown> {
     this.#process.writeLine(name);
-    await this.until(() => this.#results.length > 0, `the end of "${name}"`, timeoutMs);
+    await this.#until(() => this.#results.length > 0, `the end of "${name}"`, timeoutMs);
     return this.#results.shift();
   }
 
@@ -75,13 +76,16 @@ export class SubjectProcess implements AsyncDisposable {
     this.#peak = { ...this.#last, workMs: 0 };
   }
 
-  async until(condition: () => boolean, description: string, timeoutMs: number): Promise<void> {
-    await waitFor(() => this.#trouble !== null || condition(), {
-      timeoutMs,
-      description,
-      details: () => this.#describe(),
-    });
-    this.check();
+  /**
+   * Waits until `count` reaches `wanted`, and fails if it stops growing. The total time has no limit of its own, because
+   * it depends on how busy the machine is.
+   */
+  async untilCount(count: () => number, wanted: number, description: string): Promise<void> {
+    while (count() < wanted) {
+      const before = count();
+      const next = `more ${description}, after ${before} of ${wanted}`;
+      await this.#until(() => count() > before, next, MAX_MS_WITHOUT_PROGRESS);
+    }
   }
 
   check(): void {
@@ -104,6 +108,15 @@ ${this.#describe()}`);
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#process.kill();
+  }
+
+  async #until(condition: () => boolean, description: string, timeoutMs: number): Promise<void> {
+    await waitFor(() => this.#trouble !== null || condition(), {
+      timeoutMs,
+      description,
+      details: () => this.#describe(),
+    });
+    this.check();
   }
 
   /** What is wrong; null if nothing is. */
