@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { capturedResponses, capturedTopics } from '../support/records/capturedResponses';
 import { crc32, crc32c, xxHash32 } from '../support/records/checksums';
 import { CODECS, compress, LZ4 } from '../support/records/compress';
+import { BATCH_RECORDS_AT, encodeBatch, finishBatch } from '../support/records/encodeBatch';
 import { encodeResponse } from '../support/records/fetchResponse';
 import { openCompressed } from '../support/records/openCompressed';
 import { readResponse } from '../support/records/readResponse';
@@ -112,6 +113,25 @@ describe('the reference decoder', () => {
           );
         }
       }
+    },
+  );
+
+  it.each(CODECS)(
+    'skips a marker without records that names codec %d, as the Java consumer does',
+    (codec) => {
+      const marker = encodeBatch({ baseOffset: 0, records: [], producerId: 7, isControl: true, codec });
+      const next = encodeBatch({ baseOffset: 1, records: [{ offsetDelta: 0, value: Buffer.from('next') }] });
+      const set = Buffer.concat([finishBatch(marker.subarray(0, BATCH_RECORDS_AT)), next]);
+
+      const result = decodeByReference(set, {
+        fromOffset: 0n,
+        maxInflatedBytes: MAX_BYTES,
+        aborted: [{ producerId: 7n, firstOffset: 0n }],
+        zstd: noZstd,
+      });
+
+      expect(result.failure).toBeNull();
+      expect(result.messages.map(inShort)).toEqual([[1, null, 'next']]);
     },
   );
 

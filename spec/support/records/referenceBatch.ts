@@ -73,6 +73,8 @@ export function* readBatch(entry: Buffer, context: BatchContext): Generator<Plac
   checkEntry(entry, context);
   const { transactions, inflate } = context;
   const header = readHeader(entry);
+  // Compaction keeps the header of a batch whose records were all removed, even if that batch was a marker.
+  if (header.count === 0n && header.payload.length === 0) return;
   const codec = Number(header.attributes & CODEC_BITS);
   const opened = (): Buffer => (codec === 0 ? header.payload : inflate(codec, header.payload));
   if ((header.attributes & CONTROL_BIT) !== 0n) {
@@ -84,8 +86,6 @@ export function* readBatch(entry: Buffer, context: BatchContext): Generator<Plac
   const isTransactional = (header.attributes & TRANSACTIONAL_BIT) !== 0n;
   if (isTransactional && transactions.isAborted(header.producerId, header.lastOffset)) return;
   if (header.lastOffset < context.from) return;
-  // Compaction keeps the header of a batch whose records were all removed.
-  if (header.count === 0n && header.payload.length === 0) return;
   yield* readRecords(header, opened());
 }
 
