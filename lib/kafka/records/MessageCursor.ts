@@ -229,8 +229,8 @@ export class MessageCursor extends CurrentMessage {
    * Creates the error for a corrupt message or batch whose offset field cannot be trusted. The error reports the offset
    * that the cursor expected next.
    */
-  #invalidEntry(what: string): MessageReadError {
-    return new MessageReadError('MESSAGE_CORRUPT', `found ${what}`, this.#nextOffset, this.#nextOffset);
+  #invalidEntry(why: string): MessageReadError {
+    return new MessageReadError('MESSAGE_CORRUPT', why, this.#nextOffset, this.#nextOffset);
   }
 
   /**

@@ -3,6 +3,7 @@ import { scanMessageSet } from '../../../../lib/kafka/records/messageSet';
 import {
   BATCH_COUNT_AT,
   BATCH_LAST_DELTA_AT,
+  BATCH_LENGTH_AT,
   BATCH_RECORDS_AT,
   controlBatch,
   encodeBatch,
@@ -285,6 +286,15 @@ describe('record batches', () => {
         });
         expect(scanMessageSet(set)).toMatchObject({ nextOffset: 13, damaged: true });
       }
+    });
+
+    it('in their size or offset cause an error that says which of the two is wrong', () => {
+      const tooSmall = encodeBatch({ baseOffset: 0, records: at(0) });
+      tooSmall.writeInt32BE(9, BATCH_LENGTH_AT);
+      const negative = encodeBatch({ baseOffset: -5, records: at(0) });
+
+      expect(readAll(tooSmall).error?.message).toContain('read: an entry has an impossible size of 9 bytes;');
+      expect(readAll(negative).error?.message).toContain('read: an entry has an invalid offset;');
     });
 
     it('do not move the next fetch beyond the high watermark or the next batch', () => {
