@@ -939,6 +939,9 @@ const ALLOWED: Cases = {
     { started: started('A', {}), first: read(100, 'A', 0, 180), call: commitCall(149, 1) },
   ],
   'a repeat of what the application has not committed': [BY_HAND, MANUAL],
+  'a call that waits for the rebalance after the drain has stopped waiting for it': [
+    { ...HELD_UP, drained: { atMs: 450, member: 'A', type: 'drained', sinceMs: 400 } },
+  ],
   'a call that outlasts the drain because of a broker': [{ ...HELD_UP, BROKER_RESTART }],
   'a message of a partition that was resumed in a paused topic': [
     { pause: [...pause(50, 800, { topic: 'a' }), ...pause(60, 70, { partition })] },

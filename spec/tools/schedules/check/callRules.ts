@@ -162,14 +162,16 @@ export function* noCallHoldsUpARebalance(
   const tenures = partitions.flatMap((partition) => partition.tenures);
   for (const call of callsOf(history)) {
     const { member, origin, request, endMs } = call;
-    const atMs = awaitedSinceMs(history, tenures, call) + history.rules.drainMs;
+    const sinceMs = awaitedSinceMs(history, tenures, call);
+    const atMs = sinceMs + history.rules.drainMs;
     if (
       call.atMs > atMs - CALL_LIMIT_MS - history.rules.slackMs ||
       endMs < atMs - TRANSIT_MS ||
       atMs === Infinity
     )
       continue;
-    if (mayWaitForServers(history, tenures, call, atMs)) continue;
+    if (hasDrainEndedEarly(history, call, sinceMs) || mayWaitForServers(history, tenures, call, atMs))
+      continue;
     const text = `a ${request.kind} from the ${origin.place} of ${member} at ${Math.floor(call.atMs)} ms waited until the rebalance gave up on it`;
     yield { rule: 'no call holds up a rebalance', atMs, text };
   }
@@ -202,6 +204,13 @@ function awaitedSinceMs(
   const drain = history.all('drained').find((one) => one.member === member && one.atMs >= owner.toMs);
   const hasWaited = drain !== undefined && drain.atMs - drain.sinceMs > CALL_LIMIT_MS;
   return hasWaited ? drain.sinceMs : Infinity;
+}
+
+/** A drain stops waiting for a loop body that itself waits for the rebalance. The call then ends whenever the rebalance does. */
+function hasDrainEndedEarly(history: History, { member, origin, atMs }: Call, sinceMs: number): boolean {
+  const drain = history.all('drained').find((one) => one.member === member && one.sinceMs === sinceMs);
+  if (origin.place !== 'work' || drain === undefined) return false;
+  return drain.atMs >= atMs && drain.atMs < sinceMs + history.rules.drainMs - TRANSIT_MS;
 }
 
 function mayWaitForServers(history: History, tenures: readonly Tenure[], call: Call, toMs: number): boolean {
