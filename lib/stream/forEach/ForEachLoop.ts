@@ -197,7 +197,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       const { topic, partition } = work.partition;
       const name = keyOf(work.partition);
       const error = work.oldest?.lastError;
-      const cause = work.whyUnfinished(this.source.isPaused) ?? why;
+      const cause = work.whyUnfinished(this.source.isPaused, why);
       const reason = new ConnectorError('NOT_OWNED', `${name} was given up: ${why}`, { topic, partition });
       this.#abortedCount += work.running.filter((task) => !task.isAborted).length;
       const offsets = work.interrupt(reason);

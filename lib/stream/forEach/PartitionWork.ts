@@ -290,15 +290,25 @@ export class PartitionWork {
   }
 
   /**
-   * Explains, for the log, why the oldest task could not finish before the partition was given up. Returns null if it
-   * merely ran out of time.
+   * Explains, for the log, why the oldest task could not finish before the partition was given up.
+   *
+   * @param otherwise - the explanation if the task merely ran out of time
    */
-  whyUnfinished(isStreamPaused: boolean): string | null {
-    if (this.#oldest?.state === 'unfinished') return 'its work has thrown, and its partition is released';
+  whyUnfinished(isStreamPaused: boolean, otherwise: string): string {
     if (this.#oldest !== null && this.#unmarked.has(this.#oldest))
       return 'the work has not marked it, so the later batches that have overtaken it are repeated';
-    if (!this.hasOvertaken || !(isStreamPaused || this.#partition.isPaused)) return null;
-    return 'its partition is released during a pause, so the later messages that have overtaken it are repeated';
+    if (this.hasOvertaken && (isStreamPaused || this.#partition.isPaused))
+      return 'its partition is released during a pause, so the later messages that have overtaken it are repeated';
+    const hasThrown = this.#oldest?.state === 'unfinished';
+    const cause = hasThrown ? 'its work has thrown, and its partition is released' : otherwise;
+    const overtaken = this.#unfinished().filter(
+      ({ index, state }) => state === 'waiting' && index < this.#startedIndex,
+    );
+    if (this.#keys === null || overtaken.length === 0) return cause;
+    return (
+      `${cause}. ${overtaken.length} of these messages had not started yet. Later messages with other keys have ` +
+      'overtaken them, and are repeated too. To repeat fewer messages, lower maxAhead'
+    );
   }
 
   /**

@@ -86,6 +86,31 @@ describe('forEach in a rebalance', () => {
     expect([calls.started, member.store.stored.get('orders/0')]).toEqual([['0@0', '0@1', '0@1'], 1]);
   });
 
+  it.each([
+    ['takes too long', {}, 'rebalance.drain.timeout.ms (100)'],
+    ['throws', PATIENT, 'its work has thrown, and its partition is released'],
+  ])(
+    'points to maxAhead if messages wait behind a call with their key that %s',
+    async (how, options, cause) => {
+      await using broker = await brokerWith(0);
+      broker.log('orders', 0).append(...Array.from('xxxyx', (key) => ({ key: Buffer.from(key) })));
+      await using member = new MemberUnderTest(clusterOf([broker]), options);
+      void member.stream.forEach(calls.work, { concurrency: 4, order: 'key' });
+      await claimAndRun(member, 2);
+      await calls.finish('0@3');
+      const released = member.release();
+      if (how === 'throws') await calls.fail('0@0');
+      await released;
+      expect(member.warnings).toEqual([
+        expect.stringContaining(
+          `${cause}. 2 of these messages had not started yet. Later messages with other keys have overtaken them, ` +
+            'and are repeated too. To repeat fewer messages, lower maxAhead',
+        ),
+      ]);
+      expect(member.warnings[0]).toContain('at offset 0, 1, 2 was interrupted');
+    },
+  );
+
   it('aborts at once when the session is lost, and ignores the errors that follow', async () => {
     await using broker = await brokerWith(5);
     await using member = new MemberUnderTest(clusterOf([broker]), PATIENT);
