@@ -31,7 +31,7 @@ const CELL_TEXTS = {
   'backlog-BYTES-CODEC': 'Values of this size, with this codec',
   'old-BYTES-CODEC': 'The same from Kafka 0.10.2.2',
   distant: 'Values of 1 KiB in one partition, with a round trip of 20 ms',
-  'tiny-CODEC': 'Batches of two messages',
+  'tiny-CODEC': 'The producer puts only two messages into each batch',
   headers: 'Values of 300 bytes, with a key and four headers that nobody reads',
   large: 'Values of 1 MB',
   keys: "One partition, and `forEach` with `order: 'key'` and a concurrency of 100",
@@ -41,11 +41,14 @@ const CELL_TEXTS = {
 
 export function throughputReport(results: BenchResults & { readonly rounds: number }): Report {
   const { cells } = results;
+  // The parts "throughput" and "brokers" share a page, which needs the legend and the method only once.
+  const isFirstPart = cells.some((cell) => partOf(cell) === 'throughput');
   const details = [
     ...(hasChart(cells) ? ['', `![Messages per second of each client](${CHART_FILE})`] : []),
+    ...(isFirstPart ? cellLines() : []),
     ...section(
       '### Compared with other clients',
-      'How many times as many messages per second `batches()` reads. In parentheses: the same for each second of processor time. Higher is better for us.',
+      'How many times as many messages per second `batches()` reads. In parentheses: the same for each second of processor time. Higher is better for us. A blank means that the client was not measured in that cell.',
       ratioTable(
         cells.filter(({ kind }) => kind !== 'live'),
         PEERS,
@@ -57,8 +60,7 @@ export function throughputReport(results: BenchResults & { readonly rounds: numb
       ratioTable(cells, OWN),
     ),
     '',
-    // Both parts share a page.
-    ...(cells.some((cell) => partOf(cell) === 'throughput')
+    ...(isFirstPart
       ? methodLines(results)
       : [`The [method](#method) is that of \`throughput\`. ${othersText(cells)}`]),
     '',
@@ -73,23 +75,25 @@ function section(heading: string, text: string, tableLines: readonly string[]): 
   return tableLines.length === 0 ? [] : ['', heading, '', text, '', ...tableLines];
 }
 
+function cellLines(): string[] {
+  return section(
+    '### Cells',
+    `A cell is one workload. Unless this table says otherwise, a client reads a backlog from ${PARTITIONS} partitions of Kafka 3.9.1: null keys and JSON values of 100 bytes, in plain batches of 16 KiB from the Java producer.`,
+    table(['cells', 'work'], Object.entries(CELL_TEXTS)),
+  );
+}
+
 function methodLines(results: BenchResults & { readonly rounds: number }): string[] {
   const { cells, rounds, peers } = results;
   return [
-    '### Cells',
-    '',
-    `Unless this table says otherwise, a client reads a backlog from ${PARTITIONS} partitions of Kafka 3.9.1: null keys and JSON values of 100 bytes, in plain batches of 16 KiB from the Java producer.`,
-    '',
-    ...table(['cells', 'work'], Object.entries(CELL_TEXTS)),
-    '',
     '### Method',
     '',
     `- Installed for the benchmark: ${peers.join(', ')}. The Java clients are those of the broker's release.`,
     '- ZooKeeper and one broker run in one JVM, on the same cores as the clients.',
     '- In the cell distant, the broker advertises a proxy that delays each direction by half the round trip. It does not imitate TCP windows, and does not delay ZooKeeper.',
     '- Each client runs in a separate process with its default settings. The connector is in a ZooKeeper group in the cells backlog, old and distant. All other groups are coordinator groups. Every client must read its whole topic, which is checked by count and checksum. Otherwise it is marked RED.',
-    `- The clients take turns, and the figures are medians. Clients whose ratio has a limit run in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. To keep a full run short, the others have smaller topics, fewer cells or one round, as the tables show. A smaller topic gives a client less time to warm up, and a single round is less exact.`,
-    "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector, the bare loop and Java decode as they deliver, so their first message does. It also does for Confluent's client, whose sockets Node cannot see, which favours it. Processor time is the user and system time of all of a client's threads.",
+    `- The clients take turns, and the figures are medians. The clients that appear under [Limits and goals](#limits-and-goals) run in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. To keep a full run short, the others have smaller topics, fewer cells or one round, as the tables show. A smaller topic gives a client less time to warm up, and a single round is less exact.`,
+    "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector, the bare loop and Java decode as they deliver, so they are timed from their first message. Confluent's client is timed from its first message too, because Node cannot see its sockets. That favours it. Processor time is the user and system time of all of a client's threads.",
     `- With live traffic, a client first gets ${WARM_UP.messages} messages at ${WARM_UP.perSecond} per second, which do not count. Latency is the time from sending to delivery. The broker's processor time includes writing the messages, and leaves out its compiler threads.`,
     '- @confluentinc/kafka-javascript, @platformatic/kafka, kafkajs and kafka-node verify no checksums, which favours them. The last two run only with the codecs that need no native package.',
     "- The event loop's delay is how late a timer of 1 ms fires. Work is the processor time between two turns of the loop, which other processes cannot add to. These timers run in every Node client, except with live traffic.",

@@ -23,7 +23,7 @@ export function throughputSummary(cells: readonly CellResult[]): string[] {
     ],
     [
       ...comparison('Among the other Node clients, `batches()`', named('backlog'), OTHER_PEERS),
-      ...comparison('With batches of only two messages, it', named('tiny'), MAIN_PEERS),
+      ...comparison('If the producer puts only two messages into each batch, it', named('tiny'), MAIN_PEERS),
       ...comparison('With values of 1 MB, it', named('large'), MAIN_PEERS),
     ],
     [...named('backlog-100-none').flatMap(singleMessages), ...named('live-12-2000').flatMap(latency)],
