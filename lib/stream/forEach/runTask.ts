@@ -55,7 +55,10 @@ export async function runTask<Item, Raw>(
           // the first callback has run, and none of them would yield.
           for (let turn = owner.waitForTurn(); turn !== undefined; turn = owner.waitForTurn()) await turn;
           if ((decodeAwaited !== null && item === undefined) || !mayCall(task, work, owner, retries > 0)) {
-            outcome = 'split';
+            // Only a first attempt may go back into the queue. A retry would come out of it as attempt 1, and could
+            // start during a drain. So it waits here if only the session is in doubt, and is dropped otherwise.
+            if (retries === 0) outcome = 'split';
+            else if (!owner.isValid && (await untilValid(task, owner))) continue;
             break;
           }
         }

@@ -159,6 +159,53 @@ describe('decoders.awaited', () => {
     expect([seen, parts.a.reader.processedOffset]).toEqual([[1, 0], 2]);
   });
 
+  it('drops a retry whose message is still being decoded when a release begins, even if it was overtaken', async () => {
+    const parts = recordingParts({ valueDecoder: slowDecoder((offset) => (offset === 0 ? 100 : 0)) });
+    const calls: string[] = [];
+    void parts.stream.forEach(
+      async ({ offset }, { attempt }) => {
+        calls.push(`${offset}, attempt ${attempt}`);
+        if (offset === 0) throw new Error('not yet');
+        await new Promise((resolve) => setTimeout(resolve, 500));
+      },
+      { concurrency: 2, order: 'none', retries: 1, retryDelayMs: () => 10 },
+    );
+    feed(parts.a, 2);
+    // The first decoding, and then the delay before the retry.
+    await pass(100);
+    await pass(10);
+    const rebalanced = rebalance(parts);
+    for (let steps = 0; steps < 5; steps += 1) await pass(100);
+    await rebalanced;
+    expect([calls, parts.a.reader.processedOffset]).toEqual([['1, attempt 1', '0, attempt 1'], 0]);
+  });
+
+  it('keeps counting the attempts if the session comes into doubt just before a retry', async () => {
+    let decoded = Promise.resolve();
+    const { stream, a } = recordingParts({
+      valueDecoder: decoders.awaited((bytes) => decoded.then(() => bytes)),
+    });
+    const lease = new FakeLease(Infinity);
+    startStream(stream, lease);
+    const calls: string[] = [];
+    void stream.forEach(
+      ({ offset }, { attempt }) => {
+        calls.push(`${offset}, attempt ${attempt}`);
+        // Both retries finish decoding at the same moment, and the first of them makes the lease run out.
+        if (calls.length === 2) decoded = new Promise((resolve) => setTimeout(resolve, 100));
+        if (calls.length <= 2) throw new Error('not yet');
+        if (calls.length === 3) lease.isValid = false;
+      },
+      { concurrency: 2, order: 'none', retries: 1, retryDelayMs: () => 10 },
+    );
+    feed(a, 2);
+    await pass(1000);
+    expect(calls).toEqual(['0, attempt 1', '1, attempt 1', '0, attempt 2']);
+    lease.extend(Infinity);
+    await pass(1000);
+    expect([calls.slice(3), a.reader.processedOffset]).toEqual([['1, attempt 2'], 2]);
+  });
+
   it('decodes keys, and does not await the plain decoder beside it', async () => {
     const promise = new Promise(() => undefined);
     const { stream, a } = recordingParts({
