@@ -1,5 +1,4 @@
 import type { Cluster, Leader } from '../cluster/Cluster';
-import type { TopicIdentity } from '../cluster/TopicIdentity';
 import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { atAddress } from '../common/HostAddresses';
@@ -449,12 +448,12 @@ function partitionsOf(partitions: readonly AssignedPartition[]): PartitionTopicI
  * This also works in a fetch session, where a response omits unchanged partitions but always lists errors. A throttled
  * or cut-off response proves nothing, because errors may be missing from it.
  */
-function confirmTopics(topics: ReadonlyMap<string, TopicIdentity>, response: FetchResponse): void {
+function confirmTopics(topics: FetchSession['topics'], response: FetchResponse): void {
   const { errorCode, throttleMs, isCut, partitions } = response;
   if (errorCode !== NONE || throttleMs > 0 || isCut) return;
   const failed = new Set<string>();
   for (const one of partitions) if (one.errorCode !== NONE) failed.add(one.topic);
-  topics.forEach((topic, name) => {
+  topics.forEach(({ name }, topic) => {
     if (!failed.has(name)) topic.report('confirmed');
   });
 }

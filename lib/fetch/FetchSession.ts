@@ -76,6 +76,12 @@ export async function closeAbandonedSessions(cluster: Cluster): Promise<void> {
   );
 }
 
+interface SessionTopic {
+  readonly name: string;
+  /** How many partitions of the topic are in the fetch session. */
+  partitionCount: number;
+}
+
 /** The fields of a Fetch request that say which partitions are fetched. */
 export type FetchContent = Pick<FetchArguments, 'partitions' | 'session' | 'topicNames' | 'maxVersion'>;
 
@@ -99,8 +105,11 @@ export class FetchSession {
   /** The partitions that the next request removes from the fetch session. */
   readonly #leaving = new Set<RequestedPartition>();
   readonly #topicNames = new Map<string, string>();
-  /** Caches the result of `topics`. Reset to null when a partition is added or removed. */
-  #topics: ReadonlyMap<string, TopicIdentity> | null = null;
+  /**
+   * The topics of `#sent`. This map is updated partition by partition instead of being rebuilt, because with live
+   * traffic almost every request adds or removes a partition.
+   */
+  readonly #topics = new Map<TopicIdentity, SessionTopic>();
 
   constructor(abandoned: number[]) {
     this.#abandoned = abandoned;
@@ -116,11 +125,9 @@ export class FetchSession {
     return this.isOpen ? this.#sent.size : 0;
   }
 
-  /** The topics that the last fetch covered, by name. */
-  get topics(): ReadonlyMap<string, TopicIdentity> {
-    return (this.#topics ??= new Map(
-      Array.from(this.#sent.values(), ({ assigned }) => [assigned.partition.topic, assigned.leader.topic]),
-    ));
+  /** The topics that the last fetch covered. */
+  get topics(): ReadonlyMap<TopicIdentity, Readonly<SessionTopic>> {
+    return this.#topics;
   }
 
   /**
@@ -157,16 +164,18 @@ export class FetchSession {
       if (this.#id === NO_SESSION) this.#id = this.#abandoned.pop() ?? NO_SESSION;
       this.#topicNames.clear();
       this.#leaving.clear();
+      this.#topics.clear();
       sent.clear();
     }
-    const sizeBefore = sent.size;
     const changed = requested.filter((one) => sent.get(one.assigned.key) !== one);
-    for (const one of changed) sent.set(one.assigned.key, one);
+    for (const one of changed) {
+      if (!sent.has(one.assigned.key)) this.#countPartition(one.assigned, 1);
+      sent.set(one.assigned.key, one);
+    }
     for (const one of active) if (one.requested === null) this.forget(one.key);
     const forgotten = [...this.#leaving];
-    if (sent.size > sizeBefore || forgotten.length > 0) this.#topics = null;
     for (const one of forgotten) {
-      sent.delete(one.assigned.key);
+      if (sent.delete(one.assigned.key)) this.#countPartition(one.assigned, -1);
       this.#leaving.delete(one);
     }
     const session = { id: this.#id, epoch: this.#epoch, forgotten: forgotten.map(positionOf) };
@@ -195,6 +204,14 @@ export class FetchSession {
    */
   abandon(): void {
     if (this.#id !== NO_SESSION) this.#abandoned.push(this.#id);
+  }
+
+  /** Updates `#topics` when a partition enters (1) or leaves (-1) the fetch session. */
+  #countPartition({ partition, leader }: AssignedPartition, change: 1 | -1): void {
+    const topic = this.#topics.get(leader.topic) ?? { name: partition.topic, partitionCount: 0 };
+    topic.partitionCount += change;
+    if (topic.partitionCount === 0) this.#topics.delete(leader.topic);
+    else this.#topics.set(leader.topic, topic);
   }
 }
 

@@ -1,6 +1,8 @@
+import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import { BrokerLink } from '../../../lib/fetch/BrokerLink';
-import { FetcherPartitions } from '../../../lib/fetch/FetcherPartitions';
+import { FetcherPartitions, type AssignedPartition } from '../../../lib/fetch/FetcherPartitions';
+import { FetchSession } from '../../../lib/fetch/FetchSession';
 import { FetchTiming } from '../../../lib/fetch/pacing';
 import type { FetchArguments } from '../../../lib/kafka/protocol/fetch';
 import type { EmbeddedClusterOptions, EmbeddedCluster } from '../../../lib/testing';
@@ -93,6 +95,40 @@ describe('a fetch session', () => {
     const report = topic && jest.spyOn(topic, 'report');
     await s.next(t, 2);
     expect(report).toHaveBeenCalledWith('confirmed');
+  });
+
+  it('covers a topic for as long as one of its partitions is in the session', () => {
+    const partitionsOf = (topic: string): [AssignedPartition, AssignedPartition] => {
+      const leader = { broker: { id: 1, host: 'broker', port: 9092 }, epoch: 0, topic: new TopicIdentity() };
+      const assigned = (partition: number): AssignedPartition => ({
+        partition: infoOf(queueOf(), { topic, partition }),
+        key: `${topic}/${partition}`,
+        leader,
+        requested: null,
+      });
+      return [assigned(0), assigned(1)];
+    };
+    const [a0, a1] = partitionsOf('a');
+    const [b0] = partitionsOf('b');
+    const session = new FetchSession([]);
+    const topicsAfterFetching = (wanted: AssignedPartition[], version = 13): string[] => {
+      const active = [a0, a1, b0];
+      for (const one of active) one.requested = null;
+      const requested = wanted.map(
+        (assigned) => (assigned.requested = { assigned, revision: 0, offset: 0, maxBytes: 1, loanBytes: 0 }),
+      );
+      session.restartIfOutdated(active, version);
+      session.contentFor(active, requested);
+      session.advance({ errorCode: 0, throttleMs: 0, sessionId: 1, isCut: false, partitions: [] });
+      return [...session.topics.values()].map(({ name }) => name);
+    };
+
+    expect(topicsAfterFetching([a0, a1, b0])).toEqual(['a', 'b']);
+    expect(topicsAfterFetching([a0, b0])).toEqual(['a', 'b']);
+    expect(topicsAfterFetching([b0])).toEqual(['b']);
+    expect(topicsAfterFetching([a1, b0])).toEqual(['b', 'a']);
+    // Another Fetch version starts a new session.
+    expect(topicsAfterFetching([a1], 15)).toEqual(['a']);
   });
 
   it('forgets a paused partition, and takes it back', async () => {
