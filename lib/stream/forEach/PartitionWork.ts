@@ -111,7 +111,7 @@ export class PartitionWork {
 
   /** True if the oldest task is waiting to start although later tasks have already started. */
   get hasOvertaken(): boolean {
-    return this.#oldest?.state === 'waiting' && this.#oldest.index < this.#startedIndex;
+    return this.#oldest !== null && this.#isOvertaken(this.#oldest);
   }
 
   /**
@@ -301,9 +301,7 @@ export class PartitionWork {
       return 'its partition is released during a pause, so the later messages that have overtaken it are repeated';
     const hasThrown = this.#oldest?.state === 'unfinished';
     const cause = hasThrown ? 'its work has thrown, and its partition is released' : otherwise;
-    const overtaken = this.#unfinished().filter(
-      ({ index, state }) => state === 'waiting' && index < this.#startedIndex,
-    );
+    const overtaken = this.#unfinished().filter((task) => this.#isOvertaken(task));
     if (this.#keys === null || overtaken.length === 0) return cause;
     return (
       `${cause}. ${overtaken.length} of these messages had not started yet. Later messages with other keys have ` +
@@ -435,6 +433,10 @@ export class PartitionWork {
     }
     if (this.#oldest === null) this.#newest = null;
     this.#partition.reader.markProcessed(this.#oldest === null ? this.#nextOffset : this.#oldest.offset);
+  }
+
+  #isOvertaken({ state, index }: Task): boolean {
+    return state === 'waiting' && index < this.#startedIndex;
   }
 
   #unfinished(): Task[] {
