@@ -39,8 +39,8 @@ const SCENES = [
     title: 'one group with 10,000 partitions and 200 members',
     query: '?group=large',
     targets: {
-      paint: targetOf('at most', 1_000, [382, 590, 424]),
-      update: targetOf('under', 100, [72, 102, 84]),
+      paint: targetOf('at most', 1_000, [382, 590, 424, 871]),
+      update: targetOf('under', 100, [72, 102, 84, 165]),
     },
     groups: (round: number): GroupView[] => [
       madeUpGroup('large', {

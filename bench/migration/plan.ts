@@ -26,6 +26,6 @@ export const MIGRATION = {
 
 /** For the longest silence at the switch, in ms. */
 export const SILENCE_TARGETS: Readonly<Record<Store, Target>> = {
-  zookeeper: targetOf('at most', 1_000, [540, 815, 354]),
-  kafka: targetOf('at most', 1_000, [765, 776, 528]),
+  zookeeper: targetOf('at most', 1_000, [540, 815, 354, 733, 1364]),
+  kafka: targetOf('at most', 1_000, [765, 776, 528, 1577, 1267]),
 };

@@ -68,7 +68,7 @@ export const REBALANCE_TARGETS = {
     },
     consumer: targetOf('at most', LONGER_SILENCE_MS, [8, 18, 3]),
     // Joins and leaves move the same partitions in the same way, so they share their recorded values.
-    zookeeper: targetOf('at most', LONGER_SILENCE_MS, [44, 33, 75, 47, 40, 60]),
+    zookeeper: targetOf('at most', LONGER_SILENCE_MS, [44, 33, 75, 47, 40, 60, 52, 163]),
   },
   /** The silence of the partitions that move, divided by that with Java. */
   move: {
@@ -80,7 +80,7 @@ export const REBALANCE_TARGETS = {
   },
   /** Writes per moved partition with one topic, divided by those with all. If they grew with all partitions, it would be 10. */
   writes: targetOf('at most', 2),
-  assignorMs: targetOf('under', 1_000, [498, 513, 631]),
+  assignorMs: targetOf('under', 1_000, [498, 513, 631, 1679]),
 } as const;
 
 export interface RebalancePlan {
