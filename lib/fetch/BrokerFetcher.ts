@@ -1,3 +1,5 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
 import type { Cluster, Leader } from '../cluster/Cluster';
 import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
@@ -279,6 +281,9 @@ export class BrokerFetcher {
       this.#timing.pauseMs(outcome.hasMoved, performance.now() - startedMs, visited),
     );
     if (pauseMs > 0) await delay(pauseMs, this.#stopping.signal);
+    // With live traffic, one response can fill a stream's queue for a moment. Give the stream time to read it.
+    // Otherwise the next fetch would remove the full partitions from the fetch session, only to add them again soon.
+    else if (outcome.hasMoved && !hasBacklog && partitions.lackSpace) await nextTurn();
   }
 
   /**

@@ -106,8 +106,8 @@ export class FetchSession {
   readonly #leaving = new Set<RequestedPartition>();
   readonly #topicNames = new Map<string, string>();
   /**
-   * The topics of `#sent`. This map is updated partition by partition instead of being rebuilt, because with live
-   * traffic almost every request adds or removes a partition.
+   * The topics of `#sent`. This map is updated partition by partition instead of being rebuilt, because with a slow
+   * stream almost every request adds or removes a partition.
    */
   readonly #topics = new Map<TopicIdentity, SessionTopic>();
 

@@ -102,6 +102,12 @@ export class FetcherPartitions {
     return false;
   }
 
+  /** True if any active partition has no space for more data. */
+  get lackSpace(): boolean {
+    for (const { partition } of this.#active) if (!partition.hasSpace) return true;
+    return false;
+  }
+
   get isEmpty(): boolean {
     return this.#partitions.size === 0;
   }

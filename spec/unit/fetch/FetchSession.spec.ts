@@ -199,6 +199,29 @@ describe('a fetch session', () => {
     expect(got).toEqual(['1@0', '2@0', '2@1']);
   });
 
+  it('keeps the partitions of a stream that is full only until it has read the response', async () => {
+    await using s = await Sessions.start();
+    await using t = s.manager();
+    const got: string[] = [];
+    const queue = queueOf({
+      wakeFetchers: (changed) => t.manager.wake(changed),
+      wakeLoop: () => setImmediate(() => got.push(...takeAll(queue))),
+    });
+    t.manager.start([0, 1, 2, 3].map((partition) => infoOf(queue, { topic: 't12', partition })));
+    await t.until('all partitions', () => s.fetches.length > 0);
+    await s.next(t, 2);
+    const before = s.fetches.length;
+    s.servers.produce(
+      't12',
+      [0, 1, 2].map((partition) => ({ value: 'x', partition })),
+    );
+    await t.until('the messages', () => got.length === 3);
+    await s.next(t, 2);
+    const sinceThen = s.fetches.slice(before);
+    expect(sinceThen.flatMap(({ session }) => session?.forgotten ?? [])).toEqual([]);
+    expect(sinceThen.flatMap(({ partitions }) => partitions.map(({ offset }) => offset))).toEqual([1, 1, 1]);
+  });
+
   it('delivers a message again after a seek to the offset that the broker still has', async () => {
     await using s = await Sessions.start();
     await using t = s.manager();
