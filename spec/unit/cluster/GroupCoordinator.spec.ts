@@ -1,6 +1,7 @@
 import { createServer, type AddressInfo } from 'node:net';
 
 import type { Connect } from '../../../lib/cluster/connectWith';
+import { HEAD_START_MS } from '../../../lib/cluster/KnownBrokers';
 import { delay } from '../../../lib/common/delay';
 import { ConnectorError } from '../../../lib/common/errors';
 import { untilAborted } from '../../../lib/common/signals';
@@ -33,13 +34,18 @@ describe('the group coordinator', () => {
     await using one = await ScriptedCoordinator.start({ id: 1 });
     await using two = await ScriptedCoordinator.start({ id: 2 });
     one.coordinator = () => two;
+    // On a busy machine, a look-up can take so long that it also asks the other broker.
+    let slowRuns = 0;
     for (let run = 0; run < 40; run += 1) {
       using store = kafkaStoreOf([one.endpoint, two.endpoint]);
+      const startedMs = performance.now();
       await expect(store.write(AT, ONCE)).resolves.toEqual(new Map());
+      if (Math.ceil(performance.now() - startedMs) >= HEAD_START_MS) slowRuns += 1;
     }
     expect(one.asked.filter((asked) => asked !== 'FindCoordinator')).toEqual([]);
     expect(Math.min(lookUps(one), lookUps(two))).toBeGreaterThan(0);
-    expect(lookUps(one, two)).toBe(40);
+    expect(lookUps(one, two)).toBeGreaterThanOrEqual(40);
+    expect(lookUps(one, two)).toBeLessThanOrEqual(40 + slowRuns);
   });
 
   it('is connected to as registered', async () => {

@@ -1,5 +1,5 @@
 import { ConnectorError } from '../../../lib/common/errors';
-import { waitFor } from '../../support/waitFor';
+import { WAIT_LIMIT_MS, waitFor } from '../../support/waitFor';
 import { viewOf } from '../cluster/support/parts';
 import { brokerWith, gate, range, until } from '../fetch/support/consumption';
 import { MemberUnderTest, Reader } from '../fetch/support/MemberUnderTest';
@@ -183,7 +183,11 @@ describe('Consumption, between two claims', () => {
     await using member = new MemberUnderTest(clusterOf([broker]));
     const reader = new Reader(member.stream);
     await member.claim(Array.from({ length: 10_000 }, (_, partition) => partition));
-    await waitFor(() => reader.seen.length >= 10_000, { description: 'all messages' });
+    // This takes seconds of CPU time, which a busy machine multiplies.
+    await waitFor(() => reader.seen.length >= 10_000, {
+      description: 'all messages',
+      timeoutMs: 5 * WAIT_LIMIT_MS,
+    });
     await member.release();
     expect([new Set(reader.seen).size, reader.seen.length, member.store.stored.size]).toEqual([
       10_000, 10_000, 10_000,

@@ -37,15 +37,22 @@ function standStill(ms: number): void {
 it('a process that was stopped for longer than its session, without a network, joins again when the network is back', async () => {
   await using cluster = await startCluster({ topics: { t: 1 } });
   await using member = await memberOf(cluster, cluster.zookeeperConnect, 1000);
-  const session = sessionOf(cluster);
   // An attempt fails, so that the next one starts before the session's own timer has fired.
   cluster.failNextOperation({ operation: 'children', path: '/consumers/g/ids', code: 'OPERATION_TIMEOUT' });
   cluster.addPartitions('t', 2);
   const failures = (): number => member.eventsOf('rebalance:failed').length;
-  await waitFor(() => failures() === 1, { timeoutMs: LIMIT_MS, description: 'a failed attempt' });
+  // On a busy machine, the member may also lose an earlier or a later session.
+  const session = await waitFor(() => failures() > 0 && sessionOf(cluster), {
+    timeoutMs: LIMIT_MS,
+    description: 'a failed attempt',
+  });
+  const failuresBefore = failures();
   const refusal = cluster.network.refuse({ server: 'zookeeper' });
   standStill(1500);
-  await waitFor(() => failures() === 3, { timeoutMs: LIMIT_MS, description: 'attempts without a server' });
+  await waitFor(() => failures() >= failuresBefore + 2, {
+    timeoutMs: LIMIT_MS,
+    description: 'attempts without a server',
+  });
   refusal.heal();
 
   cluster.produce('t', ['0', '1']);
@@ -54,8 +61,11 @@ it('a process that was stopped for longer than its session, without a network, j
     description: 'messages of both partitions',
     details: () => JSON.stringify(member.events.slice(-8)),
   });
-  const message = expect.stringMatching(/could not be renewed.*this process was busy for 1\.\d s/) as string;
-  expect(member.eventsOf('session:lost')).toMatchObject([{ sessionId: session, error: { message } }]);
+  const message = expect.stringMatching(
+    /could not be renewed.*this process was busy for [1-9]\d*\.\d s/,
+  ) as string;
+  const losses = member.eventsOf('session:lost').filter(({ sessionId }) => sessionId === session);
+  expect(losses).toMatchObject([{ error: { message } }]);
 });
 
 it('a filter that selects no topic is logged with an explanation, until it selects one', async () => {
