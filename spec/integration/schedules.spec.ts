@@ -1,8 +1,9 @@
+import { TEST_SEEDS } from '../tools/schedules/command/ciSeeds';
 import { hasFailed, runSeeds } from '../tools/schedules/command/runSeeds';
 
 // schedules.moreSeeds.ci.spec.ts continues from here.
-it('the first five random schedules on embedded servers break no rule', async () => {
-  const results = await runSeeds({ cluster: 'embedded', from: 1, count: 5, parallel: 1 });
+it('the first random schedules on embedded servers break no rule', async () => {
+  const results = await runSeeds({ cluster: 'embedded', seeds: TEST_SEEDS, parallel: 1 });
   expect(results.filter(hasFailed)).toEqual([]);
-  expect(results.filter(({ deliveries }) => deliveries > 0)).toHaveLength(5);
+  expect(results.filter(({ deliveries }) => deliveries > 0)).toHaveLength(TEST_SEEDS.length);
 });

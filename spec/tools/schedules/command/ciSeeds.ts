@@ -1,11 +1,12 @@
 import { DEFECTS } from './defects';
-import { DEFAULT_SEEDS } from './readOptions';
+import { seedRange } from './runSeeds';
 
-const FIRST_SEEDS = Array.from({ length: DEFAULT_SEEDS.embedded }, (_, n) => n + 1);
+/** The seeds that `npm test` plays. */
+export const TEST_SEEDS = seedRange(1, 2);
 
-/** The seeds that find a planted defect which the first ones miss. */
-export const LATER_SEEDS = DEFECTS.map(({ searchFrom = 1 }) => searchFrom).filter(
-  (seed) => !FIRST_SEEDS.includes(seed),
-);
+const DEFECT_SEEDS = DEFECTS.map(({ searchFrom = 1 }) => searchFrom);
+/** Without these, CI would reach no aborted messages, no compaction gap, and no work that fails and is retried. */
+const SITUATION_SEEDS = [22, 26];
 
-export const CI_SEEDS = [...FIRST_SEEDS, ...LATER_SEEDS];
+/** The seeds that CI plays, including those of `npm test`. */
+export const CI_SEEDS = [...new Set([...seedRange(1, 10), ...DEFECT_SEEDS, ...SITUATION_SEEDS])];

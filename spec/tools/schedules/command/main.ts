@@ -24,14 +24,13 @@ function describe(result: Result, { cluster, defect, commit }: Run): string {
 }
 
 async function play(run: Options): Promise<number> {
+  const { seeds } = run;
   const totals = { played: 0, failed: 0, punctual: 0, deliveries: 0 };
   const situations = new Map<string, number>();
   const progress = (): string =>
-    `${totals.played} of ${run.count} seeds played, ${totals.failed} failed (${Math.round(process.uptime())} s)`;
-  const { from, count, step = 1 } = run;
-  const range = `${step === 1 ? 'seeds' : `one in ${step} of the seeds`} ${from} to ${from + (count - 1) * step}`;
-  const seeds = count === 1 ? `seed ${from}` : range;
-  console.log(`Playing ${seeds} on ${run.cluster} servers`);
+    `${totals.played} of ${seeds.length} seeds played, ${totals.failed} failed (${Math.round(process.uptime())} s)`;
+  const range = `${seeds.length} seeds from ${seeds[0]} to ${seeds.at(-1)}`;
+  console.log(`Playing ${seeds.length === 1 ? `seed ${seeds[0]}` : range} on ${run.cluster} servers`);
   setInterval(() => console.log(`... ${progress()}`), PROGRESS_MS).unref();
   // Also after Ctrl-C.
   process.on('exit', () => {

@@ -12,11 +12,11 @@ import {
 } from '../plan/scheduleOf';
 import { ROOT } from './bundle';
 import { DEFECTS } from './defects';
-import type { Run } from './runSeeds';
+import { seedRange, type Run } from './runSeeds';
 
-/** The seeds that the specs play. */
 export const DEFAULT_SEEDS = { embedded: 40, real: 5 };
 const LARGEST_SEED = 1_000_000_000;
+const MAX_SEEDS = 1_000_000;
 const MAX_PARALLEL = 256;
 const SERIES = {
   defaults: DEFAULT_GROUPS,
@@ -91,11 +91,11 @@ export function readOptions(args: string[]): Options | 'help' {
   const [series, other] = (Object.keys(SERIES) as (keyof typeof SERIES)[]).filter((name) => values[name]);
   if (series && other) throw new Error(`Pass only one of --${series} and --${other}`);
   const { first, step } = series ? SERIES[series] : ALL_SEEDS;
+  const from = first + Math.ceil(((numberOf('seed', LARGEST_SEED) ?? 1) - first) / step) * step;
+  const count = numberOf('seeds', MAX_SEEDS) ?? (values.seed === undefined ? DEFAULT_SEEDS[cluster] : 1);
   return {
     cluster,
-    from: first + Math.ceil(((numberOf('seed', LARGEST_SEED) ?? 1) - first) / step) * step,
-    step,
-    count: numberOf('seeds', LARGEST_SEED) ?? (values.seed === undefined ? DEFAULT_SEEDS[cluster] : 1),
+    seeds: seedRange(from, count, step),
     parallel: numberOf('parallel', MAX_PARALLEL) ?? availableParallelism(),
     keepsTraces: values.trace,
     printsSituations: values.situations,

@@ -16,10 +16,7 @@ const SEED_LIMIT_MS = 540_000;
 
 export interface Run {
   readonly cluster: ClusterKind;
-  readonly from: number;
-  readonly count: number;
-  /** From one seed to the next. Default: 1. */
-  readonly step?: number;
+  readonly seeds: readonly number[];
   /** How many seeds are played at once. */
   readonly parallel: number;
   /** A deliberate defect. */
@@ -31,16 +28,18 @@ export interface Run {
   readonly onResult?: (result: Result) => 'continue' | 'stop';
 }
 
+export function seedRange(from: number, count: number, step = 1): number[] {
+  return Array.from({ length: count }, (_, index) => from + index * step);
+}
+
 export function hasFailed({ error, violations }: Result): boolean {
   return error !== null || violations.length > 0;
 }
 
-/** Plays seeds in worker processes. The results are in the order of the seeds. */
+/** Plays seeds in worker processes. The results are sorted by seed. */
 export async function runSeeds({
   cluster,
-  from,
-  count,
-  step = 1,
+  seeds,
   parallel,
   defect,
   commit,
@@ -53,7 +52,7 @@ export async function runSeeds({
   const program = path.join(folder, 'main.js');
   const source = (file: string): string => path.join(__dirname, '..', file);
   // Faults cause many errors, whose stacks take time. A seed that is repeated alone has them.
-  const stacks = `--stack-trace-limit=${count === 1 ? 10 : 0}`;
+  const stacks = `--stack-trace-limit=${seeds.length === 1 ? 10 : 0}`;
   // A function that waits for the compiler's thread keeps its objects, so that they look like a leak.
   const compiler = '--no-concurrent-recompilation';
   const startWorker = (): ChildProcess =>
@@ -67,12 +66,10 @@ export async function runSeeds({
         });
 
   const results: Result[] = [];
-  let next = from;
+  let next = 0;
   const work = async (): Promise<void> => {
     let worker: ChildProcess | undefined;
-    while (next < from + count * step) {
-      const seed = next;
-      next += step;
+    for (let seed = seeds[next++]; seed !== undefined; seed = seeds[next++]) {
       const name = [
         cluster,
         seed,
