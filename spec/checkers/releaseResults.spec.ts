@@ -7,6 +7,7 @@ import { MUTATIONS } from '../tools/mutations/mutations';
 import { codeHash, COMMANDS } from '../tools/runner/release';
 import { Results } from '../tools/runner/Results';
 import { readOptions } from '../tools/schedules/command/readOptions';
+import { seedRange } from '../tools/schedules/command/runSeeds';
 
 describe('npm run test:release', () => {
   let folder: string;
@@ -59,7 +60,7 @@ describe('npm run test:release', () => {
   it('has each mutation and seed in a slice', () => {
     expect(argsOf('mutations').flat()).toEqual(MUTATIONS.map(({ fault }) => fault));
     expect(argsOf('real-seeds').map(readOptions)).toMatchObject(
-      [1, 11, 21, 31, 41].map((from) => ({ cluster: 'real', from, count: 10 })),
+      [1, 11, 21, 31, 41].map((from) => ({ cluster: 'real', seeds: seedRange(from, 10) })),
     );
   });
 });
