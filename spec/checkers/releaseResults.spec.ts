@@ -7,7 +7,6 @@ import { MUTATIONS } from '../tools/mutations/mutations';
 import { codeHash, COMMANDS } from '../tools/runner/release';
 import { Results } from '../tools/runner/Results';
 import { readOptions } from '../tools/schedules/command/readOptions';
-import { seedRange } from '../tools/schedules/command/runSeeds';
 
 describe('npm run test:release', () => {
   let folder: string;
@@ -60,7 +59,10 @@ describe('npm run test:release', () => {
   it('has each mutation and seed in a slice', () => {
     expect(argsOf('mutations').flat()).toEqual(MUTATIONS.map(({ fault }) => fault));
     expect(argsOf('real-seeds').map(readOptions)).toMatchObject(
-      [1, 11, 21, 31, 41].map((from) => ({ cluster: 'real', seeds: seedRange(from, 10) })),
+      [1, 11, 21, 31, 41].map((from) => ({
+        cluster: 'real',
+        seeds: Array.from({ length: 10 }, (_, n) => from + n),
+      })),
     );
   });
 });

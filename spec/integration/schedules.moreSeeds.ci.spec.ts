@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 
+import { slicesOf } from '../../lib/common/groupBy';
 import { CI_SEEDS, TEST_SEEDS } from '../tools/schedules/command/ciSeeds';
 import { hasFailed, runSeeds } from '../tools/schedules/command/runSeeds';
 
@@ -8,9 +9,7 @@ const SEEDS_PER_TEST = 10;
 const SEEDS = CI_SEEDS.filter((seed) => !TEST_SEEDS.includes(seed)).sort((a, b) => a - b);
 
 describe('random schedules on embedded servers', () => {
-  const batches = Array.from({ length: Math.ceil(SEEDS.length / SEEDS_PER_TEST) }, (_, index) => [
-    SEEDS.slice(index * SEEDS_PER_TEST, (index + 1) * SEEDS_PER_TEST),
-  ]);
+  const batches = slicesOf(SEEDS, SEEDS_PER_TEST).map((seeds) => [seeds]);
 
   it.each(batches)('break no rule with the seeds %j', async (seeds) => {
     const results = await runSeeds({ cluster: 'embedded', seeds, parallel: 1 });

@@ -199,7 +199,7 @@ describe('a fetch session', () => {
     expect(got).toEqual(['1@0', '2@0', '2@1']);
   });
 
-  it('keeps the partitions of a stream that is full only until it has read the response', async () => {
+  it('removes no partitions if a response fills a queue that its stream reads at once', async () => {
     await using s = await Sessions.start();
     await using t = s.manager();
     const got: string[] = [];
