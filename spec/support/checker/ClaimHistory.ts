@@ -48,6 +48,21 @@ export class ClaimHistory implements AsyncDisposable {
     };
   }
 
+  /**
+   * A Scala member commits and releases a partition without waiting for its streams. A stream that is between `hasNext()`
+   * and `next()` then still delivers one message: the one at the stored offset, where the next owner starts.
+   */
+  deliveredAfterRelease(consumerId: string): Excuse {
+    return (repetition) => {
+      const { stored = [], claims = [] } = this.#partitions.get(partitionOf(repetition)) ?? {};
+      const isExplained = claims.some(({ zxid }, n) => {
+        const followsIt = claims[n - 1]?.thread.startsWith(`${consumerId}-`) === true;
+        return followsIt && stored.findLast((one) => one.zxid < zxid)?.nextOffset === repetition.offset;
+      });
+      return Number(isExplained && repetition.by.includes(consumerId));
+    };
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopping.abort();
     await this.#polling;

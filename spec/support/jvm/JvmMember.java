@@ -28,8 +28,9 @@ import kafka.message.MessageAndMetadata;
  * JvmMember PROPERTY=VALUE... -- (topics TOPIC=STREAMS... | whitelist REGEX STREAMS | blacklist REGEX STREAMS)
  *
  * It prints one JSON object per line on stdout: started, owned (whenever the partitions of this member change),
- * assigned, message, ownedCount, error, done. The line "ownedCount" on stdin requests that metric. "stop" shuts the
- * member down with a commit. When stdin ends, the program exits immediately.
+ * assigned, message, holding, ownedCount, error, done. The line "ownedCount" on stdin requests that metric. After
+ * "hold", the streams wait between hasNext() and next() until "proceed". "stop" shuts the member down with a commit.
+ * When stdin ends, the program exits immediately.
  */
 public final class JvmMember {
   private final Properties properties;
@@ -38,6 +39,7 @@ public final class JvmMember {
   private final String consumerId;
   private final AtomicLong messages = new AtomicLong();
   private final CountDownLatch stopped = new CountDownLatch(1);
+  private volatile CountDownLatch hold = new CountDownLatch(0);
 
   private JvmMember(Properties properties, List<String> subscription) {
     this.properties = properties;
@@ -102,6 +104,8 @@ public final class JvmMember {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
           if (line.equals("ownedCount")) printOwnedCount();
+          else if (line.equals("hold")) hold = new CountDownLatch(1);
+          else if (line.equals("proceed")) hold.countDown();
           else stopped.countDown();
         }
       } catch (IOException broken) {
@@ -134,6 +138,7 @@ public final class JvmMember {
       try {
         ConsumerIterator<byte[], byte[]> iterator = stream.iterator();
         while (iterator.hasNext()) {
+          waitWhileHeld();
           MessageAndMetadata<byte[], byte[]> message = iterator.next();
           messages.incrementAndGet();
           String topic = message.topic();
@@ -148,6 +153,13 @@ public final class JvmMember {
     });
     thread.setDaemon(true);
     thread.start();
+  }
+
+  private void waitWhileHeld() throws InterruptedException {
+    CountDownLatch current = hold;
+    if (current.getCount() == 0) return;
+    JsonLines.print("holding");
+    current.await();
   }
 
   private static String text(byte[] bytes) {

@@ -45,6 +45,7 @@ type JvmEvent =
   | { readonly event: 'owned' | 'assigned'; readonly partitions: Readonly<Record<string, string>> }
   | { readonly event: 'ownedCount'; readonly count: number }
   | ({ readonly event: 'message' } & JvmMessage)
+  | { readonly event: 'holding' }
   | { readonly event: 'error'; readonly message: string }
   | { readonly event: 'done'; readonly count: number };
 
@@ -63,6 +64,7 @@ export class JvmMember implements AsyncDisposable {
   #consumerId: string | null = null;
   /** Whether it has reported that it committed and left the group. */
   #done = false;
+  #isHolding = false;
 
   private constructor(classpath: readonly string[], args: readonly string[]) {
     this.#jvm = new JavaProcess({
@@ -134,6 +136,18 @@ export class JvmMember implements AsyncDisposable {
     return this.#ownedCounts.at(-1) ?? 0;
   }
 
+  /** Does the work while a stream waits between `hasNext()` and `next()`, as its thread may on a busy machine. */
+  async whileHoldingMessage(work: () => Promise<void>): Promise<void> {
+    this.#isHolding = false;
+    this.#jvm.writeLine('hold');
+    await waitFor(() => this.#isHolding, {
+      description: 'a message for the JVM member to hold',
+      details: () => this.#jvm.logTail(),
+    });
+    await work();
+    this.#jvm.writeLine('proceed');
+  }
+
   get pid(): number {
     return this.#jvm.pid;
   }
@@ -199,6 +213,9 @@ export class JvmMember implements AsyncDisposable {
         break;
       case 'message':
         this.messages.push(messageOf(event));
+        break;
+      case 'holding':
+        this.#isHolding = true;
         break;
       case 'error':
         this.errors.push(event.message);
