@@ -64,17 +64,17 @@ export const REBALANCE_TARGETS = {
   stay: {
     coordinator: {
       join: targetOf('at most', LONGER_SILENCE_MS, [23, 53, 77]),
-      leave: targetOf('at most', LONGER_SILENCE_MS, [11, 14, 0]),
+      leave: targetOf('at most', LONGER_SILENCE_MS, [11, 14, 0, 32, 62]),
     },
-    consumer: targetOf('at most', LONGER_SILENCE_MS, [8, 18, 3]),
+    consumer: targetOf('at most', LONGER_SILENCE_MS, [8, 18, 3, 32, 53]),
     // Joins and leaves move the same partitions in the same way, so they share their recorded values.
     zookeeper: targetOf('at most', LONGER_SILENCE_MS, [44, 33, 75, 47, 40, 60, 52, 163]),
   },
   /** The silence of the partitions that move, divided by that with Java. */
   move: {
     coordinator: {
-      join: targetOf('under', 1, [0.58, 0.75, 0.94]),
-      leave: targetOf('under', 1, [0.96, 1.05, 0.97]),
+      join: targetOf('under', 1, [0.58, 0.75, 0.94, 1.18]),
+      leave: targetOf('under', 1, [0.96, 1.05, 0.97, 1.25]),
     },
     consumer: targetOf('under', 1, [0.05, 0.05, 0.07]),
   },

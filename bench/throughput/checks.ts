@@ -65,7 +65,8 @@ const COMPARISONS: readonly Comparison[] = [
   }),
   ...live('live-500-2000', {
     cpu: [0.57, 0.75, 0.72, 0.71],
-    p99: [0.24, 0.71, 0.79, 0.72],
+    // This load can saturate two slow cores. The p99 of each client then varies several times over between runs.
+    p99: [0.24, 0.71, 0.79, 0.72, 0.42, 3.25],
     broker: [0.79, 0.92, 0.9, 0.88],
   }),
   ...live('live-500-100', {
@@ -104,7 +105,7 @@ const COMPARISONS: readonly Comparison[] = [
   compare('backlog-1024-zstd', JAVA, 'speed', 1.1, [1.39, 1.18]),
   compare('backlog', JAVA, 'processor time', 1, [0.6, 0.64]),
   compare('distant', JAVA, 'speed', 3, [6.01, 5.36]),
-  compare('old', JAVA, 'speed', 1.3, [1.66, 1.61]),
+  compare('old', JAVA, 'speed', 1.3, [1.66, 1.61, 1.17]),
 ];
 
 /** The clients that the targets compare in this cell. */
