@@ -93,11 +93,21 @@ describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
       };
       const logs = corruptors.map(({ log }) => log);
       await using subject = new SubjectProcess('memberSubject.ts', options, logs, LIMITS);
+      const untilEachHas = async (count: number): Promise<void> => {
+        let counts: number[] = [];
+        const hasAll = async (): Promise<boolean> => {
+          counts = (await subject.command('counts', LIMIT_MS)) as number[];
+          return counts.every((n) => n >= count);
+        };
+        await waitFor(hasAll, {
+          timeoutMs: LIMIT_MS,
+          intervalMs: 200,
+          description: `${count} messages for each member`,
+          details: () => `${load.produced.length} were produced, and the members have ${counts.join(', ')}.`,
+        });
+      };
       await subject.command('start', LIMIT_MS);
-      await waitFor(
-        async () => ((await subject.command('counts', LIMIT_MS)) as number[]).every((n) => n > 50),
-        { timeoutMs: LIMIT_MS, description: 'messages before the corruptions' },
-      );
+      await untilEachHas(51);
       subject.startCounting();
       await subject.command('heal', STOP_LIMIT_MS);
       corrupt(true);
@@ -110,11 +120,7 @@ describe.each(['0.8.2.2', '3.9.1'])('connectors on Kafka %s', (kafka) => {
       );
       corrupt(false);
       const produced = await load.stop();
-      await waitFor(
-        async () =>
-          ((await subject.command('counts', LIMIT_MS)) as number[]).every((n) => n >= produced.length),
-        { timeoutMs: LIMIT_MS, description: `all of ${produced.length} messages`, intervalMs: 200 },
-      );
+      await untilEachHas(produced.length);
       const delivered = (await subject.command('messages', LIMIT_MS)) as (readonly [string, string])[][];
       for (const messages of delivered) {
         const values = new Map(messages);
