@@ -42,6 +42,8 @@ const CURSOR_CODES = ['MESSAGE_CORRUPT', 'MESSAGE_TOO_LARGE', 'CODEC_UNSUPPORTED
 const options = JSON.parse(process.argv[2] ?? '{}') as BrokerSubjectOptions;
 const outcomes: Outcomes = {};
 let isStopping = false;
+/** When the last round on any connection got a valid response. */
+let answeredAtMs = performance.now();
 
 /** Reads a response like a fetcher and a stream do. Returns the number of messages. */
 function readAll(
@@ -121,6 +123,7 @@ async function round(connection: BrokerConnection): Promise<void> {
     call(offsets('largest')),
     ...ofGroup().map((request) => call(request)),
   ]);
+  if (first !== undefined) answeredAtMs = performance.now();
   for (const response of [first, second])
     for (const partition of response?.partitions ?? []) readAll(partition);
 }
@@ -129,10 +132,10 @@ async function live(): Promise<void> {
   while (!isStopping) {
     // There are at most three waits: for the connection, for the versions, and for the connection to an old broker.
     const connection = await settled('connect', 3 * TIMEOUT_MS + BUSY_MS, open, { outcomes });
-    // Connections that fail immediately must leave time for the others.
-    if (connection === undefined) await delay(1);
     for (let n = 0; n < ROUNDS && connection?.closed === false; n += 1) await round(connection);
     connection?.close();
+    // Without backing off, a slow proxy never catches up with the connections that have timed out in its queue.
+    await delay((performance.now() - answeredAtMs) / 2);
   }
 }
 
