@@ -25,7 +25,7 @@ describe('a Scala member that loses a partition between hasNext() and next()', (
         await group.settle();
       });
 
-      const first = ours.messages[0].offset;
+      const first = ours.messages[0]?.offset;
       await group.until('the held message', () => scala.messages.some(({ offset }) => offset === first));
       expect(await group.end()).toEqual(FLAWLESS);
       expect(scala.messages.at(-1)?.offset).toBe(first);
