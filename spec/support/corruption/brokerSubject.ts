@@ -42,8 +42,8 @@ const CURSOR_CODES = ['MESSAGE_CORRUPT', 'MESSAGE_TOO_LARGE', 'CODEC_UNSUPPORTED
 const options = JSON.parse(process.argv[2] ?? '{}') as BrokerSubjectOptions;
 const outcomes: Outcomes = {};
 let isStopping = false;
-/** When the last round on any connection got a valid response. */
-let answeredAtMs = performance.now();
+/** When a connection last ended before a timeout could have passed, which shows that the proxy keeps up. */
+let keptUpAtMs = performance.now();
 
 /** Reads a response like a fetcher and a stream do. Returns the number of messages. */
 function readAll(
@@ -123,19 +123,20 @@ async function round(connection: BrokerConnection): Promise<void> {
     call(offsets('largest')),
     ...ofGroup().map((request) => call(request)),
   ]);
-  if (first !== undefined) answeredAtMs = performance.now();
   for (const response of [first, second])
     for (const partition of response?.partitions ?? []) readAll(partition);
 }
 
 async function live(): Promise<void> {
   while (!isStopping) {
+    const startedMs = performance.now();
     // There are at most three waits: for the connection, for the versions, and for the connection to an old broker.
     const connection = await settled('connect', 3 * TIMEOUT_MS + BUSY_MS, open, { outcomes });
     for (let n = 0; n < ROUNDS && connection?.closed === false; n += 1) await round(connection);
     connection?.close();
+    if (performance.now() - startedMs < TIMEOUT_MS) keptUpAtMs = performance.now();
     // Without backing off, a slow proxy never catches up with the connections that have timed out in its queue.
-    await delay((performance.now() - answeredAtMs) / 2);
+    await delay((performance.now() - keptUpAtMs) / 2);
   }
 }
 
