@@ -65,7 +65,7 @@ const COMPARISONS: readonly Comparison[] = [
   }),
   ...live('live-500-2000', {
     cpu: [0.57, 0.75, 0.72, 0.71],
-    // This load can saturate two slow cores. The p99 of each client then varies several times over between runs.
+    // This load can saturate two slow cores. The p99 of each client then varies widely between runs.
     p99: [0.24, 0.71, 0.79, 0.72, 0.42, 3.25],
     broker: [0.79, 0.92, 0.9, 0.88],
   }),
