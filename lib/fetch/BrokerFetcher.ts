@@ -254,11 +254,11 @@ export class BrokerFetcher {
     const choice = probe ?? partitions.choose(active, pace, session.isOpen, budget.loanBytesFor(this));
     if (choice === null) return this.#waitForWork();
 
-    const { requested, leftOut, starvedMs } = choice;
+    const { requested, leftOut } = choice;
     const content =
       probe === null ? session.contentFor(active, requested) : withoutSession(requested, version);
     if (probe === null && session.isOpen) partitions.deactivateQuiet();
-    const waitMs = probe === null ? this.#timing.waitMs(leftOut, starvedMs) : SHORT_WAIT_MS;
+    const waitMs = probe === null ? this.#timing.waitMs(leftOut) : SHORT_WAIT_MS;
     const startedMs = performance.now();
     this.#dueMs = startedMs + this.#context.config['fetch.wait.max.ms'];
     const response = await this.#fetch(link, content, choice, pace, waitMs);

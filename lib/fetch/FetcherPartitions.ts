@@ -3,7 +3,6 @@ import type { TopicIdentity } from '../cluster/TopicIdentity';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
-import type { BlockingQueue } from '../stream/BlockingQueue';
 import type { FetchAllowance } from '../stream/memory/PartitionMemory';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { FetchPace, LeftOut } from './pacing';
@@ -35,14 +34,6 @@ export interface FetchChoice {
   readonly requested: readonly RequestedPartition[];
   readonly leftOut: LeftOut;
   /**
-   * A partition is starved if the client ran out of its messages while the broker had more. If this fetch omits a
-   * starved partition, the broker must respond soon, so that the next fetch can include it.
-   *
-   * This value determines how soon (see `STARVED_WAIT_SHARE`). It is the time since an omitted, starved partition last
-   * received data. With several such partitions it is the shortest time, and with none it is Infinity.
-   */
-  readonly starvedMs: number;
-  /**
    * An upper limit for `fetch.min.bytes` in this fetch. When memory is short, the fetch requests fewer bytes than usual
    * for partitions with a backlog. The broker must not then wait for more bytes than were requested. The value is the
    * smallest of those reduced sizes, or Infinity if no size was reduced.
@@ -67,11 +58,10 @@ export class FetcherPartitions {
   readonly #partitions = new Map<string, AssignedPartition>();
   #active = new Set<AssignedPartition>();
   /**
-   * The partitions that are only waiting for new messages, grouped by the queue of their stream. None of them holds
-   * fetched data, so if a queue has space for one of them, it has space for any of them. The fetcher therefore checks
-   * for space only once per queue.
+   * The partitions that are only waiting for new messages. They hold no fetch results, so each has space for one, and
+   * the fetcher keeps fetching as long as there are any.
    */
-  readonly #idle = new Map<BlockingQueue, Set<AssignedPartition>>();
+  readonly #idle = new Set<AssignedPartition>();
   /** Caches the result of `leaders`. Reset to null when a partition is added or removed. */
   #leaders: Leaders | null = null;
   /** The partitions that were chosen for the fetch in flight. Memory is reserved for them until `settle` is called. */
@@ -142,9 +132,7 @@ export class FetcherPartitions {
   activate(at: TopicPartition): AssignedPartition | undefined {
     const assigned = this.get(at);
     if (assigned === undefined) return undefined;
-    const { queue } = assigned.partition;
-    const idle = this.#idle.get(queue);
-    if (idle?.delete(assigned) === true && idle.size === 0) this.#idle.delete(queue);
+    this.#idle.delete(assigned);
     this.#active.add(assigned);
     return assigned;
   }
@@ -162,11 +150,10 @@ export class FetcherPartitions {
   deactivateQuiet(): void {
     for (const assigned of this.#active) {
       const { partition, requested } = assigned;
-      const { queue, fetch, memory, reader } = partition;
+      const { fetch, memory, reader } = partition;
       const isCaughtUp = requested?.loanBytes === 0 && requested.offset >= fetch.readableEnd;
       const isIdle = isCaughtUp && memory.isEmpty && reader.chunkCount === 0;
-      if (isIdle)
-        this.#idle.set(queue, (this.#idle.get(queue) ?? new Set<AssignedPartition>()).add(assigned));
+      if (isIdle) this.#idle.add(assigned);
       if (isIdle || isHalted(partition)) this.#active.delete(assigned);
     }
   }
@@ -191,7 +178,6 @@ export class FetcherPartitions {
   ): FetchChoice | null {
     const requested: RequestedPartition[] = [];
     let leftOut: LeftOut = 'nothing';
-    let starvedMs = Infinity;
     let sizeBytes = 0;
     let leftToBorrow = maxLoanBytes;
     let enoughBytes = Infinity;
@@ -212,7 +198,6 @@ export class FetcherPartitions {
         if (isInSession && !isBehind && unmoved?.loanBytes === 0)
           requested.push((assigned.requested = unmoved));
         else leftOut = 'full';
-        if (isBehind) starvedMs = Math.min(starvedMs, partition.queue.sinceStarvedChunkMs(partition));
         continue;
       }
       const { maxBytes, loanBytes } = allowance;
@@ -228,10 +213,10 @@ export class FetcherPartitions {
       partition.queue.budget.borrowedBytes += loanBytes;
       leftToBorrow = Math.max(0, leftToBorrow - loanBytes);
     }
-    if (sizeBytes === 0 && !(isInSession && this.#idleHaveSpace())) return null;
+    if (sizeBytes === 0 && !(isInSession && this.#idle.size > 0)) return null;
     if (!brokerLimits) for (const { assigned } of requested) this.moveToEnd(assigned);
     this.#requested = requested;
-    return { requested, leftOut, starvedMs, enoughBytes };
+    return { requested, leftOut, enoughBytes };
   }
 
   /**
@@ -249,12 +234,6 @@ export class FetcherPartitions {
     this.#partitions.delete(assigned.key);
     this.#partitions.set(assigned.key, assigned);
     if (this.#active.delete(assigned)) this.#active.add(assigned);
-  }
-
-  #idleHaveSpace(): boolean {
-    for (const [queue, [first]] of this.#idle)
-      if (first !== undefined && queue.accepts(first.partition)) return true;
-    return false;
   }
 }
 

@@ -40,15 +40,6 @@ const MAX_RESPONSE_MS = 500;
  */
 export const SHORT_WAIT_MS = 10;
 /**
- * A partition becomes starved when the client runs out of its messages while the broker has more. It stays starved
- * until it has received as many fetch results as the other partitions of its stream.
- *
- * While it catches up, a fetch may have to omit it for lack of space. The partition must then wait until that fetch
- * returns. So the broker may hold the fetch only for this fraction of the time since the partition last received data.
- * If the last data came 6 ms ago, the limit is 2 ms. If the stream is slow and it came 300 ms ago, the limit is 100 ms.
- */
-const STARVED_WAIT_SHARE = 1 / 3;
-/**
  * If an empty response arrives in less than this time, the fetcher pauses before its next fetch, to avoid a busy loop.
  */
 const MIN_ROUND_MS = 10;
@@ -207,11 +198,6 @@ export class FetchTiming {
    */
   #emptyRounds = 0;
   #savedMs = 0;
-  /**
-   * True if the last fetch allowed the broker to wait only very briefly, so that the next fetch can follow soon. A
-   * quick, empty response is then expected, and does not count as a sign of a busy loop.
-   */
-  #isHurried = false;
 
   constructor(fullWaitMs: number) {
     this.#fullWaitMs = fullWaitMs;
@@ -221,18 +207,11 @@ export class FetchTiming {
     this.#emptyRounds = 0;
   }
 
-  /**
-   * Returns how long the broker may wait for messages in the next fetch.
-   *
-   * @param starvedMs - if the fetch omits a starved partition, the time since that partition last received data. A
-   *   partition is starved if the client has run out of its messages, although the broker has more.
-   */
-  waitMs(leftOut: LeftOut, starvedMs = Infinity): number {
-    const hurriedMs = Math.max(1, Math.ceil(starvedMs * STARVED_WAIT_SHARE));
-    this.#isHurried = hurriedMs < MIN_ROUND_MS;
+  /** Returns how long the broker may wait for messages in the next fetch. */
+  waitMs(leftOut: LeftOut): number {
     if (leftOut === 'nothing') return this.#fullWaitMs;
     const limits = { firstMs: SHORT_WAIT_MS, maxMs: this.#fullWaitMs };
-    return Math.min(hurriedMs, backoff(leftOut === 'full' ? this.#emptyRounds : 0, limits));
+    return backoff(leftOut === 'full' ? this.#emptyRounds : 0, limits);
   }
 
   /**
@@ -249,7 +228,7 @@ export class FetchTiming {
     const owedMs = Math.max(0, Math.floor(-savedMs));
     this.#savedMs = savedMs + owedMs;
     const restMs = hasMoved ? owedMs : busyMs + Math.min(2 * busyMs, MAX_IDLE_EXTRA_MS);
-    if (!hasMoved && tookMs < (this.#isHurried ? 1 : MIN_ROUND_MS))
+    if (!hasMoved && tookMs < MIN_ROUND_MS)
       return Math.max(restMs, backoff(this.#instantRounds++, EMPTY_BACKOFF));
     this.#instantRounds = 0;
     return restMs;

@@ -226,7 +226,7 @@ export abstract class Loop<K, V> {
   protected begin(readsSeveral: boolean): void {
     const { source } = this;
     source.enter(this);
-    source.queue.limitEach(readsSeveral);
+    source.queue.setReadsSeveral(readsSeveral);
     if (this.#until !== undefined) source.ends.set(this.#until === 'end' ? [] : this.#until);
     for (const signal of this.#signals) {
       // All streams of a connector may share the signal, so many listeners are not a leak.
@@ -243,7 +243,7 @@ export abstract class Loop<K, V> {
     this.batchTimer?.clear();
     source.leave();
     source.ends.clear();
-    source.queue.limitEach(false);
+    source.queue.setReadsSeveral(false);
   }
 
   /**
@@ -279,23 +279,26 @@ export abstract class Loop<K, V> {
    * Called when the loop has nothing to deliver. Starts the timer for `consumer.timeout.ms`, or throws if that timer
    * has expired.
    *
-   * Messages that have arrived but are being held back for later delivery prevent the timeout: the timer is restarted
-   * instead. A paused stream times out even if it has such messages.
+   * No timer runs while messages that have arrived are being held back for later delivery, unless the stream is paused.
+   * So if a rebalance or seek discards those messages, the loop has the whole timeout to get new ones.
    *
    * @param hasDelayed - returns true if the calling loop is holding back such messages
    * @throws ConnectorError CONSUMER_TIMEOUT
    */
   protected checkTimeout(hasDelayed: () => boolean): void {
-    const { timeoutMs, threadId } = this.source.settings;
-    if (this.#hasTimedOut) {
-      const hasHeld = this.source.queue.partitions.some(({ isHeld, reader }) => isHeld && !reader.isEmpty);
-      if (this.source.isPaused || !(this.filler?.isFilling === true || hasHeld || hasDelayed())) {
-        const text = `no message came within consumer.timeout.ms (${timeoutMs}) for ${threadId}; start a new loop to continue`;
-        throw new ConnectorError('CONSUMER_TIMEOUT', text);
-      }
+    const { settings, queue, isPaused } = this.source;
+    const { timeoutMs, threadId } = settings;
+    if (timeoutMs < 0) return;
+    const hasHeld = queue.partitions.some(({ isHeld, reader }) => isHeld && !reader.isEmpty);
+    if (!isPaused && (hasHeld || this.filler?.isFilling === true || hasDelayed())) {
       this.#stopIdleTimer();
+      return;
     }
-    if (timeoutMs >= 0) this.#idleTimer ??= setTimeout(this.#timeOut, timeoutMs);
+    if (this.#hasTimedOut) {
+      const text = `no message came within consumer.timeout.ms (${timeoutMs}) for ${threadId}; start a new loop to continue`;
+      throw new ConnectorError('CONSUMER_TIMEOUT', text);
+    }
+    this.#idleTimer ??= setTimeout(this.#timeOut, timeoutMs);
   }
 
   protected sleep(): Promise<void> {

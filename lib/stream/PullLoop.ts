@@ -21,9 +21,9 @@ interface Awaited<K, V> {
 }
 
 /**
- * The iterator behind one `for await` loop over messages or batches. It visits the partitions in rotation, and reads
- * the result of one fetch from each. It is written as a class, because an async generator costs several times as much
- * per message.
+ * The iterator behind one `for await` loop over messages or batches. It visits the partitions in rotation. A turn ends
+ * when the result of one fetch has been read, or when its time is up. The iterator is written as a class, because an
+ * async generator costs several times as much per message.
  */
 export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   extends Loop<K, V>
@@ -174,7 +174,8 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
 
   /** The fast path: returns the next message from the same fetched data as the previous message, or undefined. */
   #takeFollowing(): Item | undefined {
-    return this.#following !== null && this.mayDeliver() ? this.#takeMessage(this.#following) : undefined;
+    if (this.#following === null || !this.mayDeliver()) return undefined;
+    return this.source.queue.isTurnOver(this.checkedMs) ? undefined : this.#takeMessage(this.#following);
   }
 
   /**
@@ -189,17 +190,36 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     )
       this.#cancelDecoding();
     if (closed !== null || this.isAborted || !this.mayDeliver() || interrupted.count > 0) return undefined;
-    for (
-      let partition = queue.current ?? this.#nextTurn();
-      partition !== undefined;
-      partition = this.#nextTurn()
-    ) {
+    if (awaited === null && queue.isTurnOver(this.checkedMs)) this.#giveWay();
+    let partition = queue.current ?? this.#nextTurn();
+    while (partition !== undefined) {
       const item = this.#takeFrom(partition);
-      if (item !== undefined || this.#awaited !== null) return item;
+      if (item !== undefined || this.#awaited !== null) {
+        // With `minMessages`, batches are collected across fetch results, so a turn is one batch.
+        if (this.filler !== null && item !== undefined) {
+          queue.lineUp(partition);
+          this.#nextTurn();
+        } else queue.useTurn();
+        return item;
+      }
       this.catchUp(partition);
-      if (!partition.isDeliveryPaused && partition.reader.canOpen) queue.lineUp(partition);
+      if (!partition.isDeliveryPaused && partition.reader.canOpen) {
+        // A fetch result that had no message left must not cost the partition its turn.
+        if (!queue.isTurnUsed && partition.reader.open()) continue;
+        queue.lineUp(partition);
+      }
+      partition = this.#nextTurn();
     }
     return undefined;
+  }
+
+  /** Sends the current partition to the end of the line. If no other partition is waiting, it gets a new turn. */
+  #giveWay(): void {
+    const { queue } = this.source;
+    const partition = queue.current;
+    if (partition === undefined) return;
+    queue.lineUp(partition);
+    if (this.#nextTurn() !== partition) partition.reader.setAside();
   }
 
   #nextTurn(): PartitionTopicInfo | undefined {
@@ -227,13 +247,6 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     this.#deliver(partition, jumps, nextOffset);
     if (this.#maxMessages === null) return last as Item;
     this.#timed = this.batchTimer?.start(partition, messages.length, startMs);
-    // With `minMessages`, switch to the next partition after each batch, so that no partition starves. The usual rule
-    // is to switch when a batch uses up a fetch result. That might never happen here, because batches are collected
-    // across fetch results.
-    if (this.filler !== null) {
-      this.source.queue.lineUp(partition);
-      this.#nextTurn();
-    }
     const { topic, highWatermark } = partition;
     const batch: MessageBatch<K, V> = {
       topic,

@@ -131,6 +131,19 @@ export class MessageCursor extends CurrentMessage {
   }
 
   /**
+   * Frees the decompressed batch that is being read, if there is one. The next call of `advance` decompresses it again,
+   * and skips the delivered messages by their offsets.
+   */
+  dropInflated(): void {
+    if (!this.#run?.set) return;
+    this.#run = null;
+    this.#at = this.#entryAt;
+    this.#lastOffset = this.#lastOffsetBefore;
+    this.#clearFields();
+    this.#inflating.memory?.keep(0, 0);
+  }
+
+  /**
    * Moves to the next message and stores its fields in this object. Returns false at the end of the data, or if only an
    * incomplete message or batch is left.
    */

@@ -121,6 +121,11 @@ export class MemoryBudget {
     return Math.max(0, this.#freeBytes() + freedBytes) / Math.min(EXPECTED_SETS, this.#partitionCount);
   }
 
+  /** True if decompressed record batches take more than half of the memory that they can get. */
+  get isCrowded(): boolean {
+    return this.inflatedBytes > this.#freeBytes();
+  }
+
   warnOfParts(partitionName: string, setBytes: number): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;

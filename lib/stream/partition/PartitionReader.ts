@@ -164,13 +164,6 @@ export class PartitionReader {
     return this.#waiting.length;
   }
 
-  get waitingBytes(): number {
-    return this.#waiting.reduce(
-      (sum, one) => sum + (one.kind === 'messages' ? one.memory.fetchedBytes : 0),
-      0,
-    );
-  }
-
   get chunkCount(): number {
     return this.#waiting.length + (this.#chunk === null ? 0 : 1);
   }
@@ -215,8 +208,16 @@ export class PartitionReader {
   open(): boolean {
     if (!this.canOpen) return false;
     this.#chunk = this.#waiting.shift() as Chunk;
-    this.#partition.queue.opened(this.#partition, this.#chunk.memory.fetchedBytes);
+    this.#partition.queue.freed(this.#partition);
     return true;
+  }
+
+  /**
+   * Called when the loop turns to other partitions in the middle of a chunk. If all waiting partitions kept their
+   * decompressed batches, they could exceed the memory limit, and leave no room for the one that is being read.
+   */
+  setAside(): void {
+    if (this.#partition.queue.budget.isCrowded) this.#chunk?.cursor.dropInflated();
   }
 
   /**

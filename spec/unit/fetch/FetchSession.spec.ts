@@ -5,6 +5,7 @@ import { FetcherPartitions, type AssignedPartition } from '../../../lib/fetch/Fe
 import { FetchSession } from '../../../lib/fetch/FetchSession';
 import { FetchTiming } from '../../../lib/fetch/pacing';
 import type { FetchArguments } from '../../../lib/kafka/protocol/fetch';
+import { MessageDecoder } from '../../../lib/stream/decoders';
 import type { EmbeddedClusterOptions, EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
 import { infoOf, queueOf } from '../stream/support/parts';
@@ -199,6 +200,28 @@ describe('a fetch session', () => {
     expect(got).toEqual(['1@0', '2@0', '2@1']);
   });
 
+  it('keeps fetching while a delayed message waits in the buffer of an idle partition', async () => {
+    await using s = await Sessions.start();
+    await using t = s.manager();
+    const queue = queueOf({ wakeFetchers: (changed) => t.manager.wake(changed) });
+    const delayed = infoOf(queue, { topic: 't12', partition: 0 });
+    const neighbour = infoOf(queue, { topic: 't12', partition: 1 });
+    const raw = new MessageDecoder<Buffer, Buffer>({});
+    t.manager.start([delayed, neighbour]);
+    s.produce(0);
+    await t.until('the delayed message', () => queue.size === 1);
+    delayed.reader.fill(raw, 10, Infinity);
+    await s.next(t, 3);
+    delayed.reader.take(raw, 10, Infinity, () => false);
+    for (const count of [1, 2, 3]) {
+      s.produce(1);
+      await t.until('the next message of the neighbour', () => queue.size === 1);
+      neighbour.reader.fill(raw, 10, Infinity);
+      await s.next(t, 3);
+      expect([delayed.reader.isDelayed, neighbour.reader.buffered.count]).toEqual([true, count]);
+    }
+  });
+
   it('removes no partitions if a response fills a queue that its stream reads at once', async () => {
     await using s = await Sessions.start();
     await using t = s.manager();
@@ -282,19 +305,6 @@ describe('FetchTiming', () => {
       );
     expect(pausesMs(true)).toEqual([0, 0, 10, 100]);
     expect(pausesMs(false)).toEqual([0, 0, 30, 125]);
-  });
-
-  it('waits briefly, and without a pause, just after a starved partition has had a chunk', () => {
-    const timing = new FetchTiming(100);
-    const rounds = [0, 12, 60].map((starvedMs) => {
-      const waitMs = timing.waitMs('full', starvedMs);
-      return [waitMs, timing.pauseMs(false, waitMs, 0)];
-    });
-    expect(rounds).toEqual([
-      [1, 0],
-      [4, 0],
-      [20, 0],
-    ]);
   });
 
   it('counts the wait at the broker as a pause, and saves it for a short burst', () => {

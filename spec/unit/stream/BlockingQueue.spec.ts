@@ -38,22 +38,27 @@ describe('BlockingQueue', () => {
     expect(takeAll(queue)).toEqual(['1@0', '1@1', '1>70', '0@0', '0!MESSAGE_CORRUPT', '1@70']);
   });
 
-  it('accepts no partition once it is full', () => {
+  it('accepts two chunks of each partition by default, including the one that is being read', () => {
     const queue = queueOf();
     const infos = infosOf(queue, 3);
-    expect(infos.map((info) => queue.accepts(info))).toEqual([true, true, true]);
-    // All were accepted at the same time, so all may be added: at most one chunk per partition above the limit.
+    for (const [count, info] of infos.entries()) for (let n = 0; n < count; n += 1) feed(info, 1);
+    for (const { reader } of infos) reader.open();
+    expect(infos.map((info) => queue.accepts(info))).toEqual([true, true, false]);
+  });
+
+  it('accepts only partitions without data once queued.max.message.chunks is reached', () => {
+    const queue = queueOf({ maxChunks: 2 });
+    const infos = infosOf(queue, 3);
     for (const info of infos) feed(info, 1);
-    expect(queue.size).toBe(3);
     expect(infos.map((info) => queue.accepts(info))).toEqual([false, false, false]);
     takeChunk(queue);
-    expect(infos.map((info) => queue.accepts(info))).toEqual([false, false, false]);
+    expect(infos.map((info) => queue.accepts(info))).toEqual([true, false, false]);
     takeChunk(queue);
     expect(infos.map((info) => queue.accepts(info))).toEqual([true, true, true]);
   });
 
   it('gives an equal share to a partition whose fetcher never asks while there is space', () => {
-    const queue = queueOf();
+    const queue = queueOf({ maxChunks: 2 });
     const [busy, quick] = infosOf(queue, 2) as [PartitionTopicInfo, PartitionTopicInfo];
     const taken: (number | undefined)[] = [];
     for (let round = 0; round < 40; round += 1) {
@@ -65,25 +70,11 @@ describe('BlockingQueue', () => {
     expect(taken.filter((partition) => partition === busy.partition)).toHaveLength(20);
   });
 
-  it('counts a partition as starved from when it runs dry behind another one until it has caught up', () => {
-    const queue = queueOf();
-    const [late, leading] = infosOf(queue, 2) as [PartitionTopicInfo, PartitionTopicInfo];
-    const isStarved = (): boolean => queue.sinceStarvedChunkMs(late) < Infinity;
-    late.fetch.foundEnds(100, 100);
-    feed(late, 1);
-    for (let n = 0; n < 3; n += 1) feed(leading, 1);
-    expect(isStarved()).toBe(false);
-    takeAll(queue);
-    feed(late, 1);
-    expect(isStarved()).toBe(true);
-    feed(late, 1);
-    expect(isStarved()).toBe(false);
-  });
-
   it('wakes the fetchers only when there is space, not for each of many chunks', () => {
     const wakeFetchers = jest.fn();
     const queue = queueOf({ wakeFetchers });
-    for (const info of infosOf(queue, 10)) feed(info, 1);
+    const info = infoOf(queue);
+    for (let chunks = 0; chunks < 10; chunks += 1) feed(info, 1);
     wakeFetchers.mockClear();
     for (let taken = 0; taken < 8; taken += 1) takeChunk(queue);
     expect([wakeFetchers.mock.calls.length, queue.size]).toEqual([0, 2]);
@@ -129,7 +120,7 @@ describe('BlockingQueue', () => {
   });
 
   it('has space for the others when it is full of paused partitions', () => {
-    const queue = queueOf();
+    const queue = queueOf({ maxChunks: 2 });
     const [a, b, c] = infosOf(queue, 3) as [PartitionTopicInfo, PartitionTopicInfo, PartitionTopicInfo];
     feed(a, 1);
     feed(a, 1);

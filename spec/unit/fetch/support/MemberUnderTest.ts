@@ -100,7 +100,6 @@ export class MemberUnderTest implements AsyncDisposable {
         batchLimits: new BatchLimits(Infinity, context.logger),
         logger,
         commit: (own) => this.positions.commitAll(own),
-        readsAhead: false,
         budget: this.consumption.budget,
         wakeFetchers: this.consumption.wakeFetchers,
         isolationLevel: config['isolation.level'],

@@ -46,6 +46,7 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
         const got: unknown[] = [];
         for (let step = 0; cursor.advance(); step += 1) {
           got.push([cursor.offset, cursor.value?.toString('hex')]);
+          if (step % 7 === from) cursor.dropInflated();
           if (step !== unpinAt) continue;
           cursor.unpin();
           response.fill(0);

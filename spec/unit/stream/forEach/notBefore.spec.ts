@@ -2,7 +2,7 @@ import type { ForEachOptions, KafkaStream, Message } from '../../../../lib/commo
 import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { parts, read } from '../support/messageStreams';
 import { feed, halt, isPending } from '../support/parts';
-import { nameOf } from '../support/recordingParts';
+import { nameOf, rebalance } from '../support/recordingParts';
 import { pass, useStoppedClock } from '../support/stoppedClock';
 
 const DAY_MS = 86_400_000;
@@ -69,6 +69,16 @@ describe.each(Object.entries(LOOPS))('%s with notBefore', (_, loop) => {
     for (let seconds = 0; seconds < 10 && tested.seen.length === 2; seconds += 1) await pass(1_000);
     expect([tested.seen.length, tested.a.hasSpace]).toEqual([4, true]);
     expect(wakeFetchers).toHaveBeenCalled();
+  });
+
+  it('has the whole of consumer.timeout.ms after a rebalance has discarded the delayed message', async () => {
+    using tested = start(delayOfThird(DAY_MS), { timeoutMs: 1_000 });
+    await pass(900);
+    await rebalance(tested);
+    await pass(999);
+    expect(await isPending(tested.ended)).toBe(true);
+    await pass(1);
+    await expect(tested.ended).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
   });
 
   it('asks once about each message, also one that has waited', async () => {

@@ -47,10 +47,10 @@ export const VALID_LEASE: Lease = new FakeLease(Number.POSITIVE_INFINITY);
 
 function queueSettings(): Omit<BlockingQueueSettings, 'wakeLoop'> {
   const budget = new MemoryBudget(Number.MAX_SAFE_INTEGER, silentLogger);
-  return { maxChunks: 2, readsAhead: false, budget, wakeFetchers: () => undefined };
+  return { maxChunks: null, budget, wakeFetchers: () => undefined };
 }
 
-/** A queue of two chunks, without a stream. */
+/** A queue without a stream. */
 export function queueOf(settings: Partial<BlockingQueueSettings> = {}): BlockingQueue {
   return new BlockingQueue({ ...queueSettings(), wakeLoop: () => undefined, ...settings });
 }
@@ -90,7 +90,7 @@ export interface StreamUnderTest {
   readonly failures: ConnectorError[];
 }
 
-/** A started stream, with a queue of two chunks. */
+/** A started stream. */
 export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>> = {}): StreamUnderTest {
   const failures: ConnectorError[] = [];
   const stream = new MessageStream<Buffer, Buffer>({

@@ -14,3 +14,17 @@ export async function pass(ms = 0): Promise<void> {
   jest.advanceTimersByTime(ms);
   for (let turns = 0; turns < QUIET_TURNS; turns += 1) await turn();
 }
+
+/** Fires one timer after the other until the promise has settled, and returns its result. */
+export async function passUntil<T>(promise: Promise<T>): Promise<T> {
+  const state = { isPending: true };
+  const settled = (): void => void (state.isPending = false);
+  promise.then(settled, settled);
+  for (await pass(); state.isPending; await pass()) jest.advanceTimersToNextTimer();
+  return promise;
+}
+
+/** Waits on the stopped clock. */
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
