@@ -8,6 +8,7 @@ import { deservesWarning } from './UnmarkedBatches';
 import { PartitionWork, type WorkSource } from './PartitionWork';
 import type { Plan, TaskOwner } from './plans';
 import { runTask } from './runTask';
+import { Slots } from './Slots';
 import { oldestTasksOf, SLOW_CHECK_MS, SlowTasks, type TaskPlace } from './SlowTasks';
 import type { Outcome, Task } from './Task';
 import type { WorkFailures } from './WorkFailures';
@@ -42,6 +43,7 @@ interface Failure {
  * the call ends.
  */
 export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwner {
+  readonly slots: Slots;
   readonly #plan: Plan<Item, Raw>;
   readonly #workSource: WorkSource;
   #state: State = 'running';
@@ -51,7 +53,6 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   readonly #partitions = new Map<string, PartitionWork>();
   /** The partitions that may have a task to start, in the order in which they will be served. */
   readonly #ready: PartitionWork[] = [];
-  #runningCount = 0;
   /**
    * How many running tasks were aborted because their partitions were given up. The loop does not wait for these tasks.
    */
@@ -60,13 +61,14 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   constructor(source: LoopSource<K, V>, plan: Plan<Item, Raw>, options: LoopOptions & BatchOptions) {
     super(source, options, plan.deliversBatches);
+    this.slots = new Slots(plan, source.interrupted, () => this.resume());
     this.#plan = plan;
     this.#workSource = { schedule: plan, loop: this, raw: source.decoder.raw, alarm: this.alarm };
   }
 
   /** True if the loop could start another task, or if one of its tasks is waiting for a retry. */
   get isWaiting(): boolean {
-    if (this.#state === 'running' && this.#freeCount > 0) return true;
+    if (this.#state === 'running' && this.slots.freeCount > 0) return true;
     return this.#select(ALL).some(({ running }) => running.some((task) => task.waitsForRetry));
   }
 
@@ -103,11 +105,6 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     return this.#state === 'running' || this.#state === 'failing';
   }
 
-  /** How many more tasks may start before the `concurrency` limit is reached. */
-  get #freeCount(): number {
-    return this.#plan.concurrency - this.#runningCount - this.source.interrupted.count;
-  }
-
   /**
    * Runs the loop until it ends. Tasks start only here and in `continueAfter`, never synchronously inside a call from
    * the application, a fetcher or a rebalance.
@@ -122,6 +119,10 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       for (const work of this.#partitions.values()) {
         slow.check(work);
         work.unpinWaiting();
+        // The message at the head of the queue may hang or have failed by now, which lets reading go on.
+        if (!work.hasLongQueue) continue;
+        this.#enqueue(work);
+        this.resume();
       }
     }, SLOW_CHECK_MS).unref();
     try {
@@ -129,10 +130,11 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       for (;;) {
         this.#checkQueue();
         this.#startTasks();
+        this.slots.wakeOverdue();
         if (this.isWoken) continue;
         this.source.checkDrain();
         if (this.#isOver()) break;
-        const isIdle = this.#runningCount === 0;
+        const isIdle = this.slots.taskCount === 0;
         await this.sleep();
         this.wasIdle ||= isIdle;
       }
@@ -181,7 +183,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     // For example, offset 6 has started while offset 5 is waiting (`hasOvertaken`). Offset 6 cannot be committed before
     // 5 is done, so 5 should run before the partition is released. Count it if it waits for something that will pass: a
     // free `concurrency` slot, its turn on the event loop, or an interrupted callback with the same key.
-    const mayStart = this.waitsForTurn || this.#freeCount <= 0;
+    const mayStart = this.waitsForTurn || this.slots.freeCount <= 0;
     return this.#select(which).some(
       ({ running, hasOvertaken }) =>
         running.some((task) => !task.isAborted) || (hasOvertaken && (mayStart || running.length > 0)),
@@ -234,7 +236,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     // messages may have other keys, and only the scheduler can start those concurrently.
     const othersWait = this.#ready.length > 0 || this.#plan.order === 'key';
     if (othersWait && (callNumber >= MAX_RUN_CALLS || startedMs !== this.checkedMs)) return undefined;
-    const makesRoom = this.#plan.order === 'key' && work.isFull;
+    const makesRoom = this.#plan.order === 'key' && (work.isFull || work.hasLongQueue);
     const next = work.continueAfter(task);
     if (next === undefined) return undefined;
     // Reading had stopped because too many messages were waiting, and the finished task may have made room. Read on
@@ -242,7 +244,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     // `next`, which may take long.
     if (makesRoom && work.readAhead()) {
       this.#enqueue(work);
-      if (this.#freeCount > 0) this.resume();
+      if (this.slots.freeCount > 0) this.resume();
     }
     next.startedMs = startedMs;
     next.callNumber = callNumber + 1;
@@ -252,9 +254,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   taskEnded(task: Task, work: PartitionWork, outcome: Outcome): void {
-    this.#runningCount -= 1;
     if (task.isAborted) this.#abortedCount -= 1;
     work.end(task, outcome);
+    this.slots.release(work);
     if (outcome === 'left' && task === work.oldest && deservesWarning(task)) {
       this.logger.warn(
         `${keyOf(work.partition)} stands still at offset ${task.offset}, because the work has returned ` +
@@ -298,17 +300,8 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   #startTasks(): void {
-    const { concurrency } = this.#plan;
-    const ready = this.#ready;
     if (this.isStarting) return;
-    while (this.#freeCount > 0 && ready.length > 0 && this.#mayStart && this.mayDeliver()) {
-      const work = ready.shift() as PartitionWork;
-      // While other partitions are waiting, a partition gets only its fair share of `concurrency`. Otherwise a
-      // partition with slow tasks would eventually occupy all slots.
-      if (work.running.length * (ready.length + 1) >= concurrency) {
-        ready.push(work);
-        continue;
-      }
+    for (let work = this.#takeReady(); work !== undefined; work = this.#takeReady()) {
       work.isQueued = false;
       if (this.#plan.order !== 'none' && this.source.interrupted.has(work.partition)) continue;
       const task = this.#nextOf(work);
@@ -317,10 +310,28 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
         continue;
       }
       if (this.#plan.order !== 'partition') this.#enqueue(work);
-      this.#runningCount += 1;
+      this.slots.take(work);
       task.startedMs = this.checkedMs;
       this.delivering();
       void runTask(task, work, this.#plan, this);
+    }
+  }
+
+  /** Removes and returns the partition that may start a task next, or undefined if none may. */
+  #takeReady(): PartitionWork | undefined {
+    const ready = this.#ready;
+    if (ready.length === 0 || !this.#mayStart) return undefined;
+    if (this.slots.freeCount <= 0) {
+      const at = this.slots.mayLend ? ready.findIndex(({ running }) => running.length === 0) : -1;
+      return at >= 0 && this.mayDeliver() ? ready.splice(at, 1)[0] : undefined;
+    }
+    if (!this.mayDeliver()) return undefined;
+    // While other partitions are waiting, a partition gets only its fair share of `concurrency`. Otherwise a
+    // partition with slow tasks would eventually occupy all slots. Since a slot is free, one of them has less.
+    for (;;) {
+      const work = ready.shift() as PartitionWork;
+      if (work.running.length * (ready.length + 1) < this.#plan.concurrency) return work;
+      ready.push(work);
     }
   }
 
@@ -351,13 +362,13 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   #isOver(): boolean {
     if (this.#state === 'closed') return true;
-    if (this.#runningCount > this.#abortedCount || this.waitsForTurn) return false;
+    if (this.slots.taskCount > this.#abortedCount || this.waitsForTurn) return false;
     if (this.#state !== 'running') return true;
     if (this.isStarting) return false;
     if (this.source.ends.areReached()) return true;
     // Do not apply `consumer.timeout.ms` while any `forEach` callback is running, even one that an earlier loop has
     // started. The stream may not be idle at all: new messages may be waiting for that callback to return.
-    if (this.#runningCount === 0 && this.source.interrupted.count === 0)
+    if (this.slots.taskCount === 0 && this.source.interrupted.count === 0)
       this.checkTimeout(() => this.#select(ALL).some((one) => one.hasWaitingMessages));
     return false;
   }

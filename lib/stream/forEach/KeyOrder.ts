@@ -1,4 +1,5 @@
 import type { Message } from '../../common/types';
+import { KeyQueue, type HotKeys } from './HotKeys';
 import { takeBelow, type Task } from './Task';
 
 /**
@@ -9,8 +10,9 @@ const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 
 /** Makes the messages of one partition that have the same key run one after the other. */
 export class KeyOrder {
-  /** For each message key that a task currently holds, the later tasks that are waiting for that key. */
-  readonly #waiting = new Map<string, Task[]>();
+  readonly #hotKeys: HotKeys | null;
+  /** For each message key that a task currently holds, the later tasks that wait for it. Null until the first comes. */
+  readonly #waiting = new Map<string, KeyQueue | null>();
   /** Tasks that have acquired their message key, but have not started yet. */
   readonly #ready: Task[] = [];
   #waitingBytes = 0;
@@ -24,6 +26,10 @@ export class KeyOrder {
   #pinningIndex = Infinity;
   #passedBytes = 0;
 
+  constructor(hotKeys: HotKeys | null) {
+    this.#hotKeys = hotKeys;
+  }
+
   get isFull(): boolean {
     return this.#waitingBytes >= MAX_WAITING_BYTES;
   }
@@ -33,14 +39,16 @@ export class KeyOrder {
    * task once the key is free.
    */
   acquire(task: Task): boolean {
-    const waiting = this.#waiting.get(task.key);
+    let waiting = this.#waiting.get(task.key);
     if (waiting === undefined) {
-      this.#waiting.set(task.key, []);
+      this.#waiting.set(task.key, null);
       if (this.#pinningIndex < task.index && (this.#passedBytes += bytesOf(task)) >= MAX_WAITING_BYTES)
         this.unpin();
       return true;
     }
+    if (waiting === null) this.#waiting.set(task.key, (waiting = new KeyQueue(task)));
     this.#addTo(waiting, task);
+    this.#hotKeys?.queueGrew(waiting);
     return false;
   }
 
@@ -55,19 +63,22 @@ export class KeyOrder {
    */
   unpin(): void {
     if (this.#pinningIndex === Infinity) return;
-    for (const task of [this.#ready, ...this.#waiting.values()].flat())
+    const queued = [...this.#waiting.values()].flatMap((queue) => queue?.tasks ?? []);
+    for (const task of [...this.#ready, ...queued])
       if (task.index >= this.#pinningIndex) task.messages = task.messages.map(detached);
     this.#pinningIndex = Infinity;
     this.#passedBytes = 0;
   }
 
   isAwaited({ key }: Task): boolean {
-    return (this.#waiting.get(key)?.length ?? 0) > 0;
+    return (this.#waiting.get(key)?.entries ?? 0) > 0;
   }
 
-  release({ key }: Task): void {
-    const next = this.#waiting.get(key)?.shift();
-    if (next === undefined) this.#waiting.delete(key);
+  release(task: Task): void {
+    const queue = this.#waiting.get(task.key);
+    if (queue) this.#hotKeys?.released(task, queue);
+    const next = queue?.shift();
+    if (next === undefined) this.#waiting.delete(task.key);
     else this.#ready.push(next);
   }
 
@@ -81,12 +92,13 @@ export class KeyOrder {
   /** Forgets all waiting tasks. The message keys of the `running` tasks stay locked, and all other keys become free. */
   reset(running: readonly Task[]): void {
     this.#waiting.clear();
+    this.#hotKeys?.forgetQueues();
     this.#ready.length = 0;
     this.#waitingBytes = 0;
-    for (const { key } of running) this.#waiting.set(key, []);
+    for (const { key } of running) this.#waiting.set(key, null);
   }
 
-  #addTo(tasks: Task[], task: Task): void {
+  #addTo(tasks: Task[] | KeyQueue, task: Task): void {
     this.#pinningIndex = Math.min(this.#pinningIndex, task.index);
     this.#waitingBytes += bytesOf(task);
     tasks.push(task);

@@ -6,6 +6,7 @@ import type { Loop } from '../Loop';
 import { bytesOf } from '../partition/PartitionReader';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
 import { DueTimes } from './DueTimes';
+import { HotKeys } from './HotKeys';
 import { KeyOrder } from './KeyOrder';
 import { UnmarkedBatches } from './UnmarkedBatches';
 import type { Schedule } from './plans';
@@ -48,6 +49,7 @@ export class PartitionWork {
   readonly #schedule: Schedule;
   /** Keeps messages with the same key in order. Null unless the option `order` is `key`. */
   readonly #keys: KeyOrder | null;
+  readonly #hotKeys: HotKeys | null;
   /** Delays messages until their `notBefore` time. Null if that option is not set. */
   readonly #dueTimes: DueTimes | null;
   /** The partition. A rebalance may replace this object with a new one while interrupted calls are still running. */
@@ -82,8 +84,9 @@ export class PartitionWork {
     this.#source = source;
     this.#schedule = source.schedule;
     this.#unmarked = new UnmarkedBatches(source.alarm);
-    this.#keys = source.schedule.order === 'key' ? new KeyOrder() : null;
-    const { notBefore } = source.schedule;
+    const { order, stopsAtHotKeys, maxAhead, notBefore } = source.schedule;
+    this.#hotKeys = stopsAtHotKeys ? new HotKeys(maxAhead) : null;
+    this.#keys = order === 'key' ? new KeyOrder(this.#hotKeys) : null;
     this.#dueTimes = notBefore === undefined ? null : new DueTimes(notBefore, source.alarm);
   }
 
@@ -107,6 +110,11 @@ export class PartitionWork {
   get isFull(): boolean {
     const ahead = this.#oldest === null ? 0 : this.#nextIndex - this.#oldest.index - this.#running.length;
     return ahead >= this.#schedule.maxAhead || this.#keys?.isFull === true;
+  }
+
+  /** True if so much work waits for one key that reading may have stopped (see `HotKeys`). */
+  get hasLongQueue(): boolean {
+    return this.#hotKeys?.hasLongQueue === true;
   }
 
   /** True if the oldest task is waiting to start although later tasks have already started. */
@@ -398,7 +406,7 @@ export class PartitionWork {
 
   #read(): Task | undefined {
     const partition = this.#partition;
-    while (!this.isFull) {
+    while (!this.isFull && this.#hotKeys?.stopsReading(this.#running) !== true) {
       const messages = this.#take();
       if (messages === undefined) {
         // Throw a pending error only after all earlier messages have been processed.

@@ -119,6 +119,11 @@ export class Task {
     return this.#mayRetry;
   }
 
+  /** Aborted when retries are cancelled. Use it only while `mayRetry` is true. */
+  get retriesEnded(): AbortSignal {
+    return (this.#retryWait ??= new AbortController()).signal;
+  }
+
   /** Reuses this finished task object for the next messages of its partition, which saves an allocation. */
   reuseFor(messages: readonly Message[], index: number): void {
     this.messages = messages;
@@ -172,7 +177,7 @@ export class Task {
    */
   async waitForRetry(ms: number): Promise<boolean> {
     this.waitsForRetry = true;
-    if (this.#mayRetry) await delay(ms, (this.#retryWait ??= new AbortController()).signal);
+    if (this.#mayRetry) await delay(ms, this.retriesEnded);
     this.waitsForRetry = false;
     return this.#mayRetry;
   }

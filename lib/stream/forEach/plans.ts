@@ -13,6 +13,7 @@ import { Decoding } from '../Decoding';
 import type { LoopSource } from '../Loop';
 import { maxMessagesOf } from '../streamOptions';
 import type { PartitionWork } from './PartitionWork';
+import type { Slots } from './Slots';
 import type { Outcome, Task } from './Task';
 import type { WorkFailures } from './WorkFailures';
 
@@ -24,6 +25,8 @@ export interface Schedule {
   readonly concurrency: number;
   readonly order: 'partition' | 'key' | 'none';
   readonly maxAhead: number;
+  /** True if a key's long queue stops the reading before `maxAhead` is reached (see `HotKeys`). */
+  readonly stopsAtHotKeys: boolean;
   /** The maximum number of messages in one task. */
   readonly maxMessages: number;
   /** True if a task's messages count as processed when the callback returns without calling `markProcessed`. */
@@ -37,6 +40,7 @@ export interface TaskOwner {
   readonly isValid: boolean;
   readonly logger: Logger;
   readonly failures: WorkFailures;
+  readonly slots: Pick<Slots, 'waitForRetry'>;
   readonly batchTimer: BatchTimer | null;
   /** True if no new message may be delivered, because the stream is paused or the loop is ending. */
   readonly holdsBack: boolean;
@@ -112,6 +116,7 @@ export function messagePlan<K, V>(
     failsFirstOnly: false,
     call,
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
+    stopsAtHotKeys: options.order === 'key' && options.maxAhead === undefined,
     maxMessages: 1,
     autoMark: true,
     decode: (messages) => decoder.decode(firstOf(messages)),
@@ -135,6 +140,7 @@ export function batchPlan<K, V>(
     // `order: 'key'` behaves like `order: 'partition'`, because a batch contains many keys.
     order: options.order === 'none' ? 'none' : 'partition',
     maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
+    stopsAtHotKeys: false,
     maxMessages: maxMessagesOf(options, settings),
     autoMark: options.autoMark ?? true,
     decode: (messages) => batchOf(messagesOf(decoder.decodeAll(messages))),
@@ -162,6 +168,7 @@ export function threadPlan(
     call,
     onFailure: onFailure && ((_, error, context) => onFailure(context.raw, error, context)),
     maxAhead: DEFAULT_BATCHES_AHEAD,
+    stopsAtHotKeys: false,
     get maxMessages() {
       return batchSize();
     },

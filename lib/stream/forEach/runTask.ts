@@ -109,7 +109,7 @@ export async function runTask<Item, Raw>(
           const delayMs = item === undefined ? null : delayAfter(attempt, error, plan);
           if (delayMs !== null) {
             failures.retrying(placeOfTask(task, work), error);
-            if ((await task.waitForRetry(delayMs)) && (await untilValid(task, owner))) continue;
+            if ((await owner.slots.waitForRetry(task, delayMs)) && (await untilValid(task, owner))) continue;
             break;
           }
           if (onFailure === undefined || (item === undefined && isWrongDecoder(error))) throw error;

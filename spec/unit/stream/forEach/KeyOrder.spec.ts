@@ -19,7 +19,7 @@ it.each([
   ['its wait lasts', (keys: KeyOrder) => keys.unpin()],
   ['many bytes have passed it', (keys: KeyOrder) => void keys.acquire(taskOf(2, 'other', RESPONSE))],
 ])('a message that waits for its key lets go of its response once %s', (_, happen) => {
-  const keys = new KeyOrder();
+  const keys = new KeyOrder(null);
   const waiting = taskOf(1, 'hot');
   const isView = (): boolean => waiting.messages[0]?.value?.buffer === RESPONSE.buffer;
   expect([keys.acquire(taskOf(0, 'hot')), keys.acquire(waiting), isView()]).toEqual([true, false, true]);
@@ -28,7 +28,7 @@ it.each([
 });
 
 it('counts and copies the headers of a message that waits', () => {
-  const keys = new KeyOrder();
+  const keys = new KeyOrder(null);
   const waiting = taskOf(1, 'hot', null, [
     { key: 'large', value: RESPONSE },
     { key: 'none', value: null },
