@@ -1,13 +1,14 @@
 import { execFile } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 
 import { compileJava, kafkaJars } from '../spec/support/cluster/kafkaJars';
 
 export const ROOT = path.resolve(__dirname, '..');
+export const BUILD = path.join(__dirname, 'build');
 /** The compiled clients. The package itself is in build/lib, built as for publication. */
-export const CLIENTS_FOLDER = path.join(__dirname, 'build', 'bench', 'clients');
+export const CLIENTS_FOLDER = path.join(BUILD, 'bench', 'clients');
 
 const JAVA_FOLDER = path.join(__dirname, 'java');
 /**
@@ -29,11 +30,16 @@ const run = promisify(execFile);
  * measurement.
  */
 export async function buildClients(): Promise<void> {
+  await compile(ROOT, 'bench/tsconfig.build.json', 'bench/build/lib');
+}
+
+/** Compiles a project of the sources in `root`, and joins the modules of the package that it writes to `libFolder`. */
+export async function compile(root: string, project: string, libFolder: string): Promise<void> {
+  const bundler = path.join(root, 'etc', 'bundleEntry.js');
   try {
-    await run(process.execPath, [TSC, '-p', path.join(__dirname, 'tsconfig.build.json'), '--noCheck'], {
-      cwd: ROOT,
-    });
-    await run(process.execPath, ['etc/bundleEntry.js', 'bench/build/lib'], { cwd: ROOT });
+    await run(process.execPath, [TSC, '-p', project, '--noCheck'], { cwd: root });
+    // Early commits have none.
+    if (existsSync(bundler)) await run(process.execPath, [bundler, libFolder], { cwd: root });
   } catch (error) {
     throw new Error(`the build failed:\n${(error as { stdout?: string }).stdout ?? ''}`, { cause: error });
   }

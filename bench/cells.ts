@@ -25,6 +25,8 @@ export interface Cell {
   readonly messages: number;
   /** The rate of live traffic. */
   readonly perSecond?: number;
+  /** Live messages before those that count. Default: see liveTraffic.ts. */
+  readonly warmUpMessages?: number;
   /** Steps of computing for each message, in a cell of the kind 'work'. Without them, the work is to parse its JSON. */
   readonly steps?: number;
 }

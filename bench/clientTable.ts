@@ -32,6 +32,8 @@ interface Traits extends Manner {
 
 export interface Client extends Traits {
   readonly name: ClientName;
+  /** Where its compiled program is. Default: beside the build of the working tree. */
+  readonly folder?: string;
 }
 
 const BACKLOGS = ['backlog', 'tiny', 'headers', 'large'] as const;
@@ -71,6 +73,8 @@ const CLIENTS = {
     delivery: 'forEach',
     forEachOptions: { concurrency: 100 },
   },
+  'connector-foreach-batch': { ...CONNECTOR, title: 'connector, forEachBatch()', delivery: 'forEachBatch' },
+  'connector-pipeline': { ...CONNECTOR, title: 'connector, pipeline', delivery: 'pipeline' },
   'connector-decoder': { ...CONNECTOR, title: 'connector, decoder that keeps no view', delivery: 'decoder' },
   'hot-key': { ...BY_KEY, title: 'one key', hasHotKey: true },
   'many-keys': { ...BY_KEY, title: 'distinct keys' },

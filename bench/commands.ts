@@ -6,8 +6,13 @@ import { CLIENTS_FOLDER } from './build';
 export type Command = [command: string, args: string[]];
 
 /** The command that runs a file of clients/. */
-export function nodeCommand(program: string, job: object, node = process.execPath): Command {
-  return [node, [path.join(CLIENTS_FOLDER, `${program}.js`), JSON.stringify(job)]];
+export function nodeCommand(
+  program: string,
+  job: object,
+  node = process.execPath,
+  folder = CLIENTS_FOLDER,
+): Command {
+  return [node, [path.join(folder, `${program}.js`), JSON.stringify(job)]];
 }
 
 /** The command that runs a class of java/. */

@@ -2,14 +2,13 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 
-import { ROOT } from './build';
+import { BUILD, ROOT } from './build';
 import { currentCommit, machineFacts } from './machine';
 import type { Part } from './options';
 import { sectionOf, withSection } from './page';
 import type { Report, RunFacts } from './results';
 
 export const RESULTS = path.join(__dirname, 'results');
-const BUILD = path.join(__dirname, 'build');
 
 /** Each part has a section of its name in one of these. */
 const PAGES: Readonly<Record<Part, string>> = {

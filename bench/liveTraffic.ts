@@ -15,7 +15,7 @@ const PAUSE_MS = 300;
 
 /** Warms up a client that has just been started, and then writes the messages that count. Null for other cells. */
 export async function writeLiveTraffic(
-  { sizeBytes, perSecond }: Cell,
+  { sizeBytes, perSecond, warmUpMessages = WARM_UP.messages }: Cell,
   job: Job,
   brokerPid: number,
   isStarting: () => boolean,
@@ -24,7 +24,7 @@ export async function writeLiveTraffic(
   using producer = new RandomProducer(job.broker, job.topic, job.partitions, sizeBytes);
   await producer.writeToAll();
   while (isStarting()) await producer.write(10, 100);
-  await producer.write(WARM_UP.messages, WARM_UP.perSecond);
+  await producer.write(warmUpMessages, WARM_UP.perSecond);
   await delay(PAUSE_MS);
   const brokerMs = await workingCpuMs(brokerPid);
   let [messages, checksum] = [0, 0];

@@ -3,7 +3,7 @@ import path from 'node:path';
 
 import { adminReport, measureAdmin } from './admin';
 import { buildClients, javaClasspath } from './build';
-import { KAFKAS, LATENCIES, scaled, TOPIC_KIND } from './cells';
+import { scaled, TOPIC_KIND } from './cells';
 import { canRead, clientNamed, WORK_CLIENT_NAMES, type Client } from './clientTable';
 import { embeddedReport, measureEmbedded } from './embedded';
 import { isRed } from './figures';
@@ -21,6 +21,9 @@ import { measureMigrations } from './migration/measureMigrations';
 import { DEFAULT_ROUNDS as MIGRATION_ROUNDS } from './migration/plan';
 import { measureMonitor, monitorReport } from './monitor';
 import { HELP, partOf, readOptions, UsageError, type BenchOptions, type Part } from './options';
+import { pairedChecksOf } from './paired/checks';
+import { pairedText } from './paired/markdown';
+import { measurePairs } from './paired/measurePairs';
 import { buildGoClient, installPeers, peerVersions } from './peers';
 import { profile } from './profile';
 import { rebalanceReport } from './rebalance/markdown';
@@ -28,7 +31,7 @@ import { measureAssignor } from './rebalance/measureAssignor';
 import { measureGroups } from './rebalance/measureGroups';
 import { rebalancePlanOf } from './rebalance/plan';
 import type { CellResult, Report } from './results';
-import { withCluster } from './surroundings';
+import { forEachCell, withCluster } from './surroundings';
 import { compare } from './targets/compare';
 import { targetsReport } from './targets/markdown';
 import { DEFAULT_ROUNDS as TARGET_ROUNDS } from './targets/plan';
@@ -81,20 +84,11 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
     if (options.isSaved && hasChart(cells))
       await writeFile(path.join(RESULTS, CHART_FILE), chartSvg(results));
   };
-  for (const kafka of KAFKAS) {
-    for (const latencyMs of LATENCIES) {
-      const here = planned.filter((cell) => cell.kafka === kafka && cell.latencyMs === latencyMs);
-      if (here.length === 0) continue;
-      await withCluster({ kafka, latencyMs }, log, async (surroundings) => {
-        for (const cell of here) {
-          log(cell.name);
-          cells.push(await measureCell(surroundings, cell, entriesOf(cell, options)));
-          // An interrupted run keeps its results, and a page that cannot be written does not end it.
-          await publish(false).catch((error: unknown) => log(String(error)));
-        }
-      });
-    }
-  }
+  await forEachCell(planned, log, async (surroundings, cell) => {
+    cells.push(await measureCell(surroundings, cell, entriesOf(cell, options)));
+    // An interrupted run keeps its results, and a page that cannot be written does not end it.
+    await publish(false).catch((error: unknown) => log(String(error)));
+  });
   await publish(true);
   return passes(throughputChecksOf(cells)) && !cells.some(hasRedRun);
 }
@@ -172,6 +166,12 @@ async function measureMigration(options: BenchOptions, frame: Frame): Promise<bo
   return passes(options.isQuick ? deliveryChecksOf(groups) : report.checks);
 }
 
+async function compareWith(revision: string, options: BenchOptions): Promise<number> {
+  const results = await measurePairs(revision, options, log);
+  process.stdout.write(pairedText(results));
+  return passes(pairedChecksOf(results.pairs)) ? 0 : 1;
+}
+
 /** Also logs the checks that fail. */
 function passes(checks: readonly Check[]): boolean {
   const failed = checks.filter(failsRun);
@@ -215,6 +215,7 @@ async function main(): Promise<number> {
     if (needsPeers(options)) await installPeers();
     if (!options.isBuilt) await buildClients();
     if (options.profile !== null) return await profileOne(options, clientNamed(options.profile));
+    if (options.against !== null) return await compareWith(options.against, options);
     let exitCode = 0;
     for (const part of options.parts) {
       const cells = options.cells.filter((cell) => partOf(cell) === part);

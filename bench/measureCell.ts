@@ -84,11 +84,7 @@ async function runRounds(
     turns.push({ entry, loaded, runs: [] });
   }
   const [first] = turns;
-  // While a new broker compiles its code, it delays messages more than any client does.
-  if (cell.kind === 'live' && first !== undefined && !warmBrokers.has(cluster)) {
-    warmBrokers.add(cluster);
-    await measure(surroundings, { ...cell, ...BROKER_WARM_UP }, first.entry.client, first.loaded);
-  }
+  if (first !== undefined) await warmUpBroker(surroundings, cell, first.entry.client, first.loaded);
   const rounds = Math.max(...entries.map((entry) => entry.rounds));
   for (let round = 0; round < rounds; round++) {
     const taking = turns.filter(({ entry }) => round >= rounds - entry.rounds);
@@ -99,6 +95,18 @@ async function runRounds(
     }
   }
   return new Map(turns.map(({ entry, runs }) => [entry, runs]));
+}
+
+/** While a new broker compiles its code, it delays live messages more than any client does. */
+export async function warmUpBroker(
+  surroundings: Surroundings,
+  cell: Cell,
+  client: Client,
+  loaded: LoadedTopic,
+): Promise<void> {
+  if (cell.kind !== 'live' || warmBrokers.has(surroundings.cluster)) return;
+  warmBrokers.add(surroundings.cluster);
+  await measure(surroundings, { ...cell, ...BROKER_WARM_UP }, client, loaded);
 }
 
 /** Runs a client once. The cell's latency applies only meanwhile, because it would make loading slow. */

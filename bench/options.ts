@@ -2,12 +2,14 @@ import { parseArgs } from 'node:util';
 
 import { CELLS, isNamed, scaled, type Cell } from './cells';
 import { CLIENT_NAMES, type ClientName } from './clientTable';
+import { LOOPS, PAIRED_CLIENTS, SHORT_CELLS } from './paired/plan';
 
 const CELL_PARTS = ['throughput', 'brokers'] as const;
 const QUICK_PARTS = [...CELL_PARTS, 'threads', 'targets', 'load', 'rebalance', 'migration'] as const;
 export const PARTS = [...QUICK_PARTS, 'metrics', 'admin', 'monitor', 'embedded'] as const;
 /** Options that do not apply to the other parts, whose clients and topics are fixed. */
 const THROUGHPUT_OPTIONS = ['cells', 'clients', 'core'] as const;
+const NOT_WITH_AGAINST = ['part', 'core', 'quick', 'save', 'profile'] as const;
 
 export type Part = (typeof PARTS)[number];
 
@@ -32,6 +34,8 @@ export interface BenchOptions {
   readonly isBuilt: boolean;
   /** The client to profile instead of measuring. */
   readonly profile: ClientName | null;
+  /** The commit to compare the working tree with, instead of running the parts. */
+  readonly against: string | null;
 }
 
 export const HELP = `Compares this package with other clients on real clusters and writes bench/results/. Needs a JDK, Maven and Go.
@@ -49,6 +53,7 @@ export const HELP = `Compares this package with other clients on real clusters a
   --save                             write bench/results/ even for a partial run
   --no-build                         use the existing build
   --profile NAME                     profile one run of this client instead, in the first chosen cell that it can read
+  --against COMMIT                   compare the working tree with this commit instead
   --help                             print this text
 
 Cells: ${CELLS.map(({ name }) => name).join(', ')}
@@ -62,6 +67,10 @@ needs as many open files.
 
 A part fails if a figure is past its limit or could not be measured, but not if it only misses its goal. A full run, or
 one with --save, rewrites the part's section in bench/results/.
+
+--against runs each loop in three shortened cells, for 6 rounds with a backlog and 2 with live traffic. It takes --cells
+(at their full size), --clients, --rounds and --percent. It fails if a loop's speed or processor time is more than 5%
+worse in the geometric mean of the cells.
 `;
 
 /** Invalid arguments. The message is meant for the user. */
@@ -78,11 +87,19 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
   const { values } = parse(args);
   if (values.help) return 'help';
   const isQuick = values.quick;
-  const clients = chosen('--clients', values.clients, CLIENT_NAMES) ?? null;
+  const isPaired = values.against !== undefined;
+  const unfit = NOT_WITH_AGAINST.find((option) => values[option]);
+  if (isPaired && unfit !== undefined) throw new UsageError(`--${unfit} cannot be combined with --against`);
+  const clients =
+    chosen('--clients', values.clients, isPaired ? PAIRED_CLIENTS : CLIENT_NAMES) ??
+    (isPaired ? LOOPS : null);
   const profile = chosen('--profile', values.profile, CLIENT_NAMES) ?? [];
   if (profile.length > 1) throw new UsageError('--profile takes one client');
   const filter = THROUGHPUT_OPTIONS.find((option) => values[option] !== undefined);
-  const cells = chosenCells(values.cells ?? (isQuick ? QUICK.cells : undefined));
+  const cells =
+    isPaired && values.cells === undefined
+      ? SHORT_CELLS
+      : chosenCells(values.cells ?? (isQuick ? QUICK.cells : undefined));
   const usual = isQuick ? QUICK_PARTS : PARTS;
   const filtered = values.core ? ['throughput' as const] : [...new Set(cells.map(partOf))];
   const parts: readonly Part[] =
@@ -103,6 +120,7 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
     isSaved: values.save || isWhole,
     isBuilt: values['no-build'],
     profile: profile[0] ?? null,
+    against: values.against ?? null,
   };
 }
 
@@ -121,6 +139,7 @@ function parse(args: string[]) {
         save: { type: 'boolean', default: false },
         'no-build': { type: 'boolean', default: false },
         profile: { type: 'string' },
+        against: { type: 'string' },
         help: { type: 'boolean', short: 'h', default: false },
       },
     });

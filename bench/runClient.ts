@@ -78,7 +78,7 @@ function commandOf({ client, job, javaClasspath }: RunSettings): Command {
     case 'bare':
       return nodeCommand(job.fetchVersion === 2 ? 'bareLoop' : 'bareBatchLoop', job);
     default:
-      return nodeCommand(client.program, job, client.isOnNode24 ? NODE_24 : process.execPath);
+      return nodeCommand(client.program, job, client.isOnNode24 ? NODE_24 : process.execPath, client.folder);
   }
 }
 

@@ -3,7 +3,7 @@ import { RealCluster } from '../spec/support/cluster/RealCluster';
 import { advertising } from '../spec/support/proxy/BrokerTaps';
 import { FaultProxy } from '../spec/support/proxy/FaultProxy';
 import { javaClasspath } from './build';
-import type { Cell } from './cells';
+import { KAFKAS, LATENCIES, type Cell } from './cells';
 
 /** Compile fully, and leave room for 10,000 partitions. Specs need less. */
 export const BROKER_FLAGS = ['-Xmx4g', '-XX:TieredStopAtLevel=4'];
@@ -42,6 +42,26 @@ export async function withCluster<T>(
     },
   });
   return await work({ log, cluster, proxy, javaClasspath: classpath });
+}
+
+/** Runs the work for one cell after the other. Cells of the same release and latency share a cluster. */
+export async function forEachCell(
+  cells: readonly Cell[],
+  log: Surroundings['log'],
+  work: (surroundings: Surroundings, cell: Cell) => Promise<void>,
+): Promise<void> {
+  for (const kafka of KAFKAS) {
+    for (const latencyMs of LATENCIES) {
+      const here = cells.filter((cell) => cell.kafka === kafka && cell.latencyMs === latencyMs);
+      if (here.length === 0) continue;
+      await withCluster({ kafka, latencyMs }, log, async (surroundings) => {
+        for (const cell of here) {
+          log(cell.name);
+          await work(surroundings, cell);
+        }
+      });
+    }
+  }
 }
 
 export function bootstrapServersOf({ brokers }: Pick<RealCluster, 'brokers'>): string {

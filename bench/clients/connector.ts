@@ -1,8 +1,12 @@
+import { Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+
 import {
   decoders,
   ZookeeperConsumerConnector,
   type KafkaStream,
   type Message,
+  type MessageBatch,
   type StreamOptions,
 } from '../../lib';
 import { failAndExit, readJob, reportAndExit, type Job } from './job';
@@ -40,6 +44,28 @@ const READ: Readonly<Record<Job['delivery'], () => Promise<void>>> = {
         if (measure.add(value)) resolve();
       };
       stream.forEach(work, job.forEachOptions).catch(reject);
+    });
+  },
+  async forEachBatch() {
+    const stream = await openStream();
+    await new Promise<void>((resolve, reject) => {
+      const work = ({ messages }: MessageBatch): Promise<void> => {
+        for (const { value } of messages) if (measure.add(value)) resolve();
+        return Promise.resolve();
+      };
+      stream.forEachBatch(work).catch(reject);
+    });
+  },
+  async pipeline() {
+    const stream = await openStream();
+    await new Promise<void>((resolve, reject) => {
+      const write = ({ value }: Message, _: unknown, done: () => void): void => {
+        if (measure.add(value)) resolve();
+        done();
+      };
+      pipeline(stream.toReadable(), new Writable({ objectMode: true, highWaterMark: 1, write })).catch(
+        reject,
+      );
     });
   },
   async decoder() {

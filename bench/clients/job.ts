@@ -3,7 +3,15 @@ import type { ForEachOptions } from '../../lib';
 /** What the clients that share a program differ in. */
 export interface Manner {
   /** All but the first two are for the connector. */
-  readonly delivery: 'batches' | 'messages' | 'forEach' | 'decoder' | 'seekToOffset' | 'seekToTime';
+  readonly delivery:
+    | 'batches'
+    | 'messages'
+    | 'forEach'
+    | 'forEachBatch'
+    | 'pipeline'
+    | 'decoder'
+    | 'seekToOffset'
+    | 'seekToTime';
   readonly forEachOptions?: Pick<ForEachOptions, 'concurrency' | 'order'> | undefined;
   /** What require.ts loads. Default: this package. */
   readonly module?: string | undefined;

@@ -1,0 +1,44 @@
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { cp, mkdir, rename, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { promisify } from 'node:util';
+
+import { BUILD, CLIENTS_FOLDER, compile, ROOT } from '../build';
+import { UsageError } from '../options';
+
+const run = promisify(execFile);
+
+/** Builds a commit's package, unless an earlier run has. `folder` has the working tree's clients, which load that build. */
+export async function buildCommit(revision: string): Promise<{ commit: string; folder: string }> {
+  const commit = await hashOf(revision);
+  const build = path.join(BUILD, 'commits', commit);
+  if (!existsSync(path.join(build, 'lib'))) await buildLib(commit, build);
+  for (const name of ['bench', 'spec'])
+    await cp(path.join(BUILD, name), path.join(build, name), { recursive: true });
+  return { commit, folder: path.join(build, path.relative(BUILD, CLIENTS_FOLDER)) };
+}
+
+async function hashOf(revision: string): Promise<string> {
+  try {
+    const args = ['rev-parse', '--verify', '--short', '--end-of-options', `${revision}^{commit}`];
+    return (await run('git', args, { cwd: ROOT })).stdout.trim();
+  } catch (error) {
+    throw new UsageError(`--against: "${revision}" is not a commit of this repository`, { cause: error });
+  }
+}
+
+async function buildLib(commit: string, build: string): Promise<void> {
+  const sources = path.join(build, 'sources');
+  const archive = path.join(sources, 'sources.tar');
+  await mkdir(sources, { recursive: true });
+  try {
+    await run('git', ['archive', '--output', archive, commit], { cwd: ROOT });
+    await run('tar', ['-xf', archive], { cwd: sources });
+    await compile(sources, 'tsconfig.build.json', 'dist');
+    // Last, so that an interrupted build is not taken for a finished one.
+    await rename(path.join(sources, 'dist'), path.join(build, 'lib'));
+  } finally {
+    await rm(sources, { recursive: true });
+  }
+}

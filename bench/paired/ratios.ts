@@ -1,0 +1,43 @@
+import { isRed, type Run } from '../figures';
+import { speed, type Figure } from '../throughput/medians';
+import type { Pair } from './results';
+
+/** A figure of the working tree, divided by that of the commit. */
+export interface Ratio {
+  /** NaN if a run has failed. */
+  readonly value: number;
+  /** The standard error, as a share of the value. NaN after a single round. */
+  readonly error: number;
+}
+
+const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
+const meanOf = (values: readonly number[]): number => sumOf(values) / values.length;
+
+export const valuesOf = (runs: readonly Run[], figure: Figure): number[] =>
+  runs.map((run) => (isRed(run) ? NaN : figure(run)));
+
+/**
+ * The geometric mean over the cells, each of which is the geometric mean of its rounds' ratios. Unlike a ratio of medians,
+ * it only compares runs that followed each other. Null if the figure applies to none of the cells.
+ */
+export function meanRatioOf(pairs: readonly Pair[], figure: Figure): Ratio | null {
+  // The producer sets the speed of live traffic.
+  const cells = pairs
+    .filter(({ cell }) => figure !== speed || cell.kind !== 'live')
+    .map((pair) => logRatiosOf(pair, figure));
+  if (cells.length === 0) return null;
+  return {
+    value: Math.exp(meanOf(cells.map(meanOf))),
+    error: Math.sqrt(sumOf(cells.map(varianceOfMean))) / cells.length,
+  };
+}
+
+function logRatiosOf(pair: Pair, figure: Figure): number[] {
+  const before = valuesOf(pair.before, figure);
+  return valuesOf(pair.now, figure).map((now, round) => Math.log(now / (before[round] ?? NaN)));
+}
+
+function varianceOfMean(values: readonly number[]): number {
+  const mean = meanOf(values);
+  return meanOf(values.map((value) => (value - mean) ** 2)) / (values.length - 1);
+}

@@ -1,0 +1,25 @@
+import type { Cell } from '../cells';
+import type { ClientName } from '../clientTable';
+import { isRed, type RedRun, type Run } from '../figures';
+
+/** The commit, and the working tree. */
+export const SIDES = ['before', 'now'] as const;
+export type Side = (typeof SIDES)[number];
+
+/** The runs of one client in one cell: one on each side for each round. */
+export interface Pair extends Readonly<Record<Side, readonly Run[]>> {
+  readonly cell: Cell;
+  readonly client: ClientName;
+}
+
+export interface PairedResults {
+  readonly commits: Readonly<Record<Side, string>>;
+  readonly pairs: readonly Pair[];
+}
+
+export const redRunOf = ({ before, now }: Pair): RedRun | undefined => [...before, ...now].find(isRed);
+
+export function byClient(pairs: readonly Pair[]): [ClientName, Pair[]][] {
+  const names = new Set(pairs.map(({ client }) => client));
+  return [...names].map((name) => [name, pairs.filter(({ client }) => client === name)]);
+}
