@@ -17,6 +17,8 @@ import type { Streams } from './Streams';
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
 /** How long `createMessageStreams` and `addMessageStreams` wait until the start offsets are known. */
 const POSITIONS_LIMIT_MS = 5_000;
+/** If a shutdown has to wait for less than this, its final commit comes soon enough, and no other delays it. */
+const QUICK_DRAIN_MS = 100;
 const ONCE = { retryOnFailure: false };
 
 /**
@@ -63,6 +65,22 @@ export class AutomaticCommits {
     for (const partition of owned) this.partialBatches.onAutomaticCommit(partition);
     const wanted = wantedOf(owned, ({ reader }) => reader.processedOffset);
     return this.#commits.commit(this.#partitions.claim, wanted, options);
+  }
+
+  /**
+   * Commits the finished work if a shutdown has to wait for a slow message, because supervisors such as PM2 and Docker
+   * kill the process before that wait ends. Never rejects.
+   *
+   * @param signal - aborted when this member has given up all its partitions
+   */
+  async storeDuringShutdown(signal: AbortSignal): Promise<void> {
+    if (!this.#isEnabled || this.#partitions.claim === null) return;
+    await delay(QUICK_DRAIN_MS, signal);
+    const ahead = this.#partitions.owned.filter(({ isDraining, commits }) => isDraining && commits.isAhead);
+    if (ahead.length === 0) return;
+    await this.storeProcessed(ahead, ONCE).catch((error: unknown) => {
+      this.#context.logger.info('finished work could not be committed early in the shutdown', { error });
+    });
   }
 
   /**

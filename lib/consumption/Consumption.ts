@@ -180,6 +180,7 @@ export class Consumption {
    * `rebalance.drain.timeout.ms`.
    */
   beginShutdown(): void {
+    if (this.#shutdownMs === null) void this.automaticCommits.storeDuringShutdown(this.#claimEnds.signal);
     this.#shutdownMs ??= performance.now();
     this.#halt(this.claimed.all, 'draining');
   }

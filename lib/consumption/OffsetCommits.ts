@@ -83,6 +83,7 @@ interface CommitTarget {
 interface Batch extends CommitTarget {
   readonly wanted: Map<PartitionTopicInfo, WantedCommit>;
   retryOnFailure: boolean;
+  deadline?: Deadline | undefined;
   /** True if the previous write to the offset store failed while this batch was waiting for its turn. */
   followsFailure?: true;
   outcomes?: Promise<Outcomes>;
@@ -133,6 +134,7 @@ export class OffsetCommits {
       this.#waiting = { store, cluster, wanted: new Map(), retryOnFailure: false };
     const batch = this.#waiting;
     batch.retryOnFailure ||= options.retryOnFailure;
+    batch.deadline ??= options.deadline;
     for (const one of wanted) {
       const other = batch.wanted.get(one.source);
       if (one.isRestore) {
@@ -194,7 +196,7 @@ export class OffsetCommits {
 
   async #write(batch: Batch): Promise<Outcomes> {
     if (this.#waiting === batch) this.#waiting = null;
-    const { store, cluster, wanted, retryOnFailure } = batch;
+    const { store, cluster, wanted, retryOnFailure, deadline } = batch;
     const needed = [...wanted.values()].filter(({ source: { commits }, nextOffset, isRestore }) =>
       isRestore
         ? commits.isMissing
@@ -232,7 +234,7 @@ export class OffsetCommits {
       .filter(isCurrent)
       .map((one) => ({ ...one, isNoLongerOwned: () => isNoLongerOwned(one) }));
     const startedMs = performance.now();
-    const options = { retryOnFailure, confirmTopics: confirmationOf(cluster, due) };
+    const options = { retryOnFailure, deadline, confirmTopics: confirmationOf(cluster, due) };
     const errors = await traced(this.#groupId, due, () => errorsOf(store, due, options));
     if (errors.size > 0 && this.#waiting !== null) this.#waiting.followsFailure = true;
     if (due.length > 0)

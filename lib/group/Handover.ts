@@ -189,7 +189,8 @@ export class Handover {
     const step: StoppedPartitions['step'] = (name, work) =>
       reason === 'shutdown' ? this.#runs.try(name, work) : this.#runs.step(name, work);
     await step('stop-fetchers', () => this.#consumption.stop(partitions));
-    if (this.#context.config['auto.commit.enable']) await step('commit', () => this.#commit(partitions));
+    if (this.#context.config['auto.commit.enable'])
+      await step('commit', () => this.#commit(partitions, reason));
     // Correct committed offsets that are no longer valid, for example after a log truncation. A failure is only logged,
     // because it can simply mean that the topic was recreated with fewer partitions.
     await this.#consumption.automaticCommits.correctStored(partitions).catch((error: unknown) => {
@@ -361,15 +362,18 @@ export class Handover {
    * the group. The next owner then processes the uncommitted messages again. In this case the commit also has a
    * timeout, which includes the wait for the application's earlier commits.
    */
-  async #commit(partitions: Iterable<TopicPartition>): Promise<void> {
+  async #commit(partitions: Iterable<TopicPartition>, reason: RevokeOptions['reason']): Promise<void> {
     const { config } = this.#context;
-    const commit = (): Promise<void> =>
-      this.#consumption.automaticCommits.storeProcessed(partitions, { retryOnFailure: true });
+    const commit = (deadline?: Deadline): Promise<void> =>
+      this.#consumption.automaticCommits.storeProcessed(partitions, { retryOnFailure: true, deadline });
     if (config['offsets.storage'] === 'zookeeper' && config['group.membership'] !== 'none') return commit();
 
     const limitMs = config['offsets.channel.socket.timeout.ms'];
     const text = `not committed within offsets.channel.socket.timeout.ms (${limitMs})`;
     const late = (): ConnectorError => new ConnectorError('COMMIT_FAILED', text);
-    await this.#runs.try('commit', () => new Deadline(limitMs).run(commit, late));
+    const deadline = new Deadline(limitMs);
+    // The release waits for the write. In a shutdown, an early commit that hangs must not add a second timeout to that.
+    const write = (): Promise<void> => commit(reason === 'shutdown' ? deadline : undefined);
+    await this.#runs.try('commit', () => deadline.run(write, late));
   }
 }

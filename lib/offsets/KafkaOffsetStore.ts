@@ -190,12 +190,16 @@ export class KafkaOffsetStore implements OffsetStore {
    */
   async write(
     positions: readonly NewPosition[],
-    { retryOnFailure }: WriteOptions,
+    { retryOnFailure, deadline: given }: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>> {
     const { group, member } = this.#options;
     const maxTries = retryOnFailure ? this.#maxTries : 1;
     const first = member?.generation ?? null;
-    const deadline = this.#deadline(this.#closing.signal);
+    const newDeadline = (): Deadline =>
+      given === undefined
+        ? this.#deadline(this.#closing.signal)
+        : new Deadline(given.leftMs, this.#closing.signal);
+    const deadline = newDeadline();
     const errors = new Map<string, ConnectorError>();
     let pending = positions;
     const attempt = async (): Promise<void> => {
@@ -203,7 +207,7 @@ export class KafkaOffsetStore implements OffsetStore {
       // offsets. Requests to the coordinator run one at a time, so a commit that kept its turn would block that read.
       // Each attempt therefore queues for a turn of its own.
       const { results, generation } = await this.#coordinator.inTurn((turn) =>
-        this.#commit(turn, pending, first, { maxTries, deadline: this.#deadline(this.#closing.signal) }),
+        this.#commit(turn, pending, first, { maxTries, deadline: newDeadline() }),
       );
       const refusals = new Set<number>();
       pending = pending.filter((at) => {

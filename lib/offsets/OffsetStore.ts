@@ -49,6 +49,8 @@ export interface WriteOptions {
    * because the next one follows soon.
    */
   readonly retryOnFailure: boolean;
+  /** If set, a write to Kafka ends by this deadline, even if it has had to wait for an earlier write. */
+  readonly deadline?: Deadline | undefined;
   /**
    * Checks whether the topics being committed have been deleted or recreated. The ZooKeeper store calls this before
    * each write, because the caller's own check is outdated if the write has had to wait. No request is sent if the last

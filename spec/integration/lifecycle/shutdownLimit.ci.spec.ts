@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { silentLogger } from '../../../lib/common/logger';
+import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import type { EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
 import { keywords } from '../../support/keywords';
@@ -114,3 +115,61 @@ describe.each(['zookeeper', 'coordinator'] as const)('shutdown() while a %s grou
     expect(cluster.committedOffsets('g').get('t')?.get(0)?.offset).toBe(commits ? 1 : undefined);
   });
 });
+
+describe.each(['zookeeper', 'coordinator'] as const)(
+  'shutdown() of a %s member with a slow message',
+  (membership) => {
+    /** A member that has finished two messages, and is at the third. */
+    async function atSlowMessage(cluster: EmbeddedCluster, properties: Partial<ConnectorConfig> = {}) {
+      const member = await LocalMember.start({
+        zookeeperConnect: cluster.zookeeperConnect,
+        group: 'g',
+        topics: { t: 1 },
+        consume: false,
+        properties: {
+          'group.membership': membership,
+          'bootstrap.servers': cluster.bootstrapServers,
+          'rebalance.drain.timeout.ms': 200_000,
+          ...properties,
+        },
+      });
+      cluster.produce('t', ['a', 'b', 'slow']);
+      const loop = member.stream('t').messages();
+      for (let count = 0; count < 3; count += 1) await loop.next();
+      const committed: number[] = [];
+      member.connector.on('offsets:committed', ({ offsets }) =>
+        committed.push(...offsets.map((at) => at.nextOffset)),
+      );
+      const closed = member.connector.shutdown();
+      return { committed, finish: () => Promise.all([loop.next(), closed]) };
+    }
+
+    it('commits the finished messages while it waits', async () => {
+      await using cluster = await startCluster({ topics: { t: 1 } });
+      const { committed, finish } = await atSlowMessage(cluster);
+      await waitFor(() => committed.length > 0, { description: 'the early commit' }).finally(finish);
+      expect(committed).toEqual([2, 3]);
+    });
+
+    it('does not wait twice for a coordinator that ignores commits', async () => {
+      await using cluster = await startCluster({ topics: { t: 1 }, taps: true });
+      const { committed, finish } = await atSlowMessage(cluster, {
+        'offsets.storage': 'kafka',
+        'client.id': 'c',
+      });
+      cluster.taps.of(1).drop('OffsetCommit', 'c');
+      const startedMs = performance.now();
+      await delay(300).then(finish);
+      // The early and the final commit would each take offsets.channel.socket.timeout.ms, which is 10 s.
+      expect(performance.now() - startedMs).toBeLessThan(20_000);
+      expect(committed).toEqual([]);
+    });
+
+    it('commits nothing without automatic commits', async () => {
+      await using cluster = await startCluster({ topics: { t: 1 } });
+      const { committed, finish } = await atSlowMessage(cluster, { 'auto.commit.enable': false });
+      await delay(500).then(finish);
+      expect(committed).toEqual([]);
+    });
+  },
+);

@@ -2,7 +2,7 @@ import type { Edit, Mutation } from './mutation';
 import { SPECS } from './specNames';
 
 const STOP = "await step('stop-fetchers', () => this.#consumption.stop(partitions));";
-const COMMIT = "await step('commit', () => this.#commit(partitions));";
+const COMMIT = "await step('commit', () => this.#commit(partitions, reason));";
 const BEFORE_RELEASE = "if (reason === 'rebalance') await this.#beforeReleasing(this.#owned(partitions));";
 const RELEASE = 'await tellGroup?.();';
 const BEFORE_START = 'const unfinished = await this.#beforeStarting(';
@@ -130,10 +130,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'a coordinator that refuses the commit prevents the release',
     edits: [
-      inHandover(
-        "this.#runs.try('commit', () => new Deadline(limitMs).run(commit, late))",
-        'new Deadline(limitMs).run(commit, late)',
-      ),
+      inHandover("this.#runs.try('commit', () => deadline.run(write, late))", 'deadline.run(write, late)'),
     ],
     spec: SPECS.coordinatorUnavailable,
   },
@@ -144,7 +141,7 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     fault: 'a shutdown waits for a silent coordinator once per commit instead of once',
-    edits: [inHandover('new Deadline(limitMs).run(commit, late)', 'commit()')],
+    edits: [inHandover('deadline.run(write, late)', 'commit()')],
     spec: SPECS.silentCoordinator,
   },
   {
