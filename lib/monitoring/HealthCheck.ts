@@ -3,6 +3,7 @@ import type { ConnectorError } from '../common/errors';
 import { barePartition, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
+import { kindOfFailure } from '../group/attemptFailures';
 import { currentKind } from '../group/GroupMembership';
 import { BROKER_TOPICS_PATH } from '../zookeeper/paths';
 import type { Monitored } from './Monitored';
@@ -111,10 +112,7 @@ export class HealthCheck {
     this.sample();
     const nowMs = performance.now();
     const problems = [...this.#sightings.values()]
-      .filter(
-        ({ symptom, sinceMs }) =>
-          nowMs - sinceMs >= (symptom.thresholdMs ?? PROBLEMS[symptom.code].thresholdMs),
-      )
+      .filter(({ symptom, sinceMs }) => nowMs - sinceMs >= this.#thresholdOf(symptom))
       .sort((a, b) => a.sinceMs - b.sinceMs)
       .map(({ symptom: { code, message, advice = PROBLEMS[code].advice, partitions = [] }, since }) => ({
         code,
@@ -125,6 +123,14 @@ export class HealthCheck {
       }));
     const migrationPhase = this.#source.membership()?.migration?.phase;
     return { ok: problems.length === 0, problems, ...(migrationPhase != null && { migrationPhase }) };
+  }
+
+  #thresholdOf({ code, thresholdMs = PROBLEMS[code].thresholdMs }: Symptom): number {
+    // An orderly rebalance waits for the slowest member's work. In a ZooKeeper group, the attempts of the other members
+    // fail meanwhile, because the partitions are still owned.
+    const isOrderly = this.#rebalanceError === null || kindOfFailure(this.#rebalanceError) === 'contention';
+    const waitsForDrain = isOrderly && (code === 'NO_OWNER' || code === 'REBALANCE_FAILED');
+    return thresholdMs + (waitsForDrain ? this.#context.config['rebalance.drain.timeout.ms'] : 0);
   }
 
   *#symptoms(): Generator<Symptom> {

@@ -98,6 +98,32 @@ it.concurrent('reports no stream that is idle, paused or slow', async () => {
   );
 });
 
+it.concurrent.each(KINDS)(
+  'reports nothing while a %s group waits for slow work within its limit',
+  async (kind) => {
+    const gate = new AbortController();
+    const handle = jest.fn(() => gate.signal.aborted || once(gate.signal, 'abort'));
+    const named = (id: string) => ({ 'consumer.id': id, 'rebalance.drain.timeout.ms': 90_000 });
+    await using cluster = await startCluster(SPLIT_ORDERS);
+    await using idle = await monitoredMember(cluster, kind, { properties: named('b') });
+    await using busy = await monitoredMember(cluster, kind, { properties: named('c'), handle });
+    cluster.produce(
+      'orders',
+      [0, 1].map((partition) => ({ value: 'slow', partition })),
+    );
+    await waitFor(() => handle.mock.calls.length > 0, { description: 'the slow work' });
+    await recovered(idle);
+    const joining = monitoredMember(cluster, kind, { properties: named('a') });
+    await waitFor(() => idle.connector.state === 'rebalancing', { description: 'the rebalance' });
+    await delay(13_000);
+    const seen = [idle, busy].map(({ connector }) => [connector.state, connector.health().problems]);
+    gate.abort();
+    await using joined = await joining;
+    expect(seen).toEqual(Array(2).fill(['rebalancing', []]));
+    await recovered(joined);
+  },
+);
+
 it.concurrent.each(['stuck', 'stale'])('reports the partitions of another member that is %s', async (how) => {
   await using cluster = await startCluster(SPLIT_ORDERS);
   await using scene = await monitoredMember(cluster, 'zookeeper');
