@@ -5,7 +5,7 @@ import { threadId } from './group/consumerId';
 import type { OwnSubscription } from './group/OwnSubscription';
 import { selectedPartitions } from './group/standalone/selectedPartitions';
 import { filterSubscriptionOf, subscriptionOf, type Subscription } from './group/subscription';
-import { BatchLimits } from './stream/batches/BatchLimits';
+import { BatchLimits, type BatchTimes } from './stream/batches/BatchLimits';
 import { withPromiseGuards } from './stream/decoders';
 import { EventLoopTurn } from './stream/EventLoopTurn';
 import { WorkFailures } from './stream/forEach/WorkFailures';
@@ -34,13 +34,15 @@ export class StreamFactory {
   readonly workFailures: WorkFailures;
   readonly #context: Context;
   readonly #owner: StreamOwner;
-  readonly #batchLimits: BatchLimits;
+  readonly #batchLimits: BatchLimits | null;
 
   constructor(context: Context, owner: StreamOwner) {
     this.workFailures = new WorkFailures(context.logger);
     this.#context = context;
     this.#owner = owner;
-    this.#batchLimits = new BatchLimits(dangerousBlockMs(context), context.logger);
+    const times = batchTimesOf(context);
+    this.#batchLimits = times && new BatchLimits(times, context.logger);
+    context.events.on('session:lost', () => this.#batchLimits?.sessionLost());
   }
 
   forTopics<K, V>(
@@ -106,18 +108,18 @@ export class StreamFactory {
   }
 }
 
-/**
- * Returns how long the application can safely block the event loop. The member sends no heartbeats during that time, so
- * it loses its group session if the event loop is blocked for too long (see "Lost session" in
- * docs/reference/delivery.md). The result is well below that limit, to leave a safety margin.
- */
-function dangerousBlockMs({ config }: Context): number {
-  const inZookeeper = config['zookeeper.session.timeout.ms'] / 8;
-  const atCoordinator = config['session.timeout.ms'] / 3;
+/** Returns the time limits that batches must fit, or null if the connector is not a member of a group. */
+function batchTimesOf({ config }: Context): BatchTimes | null {
+  const membership = config['group.membership'];
+  if (membership === 'none') return null;
+  // The member sends no heartbeats while the event loop is blocked. These times are well below what costs the session
+  // (see "Lost session" in docs/reference/delivery.md), to leave a safety margin.
+  const zookeeper = config['zookeeper.session.timeout.ms'] / 8;
+  const coordinator = config['session.timeout.ms'] / 3;
+  const drainMs = config['rebalance.drain.timeout.ms'];
   return {
-    zookeeper: inZookeeper,
-    coordinator: atCoordinator,
-    migrating: Math.min(inZookeeper, atCoordinator),
-    none: Infinity,
-  }[config['group.membership']];
+    dangerousMs: { zookeeper, coordinator, migrating: Math.min(zookeeper, coordinator) }[membership],
+    drainMs: drainMs === 0 || config.given.has('max.poll.records') ? Infinity : drainMs,
+    pollMs: config['max.poll.interval.ms'],
+  };
 }

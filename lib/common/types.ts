@@ -129,7 +129,8 @@ export interface LoopOptions {
 export interface BatchOptions {
   /**
    * The maximum number of messages in a batch. Default: `max.poll.records` (1,000), or `minMessages` if that is
-   * greater.
+   * greater. If you set neither this option nor `max.poll.records`, slow batches shrink to fit
+   * `rebalance.drain.timeout.ms`.
    */
   maxMessages?: number;
   /**
@@ -221,6 +222,8 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    * While one message is slow, later messages of its partition pile up behind it: some are already finished, and some
    * wait for an earlier message with the same key. The partition pauses when this many have piled up. Default: 1,000.
    * `forEachBatch` counts batches instead of messages, with a default of 100.
+   *
+   * If you leave this unset with `order: 'key'`, the partition also pauses while about a second of work waits for one key.
    */
   maxAhead?: number;
   /**
@@ -293,7 +296,7 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
   messages(options?: LoopOptions): AsyncIterableIterator<Message<K, V>>;
   /**
    * Iterates over batches of consecutive messages of one partition. This is the fastest way to consume. A batch has at
-   * most `maxMessages` messages, and batches shrink if processing them blocks the event loop for too long. With
+   * most `maxMessages` messages, and batches shrink if processing them takes too long for the group. With
    * `minMessages`, a batch waits until more messages have arrived.
    */
   batches(options?: LoopOptions & BatchOptions): AsyncIterableIterator<MessageBatch<K, V>>;

@@ -407,9 +407,10 @@ export interface ConnectorConfig {
   readonly 'client.rack'?: string;
 
   /**
-   * How many chunks to prefetch for each stream. A chunk is the data that one fetch returned for one
-   * partition. If you leave this setting unset, a fast stream may prefetch more than the default, up to 8
-   * MiB.
+   * How many chunks to prefetch. A chunk is the data that one fetch returned for one partition. If you leave
+   * this setting unset, each partition holds up to two. If you set it, it limits the waiting chunks of a
+   * whole stream, but a partition without data may always fetch one. `forEach`, `forEachBatch`,
+   * `forEachInThread` and loops with `minMessages` ignore it.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 2
    */
@@ -443,7 +444,8 @@ export interface ConnectorConfig {
 
   /**
    * The maximum number of messages in a batch of `batches` or `forEachBatch`. Their option `maxMessages`
-   * overrides this setting, and so does a larger `minMessages`.
+   * overrides this setting, and so does a larger `minMessages`. If you set it, batches no longer shrink to
+   * fit `rebalance.drain.timeout.ms`.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 1000
    */
@@ -629,7 +631,9 @@ export interface ConnectorConfig {
 
   /**
    * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
-   * listener. If a message is not finished in time, the partition's next owner receives it again.
+   * listener. If a message is not finished in time, the partition's next owner receives it again. The late
+   * call can then finish after newer ones, and so break the order of a key. Set this timeout above the time
+   * of your slowest call.
    *
    * If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. By
    * default, a Scala consumer waits only 8 s for another member to release a partition, and then its

@@ -101,7 +101,8 @@ export class Streams implements Iterable<ConnectorStream> {
    */
   async drain(isStopped: Selection, spentMs: number): Promise<void> {
     const streams = [...this];
-    const limitMs = this.#context.config['rebalance.drain.timeout.ms'];
+    const { config } = this.#context;
+    const limitMs = config['rebalance.drain.timeout.ms'];
     const drained = new AbortController();
     await Promise.race([
       Promise.all(streams.map((stream) => stream.drained(isStopped))),
@@ -109,15 +110,24 @@ export class Streams implements Iterable<ConnectorStream> {
     ]);
     drained.abort();
     const limit = `rebalance.drain.timeout.ms (${limitMs})`;
+    const advice = lateWorkAdvice(config['group.membership']);
     for (const stream of streams) {
-      stream.interrupt(isStopped, `the work has not finished within ${limit}`);
+      stream.interrupt(isStopped, `the work has not finished within ${limit}`, advice);
       const message = stream.inProgress;
       if (message === null || !isStopped(message.partition)) continue;
       this.#context.logger.warn(
         `processing ${keyOf(message.partition)} at offset ${message.offset} takes longer than ${limit}, so its partition is released. ` +
-          'The next owner of the partition will process the message again. ' +
-          'Raise that setting if your processing needs more time',
+          `The next owner of the partition will process the message again. ${advice}`,
       );
     }
   }
+}
+
+function lateWorkAdvice(membership: Context['config']['group.membership']): string {
+  const advice =
+    "Work that is still running can finish after the next owner's newer messages, which breaks the order of a key. " +
+    'Set rebalance.drain.timeout.ms above the time of your slowest call';
+  return membership === 'zookeeper' || membership === 'migrating'
+    ? `${advice}, for example to 25000. Only a group with Scala members must keep it below 8000`
+    : advice;
 }

@@ -16,6 +16,7 @@ import type { InterruptedWork } from './forEach/InterruptedWork';
 import type { TaskPlace } from './forEach/SlowTasks';
 import type { WorkFailures } from './forEach/WorkFailures';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
+import { maxMessagesOf } from './streamOptions';
 
 export interface LoopSettings {
   readonly threadId: string;
@@ -27,7 +28,8 @@ export interface LoopSettings {
   readonly timeoutMs: number;
   /** The default for the maximum number of messages in a batch (`max.poll.records`). */
   readonly maxPollRecords: number;
-  readonly batchLimits: BatchLimits;
+  /** Null if the connector is not a member of a group, and so has no time limits. */
+  readonly batchLimits: BatchLimits | null;
   readonly workFailures: WorkFailures;
   readonly turn: EventLoopTurn;
   readonly logger: Logger;
@@ -53,6 +55,8 @@ export interface LoopSource<K, V> {
   readonly interrupted: InterruptedWork;
   readonly lease: Lease;
   readonly isPaused: boolean;
+  /** True if the stream has lost its partitions after `max.poll.interval.ms`. */
+  readonly isLeftOut: boolean;
   /** Null until the stream is closed. `failure` is the error that closed it, or null after a normal shutdown. */
   readonly closed: { readonly failure: ConnectorError | null } | null;
   readonly wake: () => void;
@@ -75,10 +79,7 @@ export interface LoopSource<K, V> {
 
 /** The base class of all loops over a stream. It decides when a loop may deliver, how it waits, and when it ends. */
 export abstract class Loop<K, V> {
-  /**
-   * Measures how long the processing of each batch blocks the event loop. Blocking it for too long can make the group
-   * session expire. Null if single messages are delivered, or if the connector has no group session.
-   */
+  /** Times the batches. Null if single messages are delivered, or if the connector is not a member of a group. */
   readonly batchTimer: BatchTimer | null;
   protected readonly source: LoopSource<K, V>;
   /** Wakes the loop when a delayed message or a waiting batch becomes due. */
@@ -98,7 +99,6 @@ export abstract class Loop<K, V> {
   protected checkedMs = 0;
   readonly #signals: readonly AbortSignal[];
   readonly #until: LoopOptions['until'];
-  readonly #minMessages: number;
   /**
    * The cached result of `lease.isValid`, which is true while the group session cannot have expired. The cache saves
    * reading the monotonic clock for each message. It is cleared whenever the loop is woken or Date.now() has changed.
@@ -114,13 +114,8 @@ export abstract class Loop<K, V> {
   #hasTimedOut = false;
 
   constructor(source: LoopSource<K, V>, options: LoopOptions & BatchOptions, deliversBatches: boolean) {
-    const { batchLimits, turn } = source.settings;
     this.source = source;
-    this.batchTimer =
-      deliversBatches && batchLimits.dangerousMs < Infinity
-        ? new BatchTimer(batchLimits, () => turn.heldByOthersMs(source))
-        : null;
-    this.#minMessages = options.minMessages ?? 1;
+    this.batchTimer = deliversBatches ? batchTimerOf(source, options) : null;
     this.filler = options.minMessages === undefined ? null : new BatchFiller(options, this.alarm);
     this.#signals = [source.settings.signal, options.signal].filter((signal) => signal !== undefined);
     this.#until = options.until;
@@ -152,8 +147,12 @@ export abstract class Loop<K, V> {
   /** Returns true if `forEach` has unfinished work on any of the selected partitions. */
   isWorkingOn?(which: Selection): boolean;
 
-  /** Aborts the unfinished `forEach` work on the selected partitions. */
-  interrupt?(which: Selection, why: string): void;
+  /**
+   * Aborts the unfinished `forEach` work on the selected partitions.
+   *
+   * @param advice - added to the warning if a call may go on running
+   */
+  interrupt?(which: Selection, why: string, advice?: string): void;
 
   /**
    * Makes the loop check again whether it has messages or should end. The check runs asynchronously, never inside the
@@ -165,13 +164,9 @@ export abstract class Loop<K, V> {
     this.resume();
   }
 
-  /**
-   * Returns the size limit for the partition's next batch: `maxMessages`, or less if earlier batches have blocked the
-   * event loop for too long.
-   */
+  /** Returns the size limit for the partition's next batch: `maxMessages`, or less if earlier ones took too long. */
   safeSize(partition: TopicPartition, maxMessages: number): number {
-    if (this.batchTimer === null) return maxMessages;
-    return Math.min(maxMessages, Math.max(this.#minMessages, this.source.settings.batchLimits.of(partition)));
+    return this.batchTimer?.sizeFor(partition) ?? maxMessages;
   }
 
   /**
@@ -330,6 +325,20 @@ export abstract class Loop<K, V> {
     this.#hasTimedOut = true;
     this.wake();
   };
+}
+
+function batchTimerOf<K, V>(source: LoopSource<K, V>, options: BatchOptions): BatchTimer | null {
+  const { batchLimits, turn } = source.settings;
+  if (batchLimits === null) return null;
+  const sizes = {
+    minMessages: options.minMessages ?? 1,
+    maxMessages: maxMessagesOf(options, source.settings),
+    isChosen: options.maxMessages !== undefined,
+  };
+  return new BatchTimer(batchLimits, sizes, {
+    heldByOthersMs: () => turn.heldByOthersMs(source),
+    isLeftOut: () => source.isLeftOut,
+  });
 }
 
 export function streamBusy(threadId: string, why: string): ConnectorError {

@@ -320,8 +320,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   }
 
   /** Aborts the unfinished `forEach` work on the selected partitions. The caller must have stopped these partitions. */
-  interrupt(which: Selection, why: string): void {
-    this.#loop?.interrupt?.(which, why);
+  interrupt(which: Selection, why: string, advice?: string): void {
+    this.#loop?.interrupt?.(which, why, advice);
   }
 
   /** Ends the running loop, and makes all future loops end at once. If `failure` is given, the loops throw it. */

@@ -42,10 +42,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
    * partition, and skips most checks. Reset to null whenever the loop is woken or switches partitions.
    */
   #following: PartitionTopicInfo | null = null;
-  /**
-   * Tracks how long the application blocks the event loop while it processes the current batch. Undefined if batches
-   * are not timed.
-   */
+  /** The measurement of the batch that the application is processing. Undefined if batches are not timed. */
   #timed: TimedBatch | undefined;
 
   constructor(source: LoopSource<K, V>, items: 'messages' | 'batches', options: LoopOptions & BatchOptions) {
@@ -70,7 +67,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   next(): Promise<IteratorResult<Item, undefined>> {
     if (this.#state !== 'running') return this.#nextAfterBegin();
     this.source.poll();
-    if (this.#timed !== undefined) this.#endTiming();
+    if (this.#timed !== undefined) this.#endTiming(true);
     try {
       const value = this.#takeFollowing() ?? this.#take();
       return value === undefined ? this.#untilItem() : Promise.resolve({ value, done: false });
@@ -162,13 +159,13 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     if (!hasBegun) return;
     this.#following = null;
     this.#cancelDecoding();
-    this.#endTiming();
+    this.#endTiming(false);
     this.end();
     this.resume();
   }
 
-  #endTiming(): void {
-    if (this.#timed !== undefined) this.batchTimer?.end(this.#timed);
+  #endTiming(isComplete: boolean): void {
+    if (this.#timed !== undefined) this.batchTimer?.end(this.#timed, isComplete);
     this.#timed = undefined;
   }
 
@@ -246,7 +243,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     const nextOffset = last.offset + 1;
     this.#deliver(partition, jumps, nextOffset);
     if (this.#maxMessages === null) return last as Item;
-    this.#timed = this.batchTimer?.start(partition, messages.length, startMs);
+    this.#timed = this.batchTimer?.start(partition, messages, startMs);
     const { topic, highWatermark } = partition;
     const batch: MessageBatch<K, V> = {
       topic,

@@ -118,7 +118,7 @@ export const FETCH_SETTINGS = {
     type: 'int',
     default: 2,
     min: 1,
-    doc: 'How many chunks to prefetch for each stream. A chunk is the data that one fetch returned for one partition. If you leave this setting unset, a fast stream may prefetch more than the default, up to 8 MiB.',
+    doc: 'How many chunks to prefetch. A chunk is the data that one fetch returned for one partition. If you leave this setting unset, each partition holds up to two. If you set it, it limits the waiting chunks of a whole stream, but a partition without data may always fetch one. `forEach`, `forEachBatch`, `forEachInThread` and loops with `minMessages` ignore it.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'queued.max.bytes': {
@@ -155,7 +155,7 @@ export const FETCH_SETTINGS = {
     min: 1,
     // Version 1.0 of this package ignored `max.poll.records`, so a file that leaves it blank must keep working.
     emptyIsUnset: true,
-    doc: 'The maximum number of messages in a batch of `batches` or `forEachBatch`. Their option `maxMessages` overrides this setting, and so does a larger `minMessages`.',
+    doc: 'The maximum number of messages in a batch of `batches` or `forEachBatch`. Their option `maxMessages` overrides this setting, and so does a larger `minMessages`. If you set it, batches no longer shrink to fit `rebalance.drain.timeout.ms`.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.timeout.ms': {

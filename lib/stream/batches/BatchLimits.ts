@@ -1,69 +1,147 @@
 import type { Logger } from '../../common/logger';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
+import { BlockLimit } from './BlockLimit';
+import { DrainLimit } from './DrainLimit';
+import { fittingSize, SizeLimit, type MeasuredBatch } from './SizeLimit';
 
+/** The time limits that the batches of a group member must fit. */
+export interface BatchTimes {
+  /** If the event loop is blocked for this long, the group session may expire. */
+  readonly dangerousMs: number;
+  /** `rebalance.drain.timeout.ms`, or Infinity if batches are not fitted to it. */
+  readonly drainMs: number;
+  /** `max.poll.interval.ms` */
+  readonly pollMs: number;
+}
+
+/** The batch sizes that one loop allows. */
+export interface BatchSizes {
+  readonly minMessages: number;
+  readonly maxMessages: number;
+  /** True if the user has set the option `maxMessages`. Such batches are not fitted to the drain timeout. */
+  readonly isChosen: boolean;
+}
+
+/** What is known about a batch when its processing starts. */
+export interface StartedBatch extends Pick<MeasuredBatch, 'at' | 'size'> {
+  /** How `DrainLimit` counts the batch. Null if it does not. */
+  readonly kind: 'whole' | 'cut' | null;
+  readonly lostSessions: number;
+}
+
+export interface BatchResult extends Pick<MeasuredBatch, 'tookMs' | 'blockedMs'> {
+  /** False if the application threw, or finished only a part of the batch. */
+  readonly isComplete: boolean;
+  /** True if the stream has lost its partitions after `max.poll.interval.ms`. */
+  readonly isLeftOut: boolean;
+}
+
+/** One size limit for each of the `BatchTimes`. The lowest applies, so undoing one cut never undoes another. */
 interface TopicLimits {
-  /**
-   * The maximum number of messages in a batch of this topic. It is recomputed whenever the processing of a batch blocks
-   * the event loop for too long.
-   */
-  readonly shrunk: number;
-  /**
-   * Higher batch size limits for individual partitions, by partition number. A partition gets an entry, which overrides
-   * `shrunk`, when its batches are processed quickly again.
-   */
-  readonly grown: Map<number, number>;
+  readonly block: BlockLimit;
+  readonly drain: DrainLimit;
+  poll: SizeLimit;
 }
 
 /**
- * Makes batches smaller if processing them blocks the event loop for so long that heartbeats are late. The limits last
- * as long as the connector, even if the application restarts its iteration or a new group session begins.
- *
- * One slow batch lowers the limit for all partitions of its topic. Otherwise the session could time out once for every
- * partition. Limits are raised for each partition separately, so that a fast partition cannot raise the limit of a slow
- * one.
+ * Makes batches smaller if processing them takes too long for the group. The limits last as long as the connector, even
+ * if the application restarts its iteration or a new group session begins.
  */
 export class BatchLimits {
-  /**
-   * If the event loop is blocked for this long, the group session may expire. Infinity if the connector has no session.
-   */
-  readonly dangerousMs: number;
+  readonly times: BatchTimes;
   readonly #logger: Logger;
   readonly #topics = new Map<string, TopicLimits>();
+  readonly #warned = new Set<'blocked' | 'slow'>();
+  #lostSessions = 0;
 
-  constructor(dangerousMs: number, logger: Logger) {
-    this.dangerousMs = dangerousMs;
+  constructor(times: BatchTimes, logger: Logger) {
+    this.times = times;
     this.#logger = logger;
   }
 
   /** Returns how many messages the next batch of this partition may have. */
-  of({ topic, partition }: TopicPartition): number {
-    const limits = this.#topics.get(topic);
-    return limits === undefined ? Infinity : (limits.grown.get(partition) ?? limits.shrunk);
+  sizeFor(at: TopicPartition, { minMessages, maxMessages, isChosen }: BatchSizes): number {
+    const { block, drain, poll } = this.#limitsOf(at);
+    const size = Math.min(maxMessages, block.of(at), poll.of(at), isChosen ? Infinity : drain.of(at));
+    return Math.max(minMessages, size);
   }
 
   /**
-   * Adjusts the batch size limit after a batch has been processed. `size` is its number of messages, and `blockedMs` is
-   * the longest time for which it blocked the event loop. The new limit aims at a blocking time of half of
-   * `dangerousMs`.
+   * @param backlog - how many messages the partition has, from the batch's first one on. If they would have filled the
+   *   batch, it counts as full, because large messages fill a fetch before they reach `maxMessages`.
    */
-  adjust(at: TopicPartition, size: number, blockedMs: number): void {
-    const goalMs = this.dangerousMs / 2;
-    if (blockedMs >= this.dangerousMs) {
-      const shrunk = Math.max(1, Math.floor((size * goalMs) / blockedMs));
-      if (this.#topics.size === 0) this.#warn(at, size, blockedMs, shrunk);
-      this.#topics.set(at.topic, { shrunk, grown: new Map() });
-      return;
-    }
-    if (size >= this.of(at) && 2 * blockedMs <= goalMs)
-      this.#topics.get(at.topic)?.grown.set(at.partition, 2 * size);
+  start(at: TopicPartition, size: number, backlog: number, sizes: BatchSizes): StartedBatch {
+    const { minMessages, maxMessages, isChosen } = sizes;
+    const counts =
+      !isChosen && minMessages < maxMessages && Math.max(size, backlog) >= this.sizeFor(at, sizes);
+    // A retry keeps its size, so it can be larger than the limit.
+    const limit = Math.max(minMessages, this.#limitsOf(at).drain.of(at));
+    const kind = limit < maxMessages ? (size <= limit ? 'cut' : null) : 'whole';
+    return { at, size, kind: counts ? kind : null, lostSessions: this.#lostSessions };
   }
 
-  #warn(at: TopicPartition, size: number, blockedMs: number, shrunk: number): void {
-    this.#logger.warn(
+  /** Adjusts the limits after a batch has been processed. */
+  end({ at, size, kind, lostSessions }: StartedBatch, result: BatchResult): void {
+    const { tookMs, blockedMs, isComplete, isLeftOut } = result;
+    const { drainMs, pollMs } = this.times;
+    const batch = { at, size, tookMs, blockedMs };
+    const limits = this.#limitsOf(at);
+    const { block, drain } = limits;
+
+    const isCutForBlock = block.adjust(batch);
+    if (lostSessions !== this.#lostSessions) block.sessionLost();
+    if (isCutForBlock) this.#warnOfBlock(batch, block.of(at));
+
+    if (isComplete && kind === 'cut') drain.afterCutBatch(batch);
+    else if (isComplete && kind === 'whole' && !isCutForBlock && drain.afterWholeBatch(batch))
+      this.#warnOfSlow(batch, `more than half of rebalance.drain.timeout.ms (${drainMs})`, drain.of(at));
+
+    if (isLeftOut && tookMs > pollMs / 2) {
+      limits.poll = new SizeLimit(fittingSize(size, tookMs, pollMs / 2));
+      this.#warnOfSlow(batch, `too long for max.poll.interval.ms (${pollMs})`, limits.poll.of(at));
+    } else if (isComplete && tookMs <= pollMs / 4) limits.poll.double(batch);
+  }
+
+  sessionLost(): void {
+    this.#lostSessions += 1;
+    for (const { block } of this.#topics.values()) block.sessionLost();
+  }
+
+  #limitsOf({ topic }: TopicPartition): TopicLimits {
+    let limits = this.#topics.get(topic);
+    if (limits === undefined) {
+      const { dangerousMs, drainMs } = this.times;
+      limits = {
+        block: new BlockLimit(dangerousMs),
+        drain: new DrainLimit(drainMs / 2),
+        poll: new SizeLimit(),
+      };
+      this.#topics.set(topic, limits);
+    }
+    return limits;
+  }
+
+  #warnOfBlock({ at, size, blockedMs }: MeasuredBatch, limit: number): void {
+    this.#warnOnce(
+      'blocked',
       `the event loop was blocked for ${Math.round(blockedMs)} ms during a batch of ${keyOf(at)} (size ${size}), which delays ` +
-        `heartbeats and can cost the session. Batches of this topic are limited to ${shrunk} or minMessages, whichever is more, ` +
-        'until the work gets faster. Lower maxMessages, or run the work in a thread with forEachInThread',
+        `heartbeats and can cost the session. Batches of this topic are limited to ${limit} or minMessages, whichever is more, ` +
+        'as long as that shortens the blocks. Lower maxMessages, or run the work in a thread with forEachInThread',
     );
+  }
+
+  #warnOfSlow({ at, size, tookMs }: MeasuredBatch, tooLong: string, limit: number): void {
+    this.#warnOnce(
+      'slow',
+      `a batch of ${keyOf(at)} (size ${size}) took ${Math.round(tookMs)} ms, which is ${tooLong}, so a rebalance can repeat such ` +
+        'batches. The connector now tries smaller ones, but every process starts with the full size. ' +
+        `Set maxMessages to ${limit}, or raise that timeout if your work needs large batches`,
+    );
+  }
+
+  #warnOnce(about: 'blocked' | 'slow', text: string): void {
+    if (!this.#warned.has(about)) this.#logger.warn(text);
+    this.#warned.add(about);
   }
 }

@@ -1,26 +1,34 @@
 import { performance } from 'node:perf_hooks';
 
 import type { MonotonicMs } from '../../common/delay';
-import type { TopicPartition } from '../../common/types';
-import type { BatchLimits } from './BatchLimits';
+import type { Message, TopicPartition } from '../../common/types';
+import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
+import type { BatchLimits, BatchSizes, StartedBatch } from './BatchLimits';
 
 /**
- * How many times the event loop is checked for a stall within `BatchLimits.dangerousMs`, which is the length of a stall
+ * How many times the event loop is checked for a stall within `BatchTimes.dangerousMs`, which is the length of a stall
  * that endangers the group session. If that is 4 s, there is a check every 500 ms, and shorter stalls may be missed.
  */
 const SAMPLES_PER_LIMIT = 8;
 
-/** A running measurement of how long the processing of one batch blocks the event loop. */
+/** What the timer needs to know about its stream. */
+interface TimedStream {
+  /** See `EventLoopTurn.heldByOthersMs`. */
+  readonly heldByOthersMs: () => number;
+  readonly isLeftOut: () => boolean;
+}
+
+/** A running measurement of the processing of one batch. */
 export interface TimedBatch {
-  readonly at: TopicPartition;
-  readonly size: number;
+  readonly started: StartedBatch;
+  readonly startedMs: MonotonicMs;
   /** When this measurement was started or last updated, as a value of `BatchTimer.now()`. */
   sampledMs: MonotonicMs;
   longestMs: number;
 }
 
 /**
- * Measures how long the processing of each batch blocks the event loop, and reports the result to `BatchLimits`.
+ * Measures how long each batch of one loop takes and how long it blocks the event loop, and tells `BatchLimits`.
  *
  * While a batch is being processed, a timer fires at short intervals. The timer cannot fire while the event loop is
  * blocked. So the longest gap between two firings is taken as the blocking time. This also catches slow code that runs
@@ -28,41 +36,60 @@ export interface TimedBatch {
  */
 export class BatchTimer {
   readonly #limits: BatchLimits;
-  readonly #heldByOthersMs: () => number;
+  readonly #sizes: BatchSizes;
+  readonly #stream: TimedStream;
   readonly #intervalMs: number;
   readonly #running = new Set<TimedBatch>();
   #timer: NodeJS.Timeout | undefined;
   /** The cumulative idle time of the event loop at the moment the timer was set. */
   #idleMs = 0;
 
-  constructor(limits: BatchLimits, heldByOthersMs: () => number) {
+  constructor(limits: BatchLimits, sizes: BatchSizes, stream: TimedStream) {
     this.#limits = limits;
-    this.#heldByOthersMs = heldByOthersMs;
-    this.#intervalMs = limits.dangerousMs / SAMPLES_PER_LIMIT;
+    this.#sizes = sizes;
+    this.#stream = stream;
+    this.#intervalMs = limits.times.dangerousMs / SAMPLES_PER_LIMIT;
+  }
+
+  /** Returns how many messages the partition's next batch may have. */
+  sizeFor(at: TopicPartition): number {
+    return this.#limits.sizeFor(at, this.#sizes);
   }
 
   /** Returns the time on a monotonic clock that stands still while other streams deliver messages. */
   now(): MonotonicMs {
-    return performance.now() - this.#heldByOthersMs();
+    return performance.now() - this.#stream.heldByOthersMs();
   }
 
   /**
-   * Starts to measure for how long a batch blocks the event loop.
+   * Starts to measure a batch.
    *
-   * @param sinceMs - when the measurement begins, as a value of `now()`. Pass an earlier time to include the decoding
-   *   of the batch.
+   * @param sinceMs - when the measurement of blocks begins, as a value of `now()`. Pass an earlier time to include
+   *   the decoding of the batch.
    */
-  start(at: TopicPartition, size: number, sinceMs = this.now()): TimedBatch {
-    const batch = { at, size, sampledMs: sinceMs, longestMs: 0 };
+  start(
+    at: PartitionTopicInfo,
+    messages: readonly Pick<Message, 'offset'>[],
+    sinceMs = this.now(),
+  ): TimedBatch {
+    const backlog = at.fetch.readableEnd - (messages[0]?.offset ?? Infinity);
+    const started = this.#limits.start(at, messages.length, backlog, this.#sizes);
+    const batch = { started, startedMs: performance.now(), sampledMs: sinceMs, longestMs: 0 };
     this.#running.add(batch);
     if (this.#timer === undefined) this.#setTimer();
     return batch;
   }
 
-  end(batch: TimedBatch): void {
+  /** @param isComplete - true if the application has processed the whole batch */
+  end(batch: TimedBatch, isComplete: boolean): void {
     if (!this.#running.delete(batch)) return;
     this.#sample(batch);
-    this.#limits.adjust(batch.at, batch.size, batch.longestMs);
+    this.#limits.end(batch.started, {
+      tookMs: performance.now() - batch.startedMs,
+      blockedMs: batch.longestMs,
+      isComplete,
+      isLeftOut: this.#stream.isLeftOut(),
+    });
   }
 
   /**

@@ -194,7 +194,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
    * Aborts the running tasks of the selected partitions, which this member is giving up. If the tasks finish later,
    * their results are ignored.
    */
-  override interrupt(which: Selection, why: string): void {
+  override interrupt(which: Selection, why: string, advice?: string): void {
     for (const work of this.#select(which)) {
       const { topic, partition } = work.partition;
       const name = keyOf(work.partition);
@@ -205,8 +205,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       const offsets = work.interrupt(reason);
       this.#enqueue(work);
       if (offsets.length === 0) continue;
+      const more = advice !== undefined && work.running.length > 0 ? `. ${advice}` : '';
       this.logger.warn(
-        `processing ${name} at offset ${shortList(offsets)} was interrupted and will be repeated: ${cause}`,
+        `processing ${name} at offset ${shortList(offsets)} was interrupted and will be repeated: ${cause}${more}`,
         error === undefined ? undefined : { error },
       );
     }

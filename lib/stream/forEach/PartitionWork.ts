@@ -376,7 +376,7 @@ export class PartitionWork {
   #extend(task: Task): void {
     const { reader, queue, isDeliveryPaused } = this.#partition;
     const { maxMessages } = this.#schedule;
-    // `safeSize` lowers the size limit if batches have blocked the event loop for too long. But if the callback's last
+    // `safeSize` lowers the size limit if batches have taken too long. But if the callback's last
     // call marked no message as processed, it may need a larger batch to make any progress. So allow the full
     // `maxMessages` in that case.
     const size =

@@ -74,10 +74,7 @@ export type Call<Item> = (
 
 /** Describes how a `forEach` loop decodes and processes its items. An item is a message or a batch. */
 export interface Plan<Item, Raw> extends Schedule {
-  /**
-   * True if the callback receives batches and runs on the main thread. Such calls are timed, because they may block the
-   * event loop.
-   */
+  /** True if the callback receives batches and runs on the main thread. Such calls are timed (see `BatchLimits`). */
   readonly deliversBatches: boolean;
   /**
    * Decides which messages count as failed when the callback throws. If true, only the first unprocessed message of the

@@ -62,15 +62,17 @@ export async function runTask<Item, Raw>(
             break;
           }
         }
-        timed = owner.batchTimer?.start(work.partition, task.messages.length);
+        timed = owner.batchTimer?.start(work.partition, task.messages);
         item ??= plan.decode(task.messages);
         size = plan.sizeOf(item);
         context.attempt = retries + 1;
         await call(item, context, task, work, owner);
         task.call = null;
-        if (timed !== undefined) owner.batchTimer?.end(timed);
+        const usesMarks = task.markedCount > 0 || task.needsMarks || !plan.autoMark;
+        if (timed !== undefined)
+          owner.batchTimer?.end(timed, (usesMarks ? task.markedCount : size) === task.messages.length);
         // The callback has returned. If it uses `markProcessed`, any messages that it has not marked are delivered again.
-        if (task.markedCount > 0 || task.needsMarks || !plan.autoMark) {
+        if (usesMarks) {
           if (task.markedCount === 0) task.callsWithoutMark += 1;
           size -= task.dropMarked();
           if (size > 0) {
@@ -81,7 +83,7 @@ export async function runTask<Item, Raw>(
         }
       } catch (error) {
         task.call = null;
-        if (timed !== undefined) owner.batchTimer?.end(timed);
+        if (timed !== undefined) owner.batchTimer?.end(timed, false);
         task.lastError = error;
         owner.countAsPoll();
         work.followSeek();

@@ -227,7 +227,7 @@ describe('Consumption, stopping', () => {
     expect(performance.now() - startedMs).toBeGreaterThanOrEqual(95);
     expect(member.warnings).toEqual([
       expect.stringMatching(
-        /processing orders\/0 at offset 2 takes longer than rebalance\.drain\.timeout\.ms \(100\)/,
+        /processing orders\/0 at offset 2 takes longer than rebalance\.drain\.timeout\.ms \(100\).*order of a key.*25000.*Scala/,
       ),
     ]);
     expect(member.store.stored.get('orders/0')).toBe(2);

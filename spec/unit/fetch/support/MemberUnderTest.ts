@@ -14,7 +14,6 @@ import { OldPartitions } from '../../../../lib/group/OldPartitions';
 import { RebalanceCallbacks } from '../../../../lib/group/RebalanceCallbacks';
 import { RebalanceRuns } from '../../../../lib/group/RebalanceRuns';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
-import { BatchLimits } from '../../../../lib/stream/batches/BatchLimits';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { WorkFailures } from '../../../../lib/stream/forEach/WorkFailures';
 import { MessageStream } from '../../../../lib/stream/MessageStream';
@@ -97,7 +96,7 @@ export class MemberUnderTest implements AsyncDisposable {
         turn,
         workFailures: new WorkFailures(context.logger),
         maxPollRecords: config['max.poll.records'],
-        batchLimits: new BatchLimits(Infinity, context.logger),
+        batchLimits: null,
         logger,
         commit: (own) => this.positions.commitAll(own),
         budget: this.consumption.budget,

@@ -108,6 +108,7 @@ describe('forEach in a rebalance', () => {
         ),
       ]);
       expect(member.warnings[0]).toContain('at offset 0, 1, 2 was interrupted');
+      expect(member.warnings[0]?.includes('breaks the order of a key')).toBe(how === 'takes too long');
     },
   );
 

@@ -6,7 +6,6 @@ import type { Lease } from '../../../../lib/common/lease';
 import { silentLogger } from '../../../../lib/common/logger';
 import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
-import { BatchLimits } from '../../../../lib/stream/batches/BatchLimits';
 import { BlockingQueue, type BlockingQueueSettings } from '../../../../lib/stream/BlockingQueue';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { WorkFailures } from '../../../../lib/stream/forEach/WorkFailures';
@@ -101,7 +100,7 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     ...queueSettings(),
     timeoutMs: -1,
     maxPollRecords: 1000,
-    batchLimits: new BatchLimits(Infinity, silentLogger),
+    batchLimits: null,
     workFailures: new WorkFailures(silentLogger),
     turn: new EventLoopTurn(),
     logger: silentLogger,

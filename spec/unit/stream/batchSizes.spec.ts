@@ -7,9 +7,9 @@ import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
 import { parts } from './support/messageStreams';
 import { feed } from './support/parts';
 import { rebalance } from './support/recordingParts';
-import { pass, useStoppedClock } from './support/stoppedClock';
+import { passUntil, sleep, useStoppedClock } from './support/stoppedClock';
 
-const DANGEROUS_MS = 1_000;
+const TIMES = { dangerousMs: 1_000, drainMs: 2_000, pollMs: 300_000 };
 
 type Work = (batch: MessageBatch) => Promise<void> | undefined;
 type Read = (stream: KafkaStream, work: Work, options: BatchOptions) => Promise<void>;
@@ -42,8 +42,7 @@ function block(ms: number): undefined {
   jest.setSystemTime(Date.now() + ms);
 }
 
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-const limitsOf = (): BatchLimits => new BatchLimits(DANGEROUS_MS, { ...silentLogger, warn });
+const limitsOf = (): BatchLimits => new BatchLimits(TIMES, { ...silentLogger, warn });
 
 describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
   /** The sizes of the first batches of a long backlog. */
@@ -54,16 +53,13 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
     settings: Parameters<typeof parts>[0] = {},
   ): Promise<number[]> {
     const { stream, a } = parts({ batchLimits: limitsOf(), ...settings });
-    feed(a, 3_000);
+    feed(a, 6_000);
     const sizes: number[] = [];
     const measure: Work = ({ messages }) => {
       if (sizes.push(messages.length) === count) stream.close();
       return work(messages.length, sizes.length - 1);
     };
-    let hasEnded = false as boolean;
-    const loop = read(stream, measure, options).finally(() => (hasEnded = true));
-    while (!hasEnded) await pass(sizes.length > 0 ? 50 : 0);
-    await loop;
+    await passUntil(read(stream, measure, options));
     return sizes;
   }
 
@@ -80,9 +76,25 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
     expect(warn).toHaveBeenCalledTimes(1);
   });
 
+  it('is restored if a cut does not shorten the block', async () => {
+    expect(await sizesOf(5, () => block(1_250))).toEqual([400, 160, 400, 400, 400]);
+  });
+
+  it('fits the drain timeout after one step, and one warning names the size', async () => {
+    expect(await sizesOf(4, (size) => sleep(10 * size), {})).toEqual([1_000, 80, 100, 100]);
+    expect(warn.mock.calls).toEqual([
+      [expect.stringMatching(/took 10000 ms.*drain.*Set maxMessages to 80,/)],
+    ]);
+  });
+
+  it('is restored if a cut does not shorten the call', async () => {
+    expect(await sizesOf(5, () => sleep(4_000), {})).toEqual([1_000, 200, 1_000, 1_000, 1_000]);
+  });
+
   it('does not fall below minMessages, or below one message', async () => {
     const options = { minMessages: 120, maxMessages: 400 };
     expect(await sizesOf(3, (size) => block(10 * size), options)).toEqual([400, 120, 120]);
+    expect(await sizesOf(3, (size) => sleep(10 * size), { minMessages: 300 })).toEqual([1_000, 300, 300]);
     expect(await sizesOf(3, (size) => block(2_000 * size))).toEqual([400, 1, 1]);
   });
 
@@ -156,22 +168,5 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
     [{ minMessages: 60 }, 60],
   ])('with max.poll.records=30 and the options %j is %i', async (options, size) => {
     expect(await sizesOf(1, () => undefined, options, { maxPollRecords: 30 })).toEqual([size]);
-  });
-});
-
-describe('BatchLimits', () => {
-  it('lets a fast partition raise only its own limit, and limits no other topic', () => {
-    const limits = limitsOf();
-    const [slow, fast] = [
-      { topic: 't', partition: 0 },
-      { topic: 't', partition: 1 },
-    ];
-    limits.adjust(slow, 1_000, 10_000);
-    limits.adjust(fast, 50, 1);
-    expect([slow, fast, { topic: 'u', partition: 0 }].map((at) => limits.of(at))).toEqual([
-      50,
-      100,
-      Infinity,
-    ]);
   });
 });

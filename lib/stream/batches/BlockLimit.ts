@@ -1,0 +1,98 @@
+import type { MonotonicMs } from '../../common/delay';
+import type { TopicPartition } from '../../common/types';
+import { fittingSize, KEPT_BATCHES, NO_SHORTER, SizeLimit, type MeasuredBatch } from './SizeLimit';
+
+/** A block that is this many times as long as an earlier one has another cause. */
+const MUCH_LONGER = 1.5;
+/** Only a batch with at most this fraction of the earlier size shows whether a cut has helped. */
+const MUCH_SMALLER = 0.75;
+/** If a single message blocks for less than this, a batch of two is safe enough to try. */
+const SAFE_TO_DOUBLE_MS = 1_000;
+/** A lost session is blamed on a block that ended at most this long before the member learned of the loss. */
+const BLAME_MS = 30_000;
+
+/**
+ * Limits the batches of one topic if they block the event loop for so long that heartbeats are late.
+ *
+ * A cut assumes that the block is proportional to the size. But it may come from a fixed cost per call, or from other
+ * code. So if a smaller batch blocks about as long, the cut is undone, and such blocks are tolerated for a while.
+ */
+export class BlockLimit {
+  readonly #dangerousMs: number;
+  #limit = new SizeLimit();
+  /** The last cut, if it may be undone. */
+  #cut: { readonly cause: MeasuredBatch; readonly limitBefore: SizeLimit } | null = null;
+  /** The length of the blocks that a cut has failed to shorten. */
+  #tolerated = { blockedMs: 0, untilMs: 0 };
+  #lastBlock: { readonly batch: MeasuredBatch; readonly endMs: MonotonicMs } | null = null;
+  /** After a lost session, only short blocks can raise the limit until this time. */
+  #cautiousUntilMs: MonotonicMs = 0;
+
+  constructor(dangerousMs: number) {
+    this.#dangerousMs = dangerousMs;
+  }
+
+  of(at: TopicPartition): number {
+    return this.#limit.of(at);
+  }
+
+  /** Returns true if the batch has caused a cut. */
+  adjust(batch: MeasuredBatch): boolean {
+    const { at, size, blockedMs } = batch;
+    if (blockedMs <= this.#dangerousMs / 4) {
+      this.#limit.double(batch);
+      return false;
+    }
+    const nowMs = performance.now();
+    const isDangerous = blockedMs >= this.#dangerousMs;
+    const isCautious = nowMs < this.#cautiousUntilMs;
+    if (isDangerous) this.#lastBlock = { batch, endMs: nowMs };
+
+    const cut = this.#cut;
+    const showsEffect = cut !== null && size >= this.of(at) && size <= cut.cause.size * MUCH_SMALLER;
+    if (showsEffect && isAboutAsLong(blockedMs, cut.cause.blockedMs)) {
+      this.#limit = cut.limitBefore;
+      this.#cut = null;
+      this.#tolerated = { blockedMs: cut.cause.blockedMs, untilMs: nowMs + KEPT_BATCHES * batch.tookMs };
+      return false;
+    }
+    if (nowMs < this.#tolerated.untilMs && blockedMs < this.#tolerated.blockedMs * MUCH_LONGER) {
+      // Earlier cuts were useless too, if the block stays the same.
+      if (!isCautious && isAboutAsLong(blockedMs, this.#tolerated.blockedMs)) this.#limit.double(batch);
+      return false;
+    }
+    if (!isDangerous) return false;
+    if (size === 1) {
+      // No smaller batch can show whether the size matters, so try a batch of two, unless that has been done.
+      const mayTry = !isCautious && cut?.cause.size !== 2 && blockedMs < SAFE_TO_DOUBLE_MS;
+      this.#limit = new SizeLimit(mayTry ? 2 : 1);
+      return true;
+    }
+    // A batch above the limit was already running at the last cut, so it only repeats that cut.
+    this.#cut = {
+      cause: batch,
+      limitBefore: cut !== null && size > this.of(at) ? cut.limitBefore : this.#limit,
+    };
+    this.#cutToFit(batch);
+    return true;
+  }
+
+  /** If a batch has just blocked the event loop, makes a cut that is not undone. */
+  sessionLost(): void {
+    const nowMs = performance.now();
+    if (this.#lastBlock === null || nowMs - this.#lastBlock.endMs > BLAME_MS) return;
+    const { batch } = this.#lastBlock;
+    this.#cutToFit(batch);
+    this.#cut = null;
+    this.#tolerated = { blockedMs: 0, untilMs: 0 };
+    this.#cautiousUntilMs = nowMs + KEPT_BATCHES * batch.blockedMs;
+  }
+
+  #cutToFit({ size, blockedMs }: MeasuredBatch): void {
+    this.#limit = new SizeLimit(fittingSize(size, blockedMs, this.#dangerousMs / 2));
+  }
+}
+
+function isAboutAsLong(ms: number, earlierMs: number): boolean {
+  return ms >= earlierMs * NO_SHORTER && ms < earlierMs * MUCH_LONGER;
+}

@@ -1,0 +1,128 @@
+import type { MonotonicMs } from '../../common/delay';
+import type { TopicPartition } from '../../common/types';
+import { fittingSize, KEPT_BATCHES, NO_SHORTER, SizeLimit, type MeasuredBatch } from './SizeLimit';
+
+/** A cut aims at this fraction of the allowed time, so that a little jitter does not cause the next one. */
+const GOAL = 0.8;
+/** A message of a cut batch may take this many times as long as one of a whole batch. */
+const ALLOWED_COST = 1.1;
+/** A cut is undone when it has lost this fraction of a whole batch's time. The slack absorbs single slow calls. */
+const MAX_LOSS = 1 / 4;
+/** The weight of the latest whole batch in its partition's mean. */
+const LATEST_WEIGHT = 1 / 4;
+/** A batch that takes this many times as long as the mean starts a new mean, because the work has changed. */
+const CHANGED_WORK = 3;
+
+type Cost = Pick<MeasuredBatch, 'size' | 'tookMs'>;
+
+interface Cut {
+  readonly limit: SizeLimit;
+  /** The whole batch that took too long. */
+  readonly cause: Cost;
+  /** How much longer the cut batches have taken than `ALLOWED_COST` permits. Negative if they were faster. */
+  lossMs: number;
+  /** The same for the last cut batch alone. */
+  lastLossMs: number;
+  /** The sum of the cut batches, by partition number. */
+  readonly totals: Map<number, Cost>;
+  /** For how long cut batches have been running, as of `lastEndMs`. */
+  ageMs: number;
+  lastEndMs: MonotonicMs;
+}
+
+/**
+ * Limits the batches of one topic to what the application can finish while a rebalance waits. A batch is "whole" if
+ * this limit has not made it smaller, and "cut" otherwise.
+ *
+ * A cut costs nothing if the application handles one message after the other, but it slows down a bulk insert. So cut
+ * batches are always compared with whole ones, and never with each other, which would let small losses add up.
+ */
+export class DrainLimit {
+  readonly #allowedMs: number;
+  /** The mean of the recent whole batches, by partition number. */
+  readonly #means = new Map<number, Cost>();
+  #cut: Cut | null = null;
+  /** What a message took under the last cut that was undone, and until when that result is trusted. */
+  #undone = { messageMs: 0, untilMs: 0 };
+
+  constructor(allowedMs: number) {
+    this.#allowedMs = allowedMs;
+  }
+
+  of(at: TopicPartition): number {
+    return this.#cut?.limit.of(at) ?? Infinity;
+  }
+
+  /** Returns true if the batch has caused a cut. */
+  afterWholeBatch(batch: MeasuredBatch): boolean {
+    const { size, tookMs } = batch;
+    const mean = this.#addToMean(batch);
+    if (tookMs <= this.#allowedMs) return false;
+    const nowMs = performance.now();
+    // The last cut was not to blame if whole batches have become just as slow.
+    if (nowMs < this.#undone.untilMs && this.#undone.messageMs > ALLOWED_COST * messageMsOf(mean))
+      return false;
+    this.#cut = {
+      limit: new SizeLimit(fittingSize(size, tookMs, GOAL * this.#allowedMs)),
+      cause: { size, tookMs },
+      lossMs: Math.max(0, this.#cut?.lossMs ?? 0),
+      lastLossMs: 0,
+      totals: new Map(),
+      ageMs: 0,
+      lastEndMs: nowMs,
+    };
+    return true;
+  }
+
+  afterCutBatch({ at, size, tookMs }: MeasuredBatch): void {
+    const cut = this.#cut;
+    if (cut === null) return;
+    const { limit, cause } = cut;
+    const nowMs = performance.now();
+    const whole = this.#means.get(at.partition) ?? cause;
+    const lossMs = tookMs - ALLOWED_COST * size * messageMsOf(whole);
+    const before = cut.totals.get(at.partition);
+    const total = { size: size + (before?.size ?? 0), tookMs: tookMs + (before?.tookMs ?? 0) };
+    cut.totals.set(at.partition, total);
+    const isUseless = before === undefined && lossMs > 0 && tookMs >= whole.tookMs * NO_SHORTER;
+    // A large loss counts only if it is repeated, so that one hanging call does not undo the cut. Gains are limited
+    // too, so that old ones cannot hide new losses.
+    const countedMs = Math.min(lossMs, Math.max(this.#allowedMs, cut.lastLossMs));
+    cut.lossMs = Math.max(-cause.tookMs, cut.lossMs + countedMs);
+    cut.lastLossMs = lossMs;
+    cut.ageMs += Math.min(tookMs, nowMs - cut.lastEndMs);
+    cut.lastEndMs = nowMs;
+
+    const keptMs = KEPT_BATCHES * cause.tookMs;
+    if (isUseless || cut.lossMs > MAX_LOSS * cause.tookMs) {
+      this.#undone = { messageMs: messageMsOf(total), untilMs: nowMs + keptMs };
+      this.#undo();
+    } else if (cut.ageMs > keptMs) {
+      // Measure a whole batch again. The last one may have been unusually slow, which would hide the cost of the cut.
+      this.#undo();
+    } else if (tookMs > this.#allowedMs) limit.set(at, fittingSize(size, tookMs, GOAL * this.#allowedMs));
+    else
+      limit.set(at, Math.max(limit.of(at), Math.min(2 * size, fittingSize(size, tookMs, this.#allowedMs))));
+  }
+
+  #addToMean(batch: MeasuredBatch): Cost {
+    const { partition } = batch.at;
+    const before = this.#means.get(partition) ?? batch;
+    const { size, tookMs } = batch.tookMs > CHANGED_WORK * before.tookMs ? batch : before;
+    const mean = {
+      size: size + (batch.size - size) * LATEST_WEIGHT,
+      tookMs: tookMs + (batch.tookMs - tookMs) * LATEST_WEIGHT,
+    };
+    this.#means.set(partition, mean);
+    return mean;
+  }
+
+  #undo(): void {
+    this.#cut = null;
+    this.#means.clear();
+  }
+}
+
+function messageMsOf({ size, tookMs }: Cost): number {
+  return tookMs / size;
+}

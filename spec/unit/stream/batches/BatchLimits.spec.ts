@@ -1,0 +1,167 @@
+import { silentLogger } from '../../../../lib/common/logger';
+import { BatchLimits, type BatchResult, type BatchSizes } from '../../../../lib/stream/batches/BatchLimits';
+import { useStoppedClock } from '../support/stoppedClock';
+
+const TIMES = { dangerousMs: 750, drainMs: 2_000, pollMs: 300_000 };
+const DEFAULT_SIZES = { minMessages: 1, maxMessages: 1_000, isChosen: false };
+const CHOSEN_SIZES = { ...DEFAULT_SIZES, isChosen: true };
+
+type Work = (size: number, index: number) => Partial<BatchResult>;
+type Duration = (size: number, index: number) => number;
+
+interface Reading {
+  readonly sizes?: BatchSizes;
+  readonly partitions?: number;
+  /** How many messages a partition has, and how many of them one fetch returns. */
+  readonly backlog?: number;
+  readonly fetched?: number;
+}
+
+let limits: BatchLimits;
+
+useStoppedClock();
+beforeEach(() => void (limits = new BatchLimits(TIMES, silentLogger)));
+
+const waits =
+  (msOf: Duration): Work =>
+  (size, index) => ({ tookMs: msOf(size, index) });
+const blocks =
+  (msOf: Duration): Work =>
+  (size, index) => ({ blockedMs: msOf(size, index) });
+const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
+
+/** Processes `count` batches, of each partition in turn, and returns their sizes. */
+function sizesOf(count: number, work: Work, reading: Reading = {}): number[] {
+  const { sizes = DEFAULT_SIZES, partitions = 1, backlog = Infinity, fetched = backlog } = reading;
+  return Array.from({ length: count }, (_, index) => {
+    const at = { topic: 't', partition: index % partitions };
+    const size = Math.min(fetched, limits.sizeFor(at, sizes));
+    const started = limits.start(at, size, backlog, sizes);
+    const { blockedMs = 0, tookMs = blockedMs, isComplete = true, isLeftOut = false } = work(size, index);
+    jest.advanceTimersByTime(tookMs);
+    limits.end(started, { tookMs, blockedMs, isComplete, isLeftOut });
+    return size;
+  });
+}
+
+describe('batches that block the event loop', () => {
+  const fixed = blocks(() => 800);
+
+  it('let a fast partition raise only its own limit, and limit no other topic', () => {
+    const work = blocks((size, index) => (index % 2 === 0 ? 7.5 * size : 1));
+    expect(sizesOf(6, work, { partitions: 2 })).toEqual([1_000, 50, 50, 100, 50, 200]);
+    expect(limits.sizeFor({ topic: 'u', partition: 0 }, DEFAULT_SIZES)).toBe(1_000);
+  });
+
+  it('try a useless cut only once in about a hundred batches', () => {
+    expect(sizesOf(200, fixed).filter((size) => size < 1_000)).toEqual([468, 468]);
+  });
+
+  it('keep their size if other code blocks during every second batch', () => {
+    const work = blocks((_, index) => (index % 2 === 0 ? 1_500 : 0));
+    expect(sizesOf(6, work, { sizes: CHOSEN_SIZES })).toEqual([1_000, 250, 500, 1_000, 1_000, 1_000]);
+  });
+
+  it('reach the full size if single live messages have blocked just as long', () => {
+    sizesOf(3, fixed, { backlog: 1 });
+    expect(sizesOf(12, fixed).at(-1)).toBe(1_000);
+  });
+
+  it('stay at one message if each message blocks', () => {
+    expect(
+      sizesOf(
+        6,
+        blocks((size) => 800 * size),
+      ),
+    ).toEqual([1_000, 1, 2, 1, 1, 1]);
+  });
+
+  it('are cut again if the blocks become much longer', () => {
+    sizesOf(3, fixed);
+    expect(
+      sizesOf(
+        3,
+        blocks((size) => 3 * size),
+      ),
+    ).toEqual([1_000, 125, 125]);
+  });
+
+  it.each(['after', 'during'])('stay cut if the session is lost %s a tolerated block', (when) => {
+    sizesOf(3, fixed);
+    jest.advanceTimersByTime(40_000);
+    sizesOf(1, () => {
+      if (when === 'during') limits.sessionLost();
+      return { blockedMs: 800 };
+    });
+    if (when === 'after') limits.sessionLost();
+    expect(Math.max(...sizesOf(20, fixed))).toBe(468);
+  });
+
+  it('are not blamed for a session that is lost much later', () => {
+    sizesOf(3, fixed);
+    jest.advanceTimersByTime(40_000);
+    limits.sessionLost();
+    expect(sizesOf(1, fixed)).toEqual([1_000]);
+  });
+});
+
+describe('batches that take long', () => {
+  const perMessage = waits((size) => 50 * size);
+
+  it.each<[string, Work, Reading]>([
+    ['is not full', perMessage, { backlog: 999 }],
+    ['has failed', () => ({ tookMs: 50_000, isComplete: false }), {}],
+    ['has the size that the user has chosen', perMessage, { sizes: CHOSEN_SIZES }],
+  ])('are not cut after one that %s', (_, work, reading) => {
+    sizesOf(1, work, reading);
+    expect(sizesOf(1, perMessage)).toEqual([1_000]);
+  });
+
+  it('count as full if large messages fill a fetch first', () => {
+    expect(sizesOf(3, perMessage, { fetched: 200 })).toEqual([200, 16, 20]);
+  });
+
+  it('stay below what has cost the partitions, even if the cut for the drain is undone', () => {
+    const work: Work = (size) => ({ tookMs: 100_000 + 300 * size, isLeftOut: size > 666 });
+    const [first, ...later] = sizesOf(100, work);
+    expect([first, Math.max(...later), later.at(-1)]).toEqual([1_000, 375, 375]);
+    expect(
+      sizesOf(
+        3,
+        waits(() => 1),
+      ),
+    ).toEqual([375, 750, 1_000]);
+  });
+
+  describe.each([1, 12])('on %i partitions', (partitions) => {
+    it.each<[string, Duration]>([
+      ['just over the limit', () => 1_050],
+      ['of 30 s', () => 30_000],
+      ['of varying length', (_, index) => 300 + ((index * 617) % 1_300)],
+      ['with occasional slow calls', (_, index) => (index % 31 === 30 ? 5_000 : 600)],
+      ['that also cost time per row', (size) => 200 + 10 * size],
+    ])('keep nine tenths of the speed of bulk inserts %s', (_, msOf) => {
+      const sizes = sizesOf(1_000, waits(msOf), { partitions });
+      const speedOf = (all: number[]): number => sum(all) / sum(all.map(msOf));
+      expect(speedOf(sizes) / speedOf(sizes.map(() => 1_000))).toBeGreaterThan(0.9);
+    });
+
+    it.each<[string, Duration]>([
+      ['600 ms', (_, index) => (index === 0 ? 30_000 : 600)],
+      ['990 ms', (_, index) => (index === 0 ? 30_000 : 990)],
+      ['500 ms and 2 ms per row', (size, index) => (index === 0 ? 5_000 : 500 + 2 * size)],
+    ])('grow back after one slow call, if the others take %s', (_, msOf) => {
+      const sizes = sizesOf(800, waits(msOf), { partitions });
+      expect(sizes[1]).toBeLessThan(200);
+      expect(sum(sizes.slice(-100)) / 100).toBeGreaterThan(950);
+    });
+
+    it.each<[string, Duration, number]>([
+      ['has occasional slow calls', (size, index) => 50 * size + (index % 50 === 49 ? 20_000 : 0), 1],
+      ['becomes slower', (size, index) => (index < 50 ? 10 : 50) * size, 2],
+    ])('stay small if work on single messages %s', (_, msOf, wholeBatches) => {
+      const sizes = sizesOf(1_000, waits(msOf), { partitions });
+      expect(sizes.filter((size) => size > 100)).toHaveLength(wholeBatches);
+    });
+  });
+});
