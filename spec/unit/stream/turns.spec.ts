@@ -24,7 +24,7 @@ function partitionsOf(items: Items, count: number, ms: number): Promise<string> 
   const read = async (): Promise<string> => {
     let partitions = '';
     for await (const { partition } of items) {
-      partitions += partition;
+      partitions += String(partition);
       await sleep(ms);
       if (partitions.length === count) break;
     }

@@ -20,7 +20,11 @@ export async function passUntil<T>(promise: Promise<T>): Promise<T> {
   const state = { isPending: true };
   const settled = (): void => void (state.isPending = false);
   promise.then(settled, settled);
-  for (await pass(); state.isPending; await pass()) jest.advanceTimersToNextTimer();
+  await pass();
+  while (state.isPending) {
+    jest.advanceTimersToNextTimer();
+    await pass();
+  }
   return promise;
 }
 
