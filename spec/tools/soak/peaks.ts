@@ -1,11 +1,14 @@
-/** Prints a table of bench/results/costs.md: what 30 streams need for highly compressed sets. */
+/** Prints a table of bench/results/costs.md: what a member needs for highly compressed sets. */
 import { EmbeddedCluster } from '../../../lib/testing';
 import { inMib, MIB } from './figures';
 import { MeasuredMember } from './MeasuredMember';
 import { COMPRESSED, createCompressedTopic } from './topics';
 
 const LOOPS = ['for await', 'batches', 'forEach'] as const;
-const { name: topic, partitions: streams, setBytes } = COMPRESSED;
+const { partitions: streams, setBytes } = COMPRESSED;
+/** One stream reads all of these partitions, until each has had a turn. */
+const WIDE = { name: 'wide', partitions: 100, setBytes: 16_000_000 } as const;
+const IN_TURNS = { topic: WIDE.name, streams: 1, speed: 1_000_000, bytes: 25_000_000 } as const;
 /** Each speed, with the bytes after which its cases end. */
 const STUCK = { speed: 'stuck', bytes: 0 } as const;
 const SLOW = { speed: 1_000_000, bytes: (streams * setBytes) / 8 } as const;
@@ -16,32 +19,35 @@ const CASES = [
   { ...SLOW, loop: 'batches', limit: 64 },
   { ...FULL, loop: 'batches', limit: 2047 },
   { ...FULL, loop: 'batches', limit: 256 },
+  { ...IN_TURNS, loop: 'for await', limit: 256 },
+  { ...IN_TURNS, loop: 'for await', limit: 64 },
 ] as const;
 
 async function main(): Promise<void> {
   await using cluster = await EmbeddedCluster.start();
   createCompressedTopic(cluster, setBytes);
-  console.log('Memory in MiB.\nlimit\tspeed\tstart\tpeak\tbuffers\tCPU s\tloop');
-  for (const [index, { limit, speed, bytes, loop }] of CASES.entries()) {
+  createCompressedTopic(cluster, WIDE.setBytes, WIDE);
+  console.log('Memory in MiB.\nstreams\tlimit\tspeed\tstart\tpeak\tbuffers\tCPU s\tloop');
+  for (const [index, one] of CASES.entries()) {
+    const { limit, speed, bytes, loop, ...reading } = { topic: COMPRESSED.name, streams, ...one };
     const name = `case-${index}`;
     await using member = new MeasuredMember(cluster, {
       name,
       group: name,
       membership: 'coordinator',
       sessionMs: 60_000,
-      topic,
-      streams,
+      ...reading,
       loop,
       speed,
       settings: { 'queued.max.bytes': limit * MIB },
     });
     const { startResidentBytes, peakResidentBytes, cpuMs } = await member.until(
       'the messages',
-      ({ servedStreams, readBytes }) => servedStreams === streams && readBytes >= bytes,
+      ({ servedStreams, readBytes }) => servedStreams === reading.streams && readBytes >= bytes,
     );
     const { buffers } = await member.figures();
     const memory = [startResidentBytes, peakResidentBytes, buffers].map(inMib);
-    console.log([limit, speed, ...memory, (cpuMs / 1000).toFixed(1), loop].join('\t'));
+    console.log([reading.streams, limit, speed, ...memory, (cpuMs / 1000).toFixed(1), loop].join('\t'));
   }
 }
 

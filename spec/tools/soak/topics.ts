@@ -12,8 +12,11 @@ export function createLargeTopic(cluster: EmbeddedCluster): void {
   for (let sent = 0; sent < bytes; sent += messages.length * value.length) cluster.produce(name, messages);
 }
 
-export function createCompressedTopic(cluster: EmbeddedCluster, setBytes: number): void {
-  const { name, partitions } = COMPRESSED;
+export function createCompressedTopic(
+  cluster: EmbeddedCluster,
+  setBytes: number,
+  { name, partitions }: { readonly name: string; readonly partitions: number } = COMPRESSED,
+): void {
   // `produce` fills a set up to this size before it compresses it.
   const config = { 'max.message.bytes': String(2 * setBytes) };
   cluster.createTopic(name, { partitions, replicas: cluster.brokers.length, config });
