@@ -14,6 +14,9 @@ import type { Selection } from '../stream/partition/PartitionTopicInfo';
  */
 const ALL_TOPICS = '*';
 
+/** By default, the rebalance of a Scala connector fails if it has to wait this long for a partition. */
+const SCALA_PATIENCE_MS = 8_000;
+
 /** Holds all streams of a connector. */
 export class Streams implements Iterable<ConnectorStream> {
   readonly #context: Context;
@@ -110,24 +113,25 @@ export class Streams implements Iterable<ConnectorStream> {
     ]);
     drained.abort();
     const limit = `rebalance.drain.timeout.ms (${limitMs})`;
-    const advice = lateWorkAdvice(config['group.membership']);
     for (const stream of streams) {
+      const advice = lateWorkAdvice(config, stream.readsBatches);
       stream.interrupt(isStopped, `the work has not finished within ${limit}`, advice);
       const message = stream.inProgress;
       if (message === null || !isStopped(message.partition)) continue;
       this.#context.logger.warn(
         `processing ${keyOf(message.partition)} at offset ${message.offset} takes longer than ${limit}, so its partition is released. ` +
-          `The next owner of the partition will process the message again. ${advice}`,
+          `The next owner of the partition will process ${stream.readsBatches ? 'the whole batch that ends there' : 'the message'} again. ${advice}`,
       );
     }
   }
 }
 
-function lateWorkAdvice(membership: Context['config']['group.membership']): string {
+function lateWorkAdvice(config: Context['config'], readsBatches: boolean): string {
   const advice =
     "Work that is still running can finish after the next owner's newer messages, which breaks the order of a key. " +
-    'Set rebalance.drain.timeout.ms above the time of your slowest call';
-  return membership === 'zookeeper' || membership === 'migrating'
-    ? `${advice}, for example to 25000. Only a group with Scala members must keep it below 8000`
+    `${readsBatches ? 'Lower maxMessages, or raise' : 'Raise'} rebalance.drain.timeout.ms`;
+  const isInZookeeper = ['zookeeper', 'migrating'].includes(config['group.membership']);
+  return isInZookeeper && config['rebalance.drain.timeout.ms'] < SCALA_PATIENCE_MS
+    ? `${advice}, for example to 25000. Only a group with Scala members must keep it below ${SCALA_PATIENCE_MS}`
     : advice;
 }

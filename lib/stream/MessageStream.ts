@@ -233,6 +233,11 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     return this.#loop?.isWaiting ?? false;
   }
 
+  /** True if a member of a group is reading this stream in batches. */
+  get readsBatches(): boolean {
+    return this.#loop?.batchTimer != null;
+  }
+
   get hasLoop(): boolean {
     return this.#loop !== null;
   }
