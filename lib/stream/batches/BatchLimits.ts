@@ -27,6 +27,7 @@ export interface BatchSizes {
 export interface StartedBatch extends Pick<MeasuredBatch, 'at' | 'size'> {
   /** How `DrainLimit` counts the batch. Null if it does not. */
   readonly kind: 'whole' | 'cut' | null;
+  /** How many sessions the member had lost by then. */
   readonly lostSessions: number;
 }
 
@@ -132,11 +133,12 @@ export class BatchLimits {
   }
 
   #warnOfSlow({ at, size, tookMs }: MeasuredBatch, tooLong: string, limit: number): void {
+    if (size === 1) return;
     this.#warnOnce(
       'slow',
       `a batch of ${keyOf(at)} (size ${size}) took ${Math.round(tookMs)} ms, which is ${tooLong}, so a rebalance can repeat such ` +
         'batches. The connector now tries smaller ones, but every process starts with the full size. ' +
-        `Set maxMessages to ${limit}, or raise that timeout if your work needs large batches`,
+        `Set maxMessages to ${limit}, and any minMessages no higher. If your work needs large batches, raise that timeout instead`,
     );
   }
 

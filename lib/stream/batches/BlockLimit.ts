@@ -21,7 +21,8 @@ export class BlockLimit {
   readonly #dangerousMs: number;
   #limit = new SizeLimit();
   /** The last cut, if it may be undone. */
-  #cut: { readonly cause: MeasuredBatch; readonly limitBefore: SizeLimit } | null = null;
+  #cut: { readonly cause: MeasuredBatch; readonly limitBefore: SizeLimit; hasFixedPart?: boolean } | null =
+    null;
   /** The length of the blocks that a cut has failed to shorten. */
   #tolerated = { blockedMs: 0, untilMs: 0 };
   #lastBlock: { readonly batch: MeasuredBatch; readonly endMs: MonotonicMs } | null = null;
@@ -57,11 +58,14 @@ export class BlockLimit {
       return false;
     }
     if (nowMs < this.#tolerated.untilMs && blockedMs < this.#tolerated.blockedMs * MUCH_LONGER) {
-      // Earlier cuts were useless too, if the block stays the same.
+      // Earlier cuts may have been useless too, so keep doubling the size as long as the block stays the same.
       if (!isCautious && isAboutAsLong(blockedMs, this.#tolerated.blockedMs)) this.#limit.double(batch);
       return false;
     }
-    if (!isDangerous) return false;
+    if (!isDangerous) {
+      if (!isCautious) this.#growIfFixed(batch);
+      return false;
+    }
     if (size === 1) {
       // No smaller batch can show whether the size matters, so try a batch of two, unless that has been done.
       const mayTry = !isCautious && cut?.cause.size !== 2 && blockedMs < SAFE_TO_DOUBLE_MS;
@@ -86,6 +90,17 @@ export class BlockLimit {
     this.#cut = null;
     this.#tolerated = { blockedMs: 0, untilMs: 0 };
     this.#cautiousUntilMs = nowMs + KEPT_BATCHES * batch.blockedMs;
+  }
+
+  /**
+   * A block that is much longer than the last cut expected has a fixed part, so it may never get short enough to
+   * double the size. The size then grows only as far as is safe even without a fixed part.
+   */
+  #growIfFixed({ at, size, blockedMs }: MeasuredBatch): void {
+    const cut = this.#cut;
+    if (cut === null || size < this.of(at)) return;
+    cut.hasFixedPart ||= blockedMs >= (MUCH_LONGER * cut.cause.blockedMs * size) / cut.cause.size;
+    if (cut.hasFixedPart) this.#limit.set(at, Math.ceil((size * this.#dangerousMs) / blockedMs));
   }
 
   #cutToFit({ size, blockedMs }: MeasuredBatch): void {

@@ -8,10 +8,12 @@ const GOAL = 0.8;
 const ALLOWED_COST = 1.1;
 /** A cut is undone when it has lost this fraction of a whole batch's time. The slack absorbs single slow calls. */
 const MAX_LOSS = 1 / 4;
+/** A cut that was undone stays so for at least this many whole batches, which makes up for `MAX_LOSS`. */
+const MIN_UNDONE_BATCHES = 10;
 /** The weight of the latest whole batch in its partition's mean. */
 const LATEST_WEIGHT = 1 / 4;
-/** A batch that takes this many times as long as the mean starts a new mean, because the work has changed. */
-const CHANGED_WORK = 3;
+/** If a message of a whole batch took this many times as long as those of the cut batches, that batch was an outlier. */
+const OUTLIER_COST = 1.2;
 
 type Cost = Pick<MeasuredBatch, 'size' | 'tookMs'>;
 
@@ -55,13 +57,16 @@ export class DrainLimit {
 
   /** Returns true if the batch has caused a cut. */
   afterWholeBatch(batch: MeasuredBatch): boolean {
-    const { size, tookMs } = batch;
-    const mean = this.#addToMean(batch);
-    if (tookMs <= this.#allowedMs) return false;
+    const { at, size, tookMs } = batch;
     const nowMs = performance.now();
-    // The last cut was not to blame if whole batches have become just as slow.
-    if (nowMs < this.#undone.untilMs && this.#undone.messageMs > ALLOWED_COST * messageMsOf(mean))
-      return false;
+    const mean = this.#means.get(at.partition) ?? { size, tookMs };
+    // A cut that was undone is not tried again soon, unless whole batches have become just as slow as the cut ones.
+    const isCostly =
+      nowMs < this.#undone.untilMs && this.#undone.messageMs > ALLOWED_COST * messageMsOf(mean);
+    const cuts = tookMs > this.#allowedMs && !isCostly;
+    // The batch that causes a cut may be an outlier, so the cut is compared with earlier batches if there are any.
+    this.#means.set(at.partition, cuts ? mean : meanWith(batch, mean));
+    if (!cuts) return false;
     this.#cut = {
       limit: new SizeLimit(fittingSize(size, tookMs, GOAL * this.#allowedMs)),
       cause: { size, tookMs },
@@ -93,34 +98,37 @@ export class DrainLimit {
     cut.ageMs += Math.min(tookMs, nowMs - cut.lastEndMs);
     cut.lastEndMs = nowMs;
 
-    const keptMs = KEPT_BATCHES * cause.tookMs;
+    const wasOutlier =
+      this.#means.has(at.partition) &&
+      total.tookMs > whole.tookMs &&
+      messageMsOf(whole) > OUTLIER_COST * messageMsOf(total);
     if (isUseless || cut.lossMs > MAX_LOSS * cause.tookMs) {
+      // A slow phase of the application can make a cheap cut look costly, so the result expires.
+      const keptMs = Math.max(
+        KEPT_BATCHES * Math.min(tookMs, cause.tookMs),
+        MIN_UNDONE_BATCHES * cause.tookMs,
+      );
       this.#undone = { messageMs: messageMsOf(total), untilMs: nowMs + keptMs };
       this.#undo();
-    } else if (cut.ageMs > keptMs) {
-      // Measure a whole batch again. The last one may have been unusually slow, which would hide the cost of the cut.
+    } else if (wasOutlier || cut.ageMs > KEPT_BATCHES * cause.tookMs) {
+      // Measure a whole batch again, because one that was unusually slow hides the cost of the cut.
       this.#undo();
     } else if (tookMs > this.#allowedMs) limit.set(at, fittingSize(size, tookMs, GOAL * this.#allowedMs));
     else
       limit.set(at, Math.max(limit.of(at), Math.min(2 * size, fittingSize(size, tookMs, this.#allowedMs))));
   }
 
-  #addToMean(batch: MeasuredBatch): Cost {
-    const { partition } = batch.at;
-    const before = this.#means.get(partition) ?? batch;
-    const { size, tookMs } = batch.tookMs > CHANGED_WORK * before.tookMs ? batch : before;
-    const mean = {
-      size: size + (batch.size - size) * LATEST_WEIGHT,
-      tookMs: tookMs + (batch.tookMs - tookMs) * LATEST_WEIGHT,
-    };
-    this.#means.set(partition, mean);
-    return mean;
-  }
-
   #undo(): void {
     this.#cut = null;
     this.#means.clear();
   }
+}
+
+function meanWith(batch: Cost, { size, tookMs }: Cost): Cost {
+  return {
+    size: size + (batch.size - size) * LATEST_WEIGHT,
+    tookMs: tookMs + (batch.tookMs - tookMs) * LATEST_WEIGHT,
+  };
 }
 
 function messageMsOf({ size, tookMs }: Cost): number {

@@ -67,6 +67,19 @@ describe('batches that block the event loop', () => {
     expect(sizesOf(12, fixed).at(-1)).toBe(1_000);
   });
 
+  it('grow back after one long block, if the others take 600 ms whatever their size', () => {
+    sizesOf(
+      1,
+      blocks(() => 2_000),
+      { backlog: 5 },
+    );
+    const sizes = sizesOf(
+      40,
+      blocks(() => 600),
+    );
+    expect([sizes[0], sizes.at(-1)]).toEqual([1, 1_000]);
+  });
+
   it('stay at one message if each message blocks', () => {
     expect(
       sizesOf(
@@ -115,6 +128,14 @@ describe('batches that take long', () => {
   ])('are not cut after one that %s', (_, work, reading) => {
     sizesOf(1, work, reading);
     expect(sizesOf(1, perMessage)).toEqual([1_000]);
+  });
+
+  it.each([0, 5])('soon return to full bulk inserts if call %i is an outlier', (slowIndex) => {
+    const sizes = sizesOf(
+      40,
+      waits((size, index) => (index === slowIndex ? 5_000 : 800 + 0.7 * size)),
+    );
+    expect(sizes.slice(20)).toEqual(Array(20).fill(1_000));
   });
 
   it('count as full if large messages fill a fetch first', () => {
