@@ -328,7 +328,8 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     }
     if (!this.mayDeliver()) return undefined;
     // While other partitions are waiting, a partition gets only its fair share of `concurrency`. Otherwise a
-    // partition with slow tasks would eventually occupy all slots. Since a slot is free, one of them has less.
+    // partition with slow tasks would eventually occupy all slots. The search ends, because with a slot free, some
+    // partition has less than its share.
     for (;;) {
       const work = ready.shift() as PartitionWork;
       if (work.running.length * (ready.length + 1) < this.#plan.concurrency) return work;

@@ -13,8 +13,8 @@ export class KeyQueue {
   readonly key: string;
   readonly firstIndex: number;
   /**
-   * The length of the queue, with each run of consecutive messages counted once. Nothing has overtaken such a run
-   * in its middle, and the loop must read past it to find other keys.
+   * The length of the queue, with each run of consecutive messages counted once. A long run does not make a key hot,
+   * and the loop must read past it to find other keys.
    */
   entries = 0;
   /** How many entries the queue has ever received. */
@@ -46,7 +46,7 @@ export class KeyQueue {
  *
  * Stopping costs no speed if the key stays hot, because the partition cannot be faster than that key anyway. It does
  * cost speed if the key has only a burst of messages, and other keys follow. So once a queue has turned out to be a
- * burst, later queues may receive as many entries before they stop the reading.
+ * burst, a later queue stops the reading only after it has received more entries than that burst had.
  */
 export class HotKeys {
   readonly #maxAhead: number;
@@ -66,7 +66,7 @@ export class HotKeys {
     const queue = this.#latest;
     if (queue === null || queue.entries < MIN_ENTRIES || queue.totalEntries <= this.#burstEntries)
       return false;
-    return queue.entries * (this.#callMs ?? Infinity) >= MAX_QUEUE_MS;
+    return queue.tasks.length * (this.#callMs ?? Infinity) >= MAX_QUEUE_MS;
   }
 
   /** A call counts as hanging once it has taken as long as a whole queue should. */
@@ -97,8 +97,10 @@ export class HotKeys {
     if (queue.entries > 0) {
       const ms = Math.min(ageOf(task), this.#hangingMs);
       this.#callMs = this.#callMs === null ? ms : this.#callMs + (ms - this.#callMs) * LATEST_WEIGHT;
-    } else if (this.#haveStopped.has(queue) && task.index - queue.firstIndex < this.#maxAhead)
+    } else if (this.#haveStopped.has(queue) && task.index - queue.firstIndex < this.#maxAhead) {
+      // The queue has ended within `maxAhead` messages, so it was a burst that the loop could have read past.
       this.#burstEntries = Math.max(this.#burstEntries, queue.totalEntries);
+    }
   }
 
   forgetQueues(): void {

@@ -42,6 +42,12 @@ describe('forEach by key', () => {
     expect(finished).toBeGreaterThanOrEqual(500);
   });
 
+  it('counts the work of all messages if a hot key comes in short runs', async () => {
+    const keyOf = (n: number): string => (n % 20 < 4 ? 'hot' : `k${n}`);
+    const { ahead } = await read(10_000, keyOf, () => sleep(50));
+    expect(Math.round(ahead / 20)).toBe(5);
+  });
+
   it('reads as far ahead as an explicit maxAhead allows', async () => {
     const { ahead } = await read(10_000, everyFifth, () => sleep(50), { maxAhead: 1_000 });
     expect(ahead).toBeGreaterThan(990);
