@@ -17,8 +17,11 @@ import type { Streams } from './Streams';
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
 /** How long `createMessageStreams` and `addMessageStreams` wait until the start offsets are known. */
 const POSITIONS_LIMIT_MS = 5_000;
-/** If a shutdown has to wait for less than this, its final commit comes soon enough, and no other delays it. */
-const QUICK_DRAIN_MS = 100;
+/**
+ * The pauses before the commits of a shutdown that waits for the application. Most shutdowns finish waiting during the
+ * first pause, so their final commit is the only one.
+ */
+const SHUTDOWN_PAUSES = { firstMs: 100, laterMs: 1_000 };
 const ONCE = { retryOnFailure: false };
 
 /**
@@ -75,12 +78,22 @@ export class AutomaticCommits {
    */
   async storeDuringShutdown(signal: AbortSignal): Promise<void> {
     if (!this.#isEnabled || this.#partitions.claim === null) return;
-    await delay(QUICK_DRAIN_MS, signal);
-    const ahead = this.#partitions.owned.filter(({ isDraining, commits }) => isDraining && commits.isAhead);
-    if (ahead.length === 0) return;
-    await this.storeProcessed(ahead, ONCE).catch((error: unknown) => {
-      this.#context.logger.info('finished work could not be committed early in the shutdown', { error });
-    });
+    await delay(SHUTDOWN_PAUSES.firstMs, signal);
+    while (!signal.aborted) {
+      const draining = this.#partitions.owned.filter(({ isDraining }) => isDraining);
+      if (draining.length === 0) return;
+      const ahead = draining.filter(
+        ({ commits, reader: { processedOffset } }) =>
+          processedOffset !== null && commits.needs(processedOffset),
+      );
+      try {
+        if (ahead.length > 0) await this.storeProcessed(ahead, ONCE);
+      } catch (error) {
+        this.#context.logger.info('finished work could not be committed early in the shutdown', { error });
+        return;
+      }
+      await delay(SHUTDOWN_PAUSES.laterMs, signal);
+    }
   }
 
   /**

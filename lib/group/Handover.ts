@@ -372,7 +372,8 @@ export class Handover {
     const text = `not committed within offsets.channel.socket.timeout.ms (${limitMs})`;
     const late = (): ConnectorError => new ConnectorError('COMMIT_FAILED', text);
     const deadline = new Deadline(limitMs);
-    // The release waits for the write. In a shutdown, an early commit that hangs must not add a second timeout to that.
+    // In a shutdown, this write may be queued behind one of `storeDuringShutdown`. If the coordinator is silent and each
+    // write had a timeout of its own, the shutdown would wait twice.
     const write = (): Promise<void> => commit(reason === 'shutdown' ? deadline : undefined);
     await this.#runs.try('commit', () => deadline.run(write, late));
   }

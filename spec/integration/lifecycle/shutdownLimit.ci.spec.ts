@@ -7,6 +7,7 @@ import { startCluster } from '../../support/cluster/startCluster';
 import { keywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
+import { ManualWork } from '../../unit/stream/support/ManualWork';
 
 describe('shutdown() in a rebalance that waits for ZooKeeper', () => {
   let cluster: EmbeddedCluster;
@@ -173,3 +174,25 @@ describe.each(['zookeeper', 'coordinator'] as const)(
     });
   },
 );
+
+it('shutdown() also commits calls that finish while it waits for a slower one', async () => {
+  await using cluster = await startCluster({ topics: { t: 1 } });
+  await using member = await LocalMember.start({
+    zookeeperConnect: cluster.zookeeperConnect,
+    group: 'g',
+    topics: { t: 1 },
+    consume: false,
+    properties: { 'rebalance.drain.timeout.ms': 200_000 },
+  });
+  const calls = new ManualWork();
+  void member.stream().forEach(calls.work, { concurrency: 3, order: 'none' });
+  cluster.produce('t', ['a', 'b', 'c']);
+  await waitFor(() => calls.running.size === 3, { description: 'the calls' });
+  void member.connector.shutdown();
+  const committed = (): unknown => member.eventsOf('offsets:committed').at(-1)?.offsets[0]?.nextOffset;
+  for (const offset of [0, 1, 2]) {
+    await calls.finish(`0@${offset}`);
+    await waitFor(() => committed() === offset + 1, { description: `the commit of message ${offset}` });
+  }
+  expect(member.logged.warnings).toEqual([]);
+});
