@@ -27,6 +27,8 @@ export type NodeMemberOptions = MemberSubscription & {
   readonly group: string;
   /** Settings of the connector, such as "consumer.id". */
   readonly properties?: Partial<ConnectorConfig>;
+  /** Whether to leave out the `DEFAULTS` of this file. */
+  readonly hasConnectorDefaults?: boolean;
   /** How long each message takes; default 0. */
   readonly workMs?: number;
   /** Default: memberProcess.ts of this working tree. */
@@ -89,7 +91,7 @@ export class NodeMember implements AsyncDisposable {
   static spawn(options: NodeMemberOptions): NodeMember {
     const { zookeeperConnect, group, properties = {}, workMs = 0, script = SCRIPT } = options;
     const config = {
-      ...DEFAULTS,
+      ...(options.hasConnectorDefaults !== true && DEFAULTS),
       'zookeeper.connect': zookeeperConnect,
       'group.id': group,
       'consumer.id': `node-${process.pid}-${++started}`,
