@@ -18,6 +18,7 @@ const PAGES: Readonly<Record<Part, string>> = {
   targets: 'groups',
   rebalance: 'groups',
   migration: 'groups',
+  deploys: 'groups',
   load: 'costs',
   metrics: 'costs',
   admin: 'costs',

@@ -5,6 +5,8 @@ import { adminReport, measureAdmin } from './admin';
 import { buildClients, javaClasspath } from './build';
 import { scaled, TOPIC_KIND } from './cells';
 import { canRead, clientNamed, WORK_CLIENT_NAMES, type Client } from './clientTable';
+import { deploysReport } from './deploys/markdown';
+import { measureDeploys } from './deploys/measureDeploys';
 import { embeddedReport, measureEmbedded } from './embedded';
 import { isRed } from './figures';
 import { frameOf, RESULTS, type Frame } from './frame';
@@ -53,6 +55,7 @@ const MEASURE: Readonly<Record<Part, (options: BenchOptions, frame: Frame) => Pr
   load: measureLoad,
   rebalance: measureRebalances,
   migration: measureMigration,
+  deploys: reporting(() => measureDeploys(log), deploysReport),
   metrics: reporting(measureMetrics, metricsReport),
   admin: reporting(measureAdmin, adminReport),
   monitor: reporting(measureMonitor, monitorReport),
@@ -197,7 +200,7 @@ async function profileOne(options: BenchOptions, client: Client): Promise<number
 /** Whether the run may need the packages of bench/package.json, which are large. */
 function needsPeers({ parts, clients, profile: profiled }: BenchOptions): boolean {
   const named = profiled === null ? clients : [profiled];
-  if (named === null) return parts.some((part) => part !== 'threads');
+  if (named === null) return parts.some((part) => part !== 'threads' && part !== 'deploys');
   return named
     .map(clientNamed)
     .some(({ program, isOnNode24 }) => program !== 'connector' || isOnNode24 === true);

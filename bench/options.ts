@@ -6,7 +6,7 @@ import { LOOPS, PAIRED_CLIENTS, SHORT_CELLS } from './paired/plan';
 
 const CELL_PARTS = ['throughput', 'brokers'] as const;
 const QUICK_PARTS = [...CELL_PARTS, 'threads', 'targets', 'load', 'rebalance', 'migration'] as const;
-export const PARTS = [...QUICK_PARTS, 'metrics', 'admin', 'monitor', 'embedded'] as const;
+export const PARTS = [...QUICK_PARTS, 'deploys', 'metrics', 'admin', 'monitor', 'embedded'] as const;
 /** Options that do not apply to the other parts, whose clients and topics are fixed. */
 const THROUGHPUT_OPTIONS = ['cells', 'clients', 'core'] as const;
 const NOT_WITH_AGAINST = ['part', 'core', 'quick', 'save', 'profile'] as const;
@@ -62,7 +62,7 @@ Clients: ${CLIENT_NAMES.join(', ')}
 
 "throughput" compares the clients in the cells, and "brokers" does so in the cells old and distant. --core, --cells and
 --clients apply only to these two. "threads" compares forEachInThread with forEach and the Scala connector. The last
-four parts have a fixed size, so --quick leaves them out. "monitor" needs Chromium, and a broker with 10,000 partitions
+five parts have a fixed size, so --quick leaves them out. "monitor" needs Chromium, and a broker with 10,000 partitions
 needs as many open files.
 
 A part fails if a figure is past its limit or could not be measured, but not if it only misses its goal. A full run, or

@@ -1,0 +1,28 @@
+import { execFile } from 'node:child_process';
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { promisify } from 'node:util';
+
+import { bundle, ROOT } from '../schedules/command/bundle';
+import type { Figures, Workload } from './Workload';
+
+/** Below the repository, so that the program finds its packages. */
+const FOLDER = path.join(ROOT, 'build', 'deploys');
+const SEED = 1;
+/** Only ends a program that spins. */
+const LIMIT_MS = 300_000;
+
+/** Plays the workload in a process of its own, because the simulation replaces its timers and sockets for good. */
+export async function measure(workload: Workload): Promise<Figures> {
+  await mkdir(FOLDER, { recursive: true });
+  const folder = await mkdtemp(path.join(FOLDER, 'program-'));
+  try {
+    const program = path.join(folder, 'main.js');
+    await bundle(path.join(__dirname, 'worker.ts'), program, { edits: [], commit: undefined });
+    const args = [program, JSON.stringify({ workload, seed: SEED })];
+    const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: LIMIT_MS });
+    return JSON.parse(stdout) as Figures;
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,29 @@
+/** Plays one workload and prints its figures. Clock, sockets and random numbers are simulated, so they are always the same. */
+import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
+
+import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
+import { randomOf } from '../../support/randomOf';
+import { redirect } from '../schedules/network/redirect';
+import { SimulatedNetwork } from '../schedules/simulated/SimulatedNetwork';
+import { simulateTime } from '../schedules/simulated/simulateTime';
+import { Simulation } from '../schedules/simulated/Simulation';
+import { play } from './play';
+import type { Workload } from './Workload';
+
+const { workload, seed } = JSON.parse(process.argv[2] ?? '') as { workload: Workload; seed: number };
+const simulation = new Simulation();
+const network = new SimulatedNetwork(simulation);
+
+simulateTime(() => simulation);
+Object.assign(net, {
+  connect: (options: TcpNetConnectOpts) => network.connect(options),
+  createServer: (options: ServerOpts, accept: () => void) => network.createServer(options, accept),
+});
+// There are no proxies, but this also leads the other ways to open a connection to the function above.
+redirect(() => ({}));
+Object.defineProperty(EventLoopTurn, 'shared', { get: () => simulation.current.turn });
+Math.random = randomOf(seed);
+
+void simulation.run(async () => {
+  process.stdout.write(JSON.stringify(await play(simulation, workload, seed)));
+});
