@@ -42,6 +42,7 @@ const started = (member: string, more: Partial<EntryOf<'started'>>): Entry => ({
   member,
   type: 'started',
   order: 'partition',
+  concurrency: 1,
   isCooperative: false,
   loop: 'for await',
   topics: ['a'],
@@ -178,6 +179,30 @@ const ZOMBIE: Lines = { endOfA: event(1300, 'A', 'lost'), zombie: read(1200, 'A'
 const STALL = fault(950, 1199, { kind: 'stall', member: 'A' });
 const SWAPPED: Lines = { first: read(120, 'A', 0), second: read(100, 'A', 1) };
 const STREAM_OF_A = { member: 'A', scope: { thread: 'A-0', topic: 'a' } };
+/** A has one retry, and takes these steps with the second message. */
+const failing = (...steps: ('work failed' | 'given up')[]): Lines => ({
+  started: started('A', { loop: 'forEach', retries: 1 }),
+  second: read(200, 'A', 1, 300),
+  steps: steps.map((type, n) => ({
+    atMs: 210 + n,
+    member: 'A',
+    type,
+    partition,
+    offset: 1,
+    deliveredMs: 200,
+  })),
+});
+/** A's loop has begun when the log had two messages. */
+const endReached = (atMs: number, ...offsets: number[]): Entry[] => [
+  { atMs: 50, type: 'produced', partition, offset: 1, value: 'v1' },
+  {
+    atMs,
+    type: 'end reached',
+    ...STREAM_OF_A,
+    sinceMs: 90,
+    limits: offsets.map((offset) => ({ partition, offset })),
+  },
+];
 /** An aborted loop has finished only the second message. The next loop finishes the first, and B repeats the second. */
 const LEFT_AHEAD: Lines = {
   started: started('A', { loop: 'forEach', order: 'key' }),
@@ -481,8 +506,8 @@ function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
 
 type Cases = Record<string, [Lines, Partial<Rules>?]>;
 
-/** checkScene.spec.ts has the rule that applies only in scenes. */
-const WRONG: Record<Exclude<Rule, 'renewals wait for work'>, Cases> = {
+/** checkScene.spec.ts has the rules that apply only in scenes. */
+const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the neighbours'>, Cases> = {
   'nothing is replayed': {
     'a start at the first message of an old partition': [REPLAYED, LARGEST],
     'the same in a topic with offsets, if the node of the partition shows its age': [
@@ -794,6 +819,18 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work'>, Cases> = {
     'a message that is not due yet': [
       { delay: { atMs: 150, member: 'A', type: 'delayed', partition, offset: 1, untilMs: 300 } },
     ],
+  },
+  'concurrency holds': {
+    'a call without a slot': [{ call: { atMs: 200, member: 'A', type: 'too many calls', count: 2 } }],
+  },
+  'retries are counted': {
+    'a call of onFailure before the last retry': [failing('work failed', 'given up')],
+    'one retry too many': [failing('work failed', 'work failed', 'work failed')],
+  },
+  'until holds': {
+    'a loop that ends before the end of the log': [{ end: endReached(160) }],
+    'a loop that ends before its listed offset': [{ end: endReached(160, 2) }],
+    'a message at the listed offset': [{ end: endReached(300, 1) }],
   },
   'pauses hold': {
     'a message of a paused partition': [{ pause: pause(150, 300, { partition }) }],
@@ -1109,6 +1146,8 @@ const ALLOWED: Cases = {
   ],
   'either goal after two commands at once': [{ ...SWITCHED, back: command(350, 450, 'back') }, MIGRATING],
   'a killed command without an effect': [{ ...SWITCHED, back: command(1500, 1600, 'back', true) }, MIGRATING],
+  'a call of onFailure after the last retry': [failing('work failed', 'work failed', 'given up')],
+  'a loop that ends at its listed offset': [{ end: endReached(160, 1) }],
   'a shutdown that was stalled': [
     { left: event(40_000, 'B', 'left'), stall: fault(20_010, 39_000, { kind: 'stall', member: 'B' }) },
   ],

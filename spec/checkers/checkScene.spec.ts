@@ -76,6 +76,15 @@ const REPLACED: Step[] = [
   claim('A', -1),
 ];
 const WORKING: Step[] = [...BEGIN, write(3), deliver('A', 3)];
+const FAILED: Step[] = [
+  ...WORKING,
+  write(4),
+  { member: 'A', type: 'failed for good', partition, offset: 3, deliveredMs: Infinity },
+];
+const DELAYED: Step[] = [
+  ...BEGIN,
+  { member: 'A', type: 'delayed', partition: 'x/1', offset: 0, untilMs: 60_000 },
+];
 
 /** The facts follow each other by a millisecond. */
 function historyOf(steps: readonly Step[]): History {
@@ -116,6 +125,10 @@ const CASES: Record<string, [Step[], ...Rule[]]> = {
     [...WORKING, finish('A', 3), elsewhere(4), commit('A', 3)],
     'renewals wait for work',
   ],
+  'a message that comes again after it has failed for good': [[...FAILED, read('A', 3), read('A', 4)]],
+  'one that does not': [[...FAILED, read('A', 4)], 'nothing is skipped'],
+  'a partition that goes on beside a delayed one': [[...DELAYED, write(3), read('A', 3)]],
+  'a partition that stops beside a delayed one': [[...DELAYED, write(3)], 'delays spare the neighbours'],
   'a scene that was given up': [[...BEGIN, { type: 'stuck', goal: 'the group has caught up' }], 'settles'],
 };
 

@@ -43,11 +43,22 @@ export type Request =
     };
 
 /** What the rules need to know about an application. */
-export type Traits = Pick<MemberPlan, 'loop' | 'order' | 'isCooperative' | 'latency' | 'topics'> &
+export type Traits = Pick<
+  MemberPlan,
+  'loop' | 'order' | 'concurrency' | 'isCooperative' | 'latency' | 'topics'
+> &
   Pick<Habits, 'marks' | 'fillMs' | 'decodeMs'> & {
     /** Whether `queued.max.bytes` has room for only about one fetch per partition. */
     readonly hasLittleMemory: boolean;
+    readonly retries?: Habits['retries'];
   };
+
+/** Names one delivery of a message. */
+export interface Handled {
+  readonly partition: string;
+  readonly offset: number;
+  readonly deliveredMs: number;
+}
 
 /** What a member's application sees. Partitions are named "topic/number". */
 export type MemberFact =
@@ -66,19 +77,16 @@ export type MemberFact =
       readonly key: string;
       readonly value: string;
     }
-  | {
-      readonly type: 'processed';
-      readonly partition: string;
-      readonly offset: number;
-      readonly deliveredMs: number;
-    }
+  | ({ readonly type: 'processed' } & Handled)
   /** A retry is part of the delivery that has failed, and not a new one. */
-  | {
-      readonly type: 'work failed';
-      readonly partition: string;
-      readonly offset: number;
-      readonly deliveredMs: number;
-    }
+  | ({ readonly type: 'work failed' } & Handled)
+  /** `onFailure` has been called. The message is processed when that resolves. */
+  | ({ readonly type: 'given up' } & Handled)
+  /** The last attempt has failed, and no `onFailure` will resolve. The loop must reject, and the message must come again. */
+  | ({ readonly type: 'failed for good' } & Handled)
+  | { readonly type: 'loop rejected' }
+  /** A stream runs more calls than its `concurrency`. */
+  | { readonly type: 'too many calls'; readonly count: number }
   /** `notBefore` has given this message a time in the future. */
   | {
       readonly type: 'delayed';
@@ -99,9 +107,16 @@ export type MemberFact =
   | { readonly type: 'commit ignored'; readonly partition: string }
   | { readonly type: 'pause'; readonly scope: Scope }
   | { readonly type: 'resume'; readonly scope: Scope }
-  /** The application wants a loop to end. Until the next one is `starting`, the stream has at most one with `until: 'end'`. */
+  /** The application wants a loop to end. Until the next one is `starting`, the stream has at most one with `until`. */
   | { readonly type: 'loop ending'; readonly scope: Scope }
   | { readonly type: 'loop starting'; readonly scope: Scope }
+  /** A loop with `until` has ended without its signal. With `'end'`, it has no limits. */
+  | {
+      readonly type: 'end reached';
+      readonly scope: Scope;
+      readonly sinceMs: number;
+      readonly limits: readonly { readonly partition: string; readonly offset: number }[];
+    }
   | { readonly type: 'listener threw'; readonly method: keyof ConsumerRebalanceListener }
   /** The event `offset:reset`. `from` is null if no offset was stored. */
   | { readonly type: 'reset'; readonly partition: string; readonly from: number | null; readonly to: number }

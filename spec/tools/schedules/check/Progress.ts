@@ -108,6 +108,10 @@ export class Progress {
         if (place.values.get(offset) !== value) this.violations.push({ rule: 'nothing is lost', atMs, text });
         break;
       }
+      case 'failed for good':
+        place.next = Math.min(place.next ?? Infinity, entry.offset);
+        this.#inProgress -= 1;
+        break;
       case 'processed':
         this.#inProgress -= 1;
         break;

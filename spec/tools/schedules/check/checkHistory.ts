@@ -15,6 +15,7 @@ import {
 import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
 import { forgottenMs, offsetsLast } from './expiryRules';
 import type { History } from './History';
+import { concurrencyHolds, retriesAreCounted, untilHolds } from './loopRules';
 import { cleanProcesses, eventLoopsTurn, lookUpsAreShared, shutdownInTime } from './memberRules';
 import { endsAtTheLastGoal, nothingIsCalledOff } from './migrationRules';
 import { partitionHistories, type PartitionHistory } from './partitionHistories';
@@ -38,6 +39,8 @@ const GROUP_RULES = [
   nothingStayingPauses,
   removalsEnd,
   partitionsTakeTurns,
+  concurrencyHolds,
+  retriesAreCounted,
   callsSucceed,
   commitsAreStored,
   delaysHold,
@@ -56,6 +59,7 @@ const OWNER_RULES = [
   nothingStayingIsGivenUp,
   nothingElseIsCommitted,
   pausesHold,
+  untilHolds,
   seeksTakeEffect,
   offsetsLast,
   nothingIsReplayed,

@@ -161,6 +161,15 @@ export function partitionHistories(history: History): PartitionHistory[] {
         if (delivery) delivery.processedMs = atMs;
         break;
       }
+      case 'failed for good': {
+        // The next delivery of the message takes the place of this one.
+        const { deliveries } = of(entry.partition);
+        deliveries.splice(
+          deliveries.findLastIndex(({ offset }) => offset === entry.offset),
+          1,
+        );
+        break;
+      }
       case 'commit': {
         // `finish` deletes the offsets in ZooKeeper.
         if (isCommand(member) && entry.store === 'zookeeper' && entry.offset < 0) break;

@@ -44,7 +44,7 @@ export function restsOf(history: History, owner: Tenure): Rest[] {
   ];
 }
 
-function covers(scope: Scope, { partition, thread }: Tenure): boolean {
+export function covers(scope: Scope, { partition, thread }: Tenure): boolean {
   if ('partition' in scope) return scope.partition === partition;
   if ('thread' in scope && scope.thread !== thread) return false;
   return scope.topic === null || partition.startsWith(`${scope.topic}/`);

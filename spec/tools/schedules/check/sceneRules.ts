@@ -1,10 +1,15 @@
 /** The rules for the scene that follows the faults. */
+import { delaysHold } from './callRules';
 import { inOrder, oneReaderAtATime } from './deliveryRules';
 import type { History } from './History';
+import { concurrencyHolds, retriesAreCounted } from './loopRules';
 import { cleanProcesses, shutdownInTime } from './memberRules';
 import { partitionHistories, type PartitionHistory } from './partitionHistories';
 import { Progress } from './Progress';
 import type { Violation } from './Violation';
+
+/** For a fetch that is under way, a batch that fills up, and the work on earlier messages. */
+const NEIGHBOUR_LIMIT_MS = 2_000;
 
 export function* checkScene({ scene }: History): Iterable<Violation> {
   if (scene === null) return;
@@ -17,8 +22,24 @@ export function* checkScene({ scene }: History): Iterable<Violation> {
     if (scene.all('topic deleted').length === 0) yield* inOrder(scene, partition);
     yield* renewalsWaitForWork(scene, partition);
   }
+  yield* delaysHold(scene);
+  yield* delaysSpareTheNeighbours(scene);
+  yield* concurrencyHolds(scene);
+  yield* retriesAreCounted(scene);
   yield* cleanProcesses(scene);
   yield* shutdownInTime(scene);
+}
+
+function* delaysSpareTheNeighbours(scene: History): Iterable<Violation> {
+  for (const delay of scene.all('delayed')) {
+    for (const { partition, offset, value, atMs } of scene.all('produced')) {
+      if (partition === delay.partition || atMs < delay.atMs || atMs > delay.untilMs) continue;
+      const dueMs = atMs + NEIGHBOUR_LIMIT_MS;
+      if (scene.all('delivered').some((one) => one.value === value && one.atMs <= dueMs)) continue;
+      const text = `${partition} at offset ${offset} waited for over ${NEIGHBOUR_LIMIT_MS} ms while ${delay.partition} was delayed`;
+      yield { rule: 'delays spare the neighbours', atMs: dueMs, text };
+    }
+  }
 }
 
 /** If the work commits through another client, each commit of a member is a renewal. */

@@ -1,5 +1,6 @@
-import { HOUR_MS, RENEWAL_MS, type GapKind } from '../plan/Schedule';
+import { HOT_KEY, HOUR_MS, RENEWAL_MS, type GapKind } from '../plan/Schedule';
 import { History, type Entry } from './History';
+import { partitionHistories } from './partitionHistories';
 
 /** The largest margin with which a member judges the age of a partition. */
 const OLD_MS = 5 * 60_000;
@@ -16,6 +17,10 @@ export function situationsOf(history: History): Record<string, number> {
     'aborted messages': gapsCrossed(history, 'aborted'),
     'a compaction gap': gapsCrossed(history, 'compacted'),
     'work that fails and is retried': history.all('work retried').length,
+    'a message that goes to onFailure': history.all('given up').length,
+    'a message of a forEach with one slot': deliveriesWithOneSlot(history),
+    'a message that has waited a second behind a hot key': waitsBehindHotKey(history),
+    'a loop that stops at a listed offset': stopsAtListedOffsets(history),
     'a partition that is released while a message is delayed': releasesDuringDelays(history),
     'a start in old history': startsInOldHistory(history),
     'an address that hangs up': badAddresses(history, 'hangs up'),
@@ -35,6 +40,8 @@ export function situationsOf(history: History): Record<string, number> {
     'a renewal beside another client':
       scene.all('committed elsewhere').length > 0 ? scene.all('commit').length : 0,
     'a ZooKeeper that has lost its data': claimsAfter(scene, scene.all('ZooKeeper emptied')),
+    'a long delay': readAfter(scene, scene.all('delayed')),
+    'a loop that rejects': readAfter(scene, scene.all('loop rejected')),
     'a replaced cluster': claimsAfter(scene, scene.all('cluster replaced')),
   };
 }
@@ -49,6 +56,51 @@ function gapsCrossed(history: History, kind: GapKind): number {
     .filter((gap) => gap.kind === kind)
     .filter(({ partition, offset }) =>
       [offset - 1, offset].every((one) => delivered.has(`${partition} ${one}`)),
+    ).length;
+}
+
+function deliveriesWithOneSlot(history: History): number {
+  return history.all('delivered').filter(({ member }) => {
+    const traits = history.traitsOf(member);
+    return traits?.concurrency === 1 && traits.loop.startsWith('forEach');
+  }).length;
+}
+
+/** Counts the messages of the hot key that a later message has overtaken by more than a second. */
+function waitsBehindHotKey(history: History): number {
+  if (!history.all('delivered').some(({ key }) => key === HOT_KEY)) return 0;
+  return partitionHistories(history).flatMap(({ deliveries }) =>
+    deliveries.filter(
+      ({ key, tenure, seek, offset, atMs }) =>
+        key === HOT_KEY &&
+        deliveries.some(
+          (one) =>
+            one.tenure === tenure && one.seek === seek && one.offset > offset && one.atMs < atMs - 1_000,
+        ),
+    ),
+  ).length;
+}
+
+/** Counts the limits up to which a loop has read, although the log went on. */
+function stopsAtListedOffsets(history: History): number {
+  return history
+    .all('end reached')
+    .flatMap(({ limits, sinceMs, atMs }) =>
+      limits.filter(
+        ({ partition, offset }) =>
+          history
+            .all('produced')
+            .some((one) => one.partition === partition && one.offset === offset && one.atMs < sinceMs) &&
+          history
+            .all('delivered')
+            .some(
+              (one) =>
+                one.partition === partition &&
+                one.offset === offset - 1 &&
+                one.atMs > sinceMs &&
+                one.atMs <= atMs,
+            ),
+      ),
     ).length;
 }
 

@@ -36,6 +36,11 @@ export function withoutGaps(entries: readonly Entry[]): readonly Entry[] {
           ...entry,
           partitions: entry.partitions.map((at) => ({ ...at, probe: renumber(at.partition, at.probe) })),
         };
+      case 'end reached':
+        return {
+          ...entry,
+          limits: entry.limits.map((at) => ({ ...at, offset: renumber(at.partition, at.offset) })),
+        };
       case 'reset': {
         const { partition, from, to } = entry;
         return {

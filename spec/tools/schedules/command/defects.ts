@@ -22,6 +22,8 @@ const SESSION = 'lib/group/coordinator/classic/GroupSession.ts';
 const CONSUMER = 'lib/group/coordinator/consumer';
 const MIGRATING = 'lib/group/migration/MigratingMembership.ts';
 const ADDRESSES = 'lib/common/HostAddresses.ts';
+const RUN_TASK = 'lib/stream/forEach/runTask.ts';
+const END_OFFSETS = 'lib/stream/EndOffsets.ts';
 const COPIES = 'lib/group/migration/OffsetCopies.ts';
 
 function editsOf(fault: string): readonly Edit[] {
@@ -411,6 +413,36 @@ export const DEFECTS: readonly Defect[] = [
         replace: 'dueMs > Date.now() + 1000',
       },
     ],
+  },
+  {
+    name: 'a message that failed for good counts as done',
+    searchFrom: 11,
+    rule: 'nothing is skipped',
+    edits: [{ file: RUN_TASK, find: "else outcome = 'failed';", replace: "else outcome = 'done';" }],
+  },
+  {
+    name: 'onFailure not awaited',
+    searchFrom: 17,
+    rule: 'only processed messages are committed',
+    edits: [{ file: RUN_TASK, find: 'await onFailure(', replace: 'void onFailure(' }],
+  },
+  {
+    name: 'until ends early',
+    searchFrom: 33,
+    rule: 'until holds',
+    edits: [
+      {
+        file: END_OFFSETS,
+        find: '[keyOf(at), at.nextOffset]',
+        replace: '[keyOf(at), Math.max(0, at.nextOffset - 1)]',
+      },
+    ],
+  },
+  {
+    name: 'until takes 0 as every end',
+    searchFrom: 4,
+    rule: 'until holds',
+    edits: [{ file: END_OFFSETS, find: 'Math.min(offset, limit)', replace: '0' }],
   },
   {
     name: 'added partition starts at its end',

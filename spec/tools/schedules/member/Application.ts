@@ -79,11 +79,11 @@ export class Application {
     const calls = new Calls(connector, this.#plan, record, draw, tasks);
     this.#running = { connector, calls };
     this.#remains.push(new WeakRef(connector));
-    const { loop, order, isCooperative, latency, topics, habits } = this.#plan;
-    const { marks, fillMs, decodeMs, listener } = habits;
+    const { loop, order, concurrency, isCooperative, latency, topics, habits } = this.#plan;
+    const { marks, fillMs, decodeMs, listener, retries } = habits;
     const hasLittleMemory = 'queued.max.bytes' in this.#plan.settings;
     const traits = { loop, order, isCooperative, latency, topics, marks, fillMs, decodeMs, hasLittleMemory };
-    record({ type: 'started', ...traits });
+    record({ type: 'started', ...traits, concurrency, retries });
     const recordOwned = recordEvents(connector, record);
     if (listener !== null)
       connector.setConsumerRebalanceListener(

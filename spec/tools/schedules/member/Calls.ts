@@ -106,6 +106,10 @@ export class Calls {
     await this.#seekTo({ place: 'elsewhere' }, at, { offset: 0 }, 0);
   }
 
+  partitionsOf(stream: Stream): OwnedPartition[] {
+    return this.#connector.ownedPartitions().filter((at) => reads(stream, at));
+  }
+
   get #mayCall(): boolean {
     return this.#plan.habits.calls.length > 0 && !this.#tasks.calm.aborted;
   }

@@ -2,6 +2,7 @@ import type { Message } from '../../../../lib';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import type { Draw } from '../../../support/Draw';
 import { nowMs } from '../check/History';
+import { LATE_KEY, LONG_DELAY_MS } from '../plan/Schedule';
 import type { Recorder } from './recordEvents';
 
 /** The longer limit exceeds every drain timeout of the schedules, but not the time that a group has to settle. */
@@ -27,11 +28,12 @@ export class Delays {
     const key = `${keyOf(raw)} ${raw.offset}`;
     const known = this.#dueTimes.get(key);
     if (known !== undefined) return known;
-    if (this.#calm.aborted || !this.#draw.chance(this.#share)) {
+    const isLate = raw.key?.toString() === LATE_KEY;
+    if (!isLate && (this.#calm.aborted || !this.#draw.chance(this.#share))) {
       this.#dueTimes.set(key, 0);
       return 0;
     }
-    const delayMs = this.#draw.number(this.#draw.one(LONGEST_DELAYS_MS));
+    const delayMs = isLate ? LONG_DELAY_MS : this.#draw.number(this.#draw.one(LONGEST_DELAYS_MS));
     this.#record({ type: 'delayed', partition: keyOf(raw), offset: raw.offset, untilMs: nowMs() + delayMs });
     // Date.now() rounds down, and the history's clock does not.
     const dueMs = Date.now() + delayMs + 1;

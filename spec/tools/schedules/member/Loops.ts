@@ -1,9 +1,16 @@
-import { ConnectorError, type BatchContext, type LoopOptions, type Message } from '../../../../lib';
+import {
+  ConnectorError,
+  type BatchContext,
+  type LoopOptions,
+  type Message,
+  type MessageBatch,
+  type NextOffset,
+} from '../../../../lib';
 import { delay } from '../../../../lib/common/delay';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import type { Draw } from '../../../support/Draw';
-import { nowMs } from '../check/History';
-import { LARGEST_BATCH, type MemberPlan } from '../plan/Schedule';
+import { nowMs, type Handled } from '../check/History';
+import { LARGEST_BATCH, POISON_KEY, type MemberPlan } from '../plan/Schedule';
 import { scopeOf, type Calls, type Stream } from './Calls';
 import type { Delays } from './Delays';
 import type { Recorder } from './recordEvents';
@@ -17,7 +24,14 @@ const LONGEST_LOOP_MS = 15_000;
 const LONGEST_GAP_MS = 1_000;
 const LONGEST_RETRY_MS = 300;
 
-class PlannedFailure extends Error {}
+class PlannedFailure extends Error {
+  readonly deliveries: readonly Handled[];
+
+  constructor(deliveries: readonly Handled[]) {
+    super('the work has failed as planned');
+    this.deliveries = deliveries;
+  }
+}
 
 export interface Surroundings {
   readonly calls: Calls;
@@ -38,6 +52,8 @@ export class Loops {
   #leftAt: Finish | null = null;
   /** When the messages whose work has failed were delivered, by their values. */
   readonly #failed = new Map<string | null, number>();
+  #hasRejected = false;
+  #runningCalls = 0;
 
   constructor(stream: Stream, plan: MemberPlan, around: Surroundings) {
     this.#stream = stream;
@@ -51,7 +67,9 @@ export class Loops {
     while (this.#plan.habits.endsLoops && !tasks.calm.aborted) {
       if (!(await this.#loopAWhile())) return;
       await delay(draw.number(LONGEST_GAP_MS), tasks.calm);
-      if (draw.chance(0.4)) await this.#loop({ until: 'end', signal: tasks.calm });
+      // Without the signal, a loop that misses its end keeps the group from settling.
+      if (this.#plan.habits.listsEnds === true) await this.#loopUntil(this.#drawEnds());
+      else if (draw.chance(0.4)) await this.#loopUntil('end', tasks.calm);
       this.#around.record({ type: 'loop starting', scope: scopeOf(this.#stream) });
     }
     await this.#loop({});
@@ -73,9 +91,31 @@ export class Loops {
     return breaks ? this.#leftAt !== null : ending.signal.aborted;
   }
 
-  /** Starts the partitions that have no offset, as docs/reference/offsets.md shows. */
+  /** Lists most partitions of the stream. An offset may lie before the position, or after the end of the log. */
+  #drawEnds(): NextOffset[] {
+    const { calls, draw } = this.#around;
+    return calls
+      .partitionsOf(this.#stream)
+      .filter(() => draw.chance(0.8))
+      .map(({ topic, partition, nextOffset }) => ({
+        topic,
+        partition,
+        nextOffset: Math.max(0, nextOffset + draw.between(-2, 12)),
+      }));
+  }
+
+  async #loopUntil(until: 'end' | NextOffset[], signal?: AbortSignal): Promise<void> {
+    const sinceMs = nowMs();
+    await this.#loop({ until, ...(signal && { signal }) });
+    if (signal?.aborted === true) return;
+    const limits =
+      until === 'end' ? [] : until.map((at) => ({ partition: keyOf(at), offset: at.nextOffset }));
+    this.#around.record({ type: 'end reached', scope: scopeOf(this.#stream), sinceMs, limits });
+  }
+
+  /** Starts a new loop after a planned rejection, and the partitions that have no offset, as docs/reference/offsets.md shows. */
   async #loop(options: LoopOptions, mustBreak = (): boolean => false): Promise<void> {
-    const { calls } = this.#around;
+    const { calls, record, tasks } = this.#around;
     for (;;) {
       this.#leftAt?.();
       this.#leftAt = null;
@@ -84,11 +124,22 @@ export class Loops {
         await this.#read(options, mustBreak).finally(() => calls.reading.delete(this.#stream));
         return;
       } catch (error) {
+        if (error instanceof PlannedFailure && this.#mayReject) {
+          this.#hasRejected = true;
+          record({ type: 'loop rejected' });
+          await delay(LONGEST_GAP_MS, tasks.calm);
+          continue;
+        }
         if (!ConnectorError.is(error) || error.code !== 'OFFSET_MISSING') throw error;
         const { topic = '', partition = 0 } = error.context;
         await calls.startFromFirst({ topic, partition });
       }
     }
+  }
+
+  get #mayReject(): boolean {
+    const { retries, onFailure } = this.#plan.habits;
+    return retries !== undefined && onFailure !== 'resolves';
   }
 
   async #read(options: LoopOptions, mustBreak: () => boolean): Promise<void> {
@@ -97,13 +148,14 @@ export class Loops {
     const filling = habits.fillMs > 0 && { minMessages: LARGEST_BATCH, maxWaitMs: habits.fillMs };
     const batches = { ...options, maxMessages: LARGEST_BATCH, ...filling };
     const work = async (messages: Messages, attempt: number): Promise<void> =>
-      this.#end(await this.#work(messages, attempt > 1));
+      this.#end(await this.#work(messages, attempt));
     const retryDelayMs = (error: unknown): number | null =>
       error instanceof PlannedFailure ? this.#around.draw.number(LONGEST_RETRY_MS) : null;
     const calls = {
-      concurrency,
+      ...(concurrency > 1 && { concurrency }),
       order,
-      ...(habits.failShare !== undefined && { retries: Infinity, retryDelayMs }),
+      ...(habits.failShare !== undefined && { retries: habits.retries ?? Infinity, retryDelayMs }),
+      ...(habits.onFailure !== undefined && { onFailure: this.#onFailure }),
       ...(this.#around.delays !== null && { notBefore: this.#around.delays.notBefore }),
     };
     if (loop === 'forEach') {
@@ -134,30 +186,53 @@ export class Loops {
     this.#end(finish);
   }
 
+  /** Takes as long as the work, like a write to a topic of dead letters. */
+  readonly #onFailure = async (
+    failed: Message<unknown, unknown> | MessageBatch<unknown, unknown>,
+    error: unknown,
+  ): Promise<void> => {
+    if (!(error instanceof PlannedFailure)) throw error;
+    const { record, tasks, spendTime } = this.#around;
+    const offsets = new Set(('messages' in failed ? failed.messages : [failed]).map(({ offset }) => offset));
+    const deliveries = error.deliveries.filter(({ offset }) => offsets.has(offset));
+    for (const delivery of deliveries) record({ type: 'given up', ...delivery });
+    await tasks.add(spendTime([]));
+    if (this.#mayReject) throw error;
+    for (const delivery of deliveries) record({ type: 'processed', ...delivery });
+  };
+
   /** `forEach` does not wait for work that it has interrupted, so the application does. */
-  #work(messages: Messages, isRetry = false): Promise<Finish> {
-    return this.#around.tasks.add(this.#process(messages, isRetry));
+  #work(messages: Messages, attempt = 1): Promise<Finish> {
+    return this.#around.tasks.add(this.#process(messages, attempt));
   }
 
-  async #process(messages: Messages, isRetry: boolean): Promise<Finish> {
+  async #process(messages: Messages, attempt: number): Promise<Finish> {
     const { record, calls, spendTime, tasks, draw } = this.#around;
     const startMs = nowMs();
     const deliveries = messages.map((message) => {
       const at = { partition: keyOf(message), offset: message.offset };
-      const failedMs = isRetry ? this.#failed.get(message.value) : undefined;
+      const failedMs = attempt > 1 ? this.#failed.get(message.value) : undefined;
       this.#failed.delete(message.value);
       if (failedMs === undefined) this.#recordDelivery(message, startMs);
       else record({ type: 'work retried', ...at });
       return { ...at, deliveredMs: failedMs ?? startMs };
     });
+    this.#runningCalls += 1;
+    if (this.#runningCalls > this.#plan.concurrency)
+      record({ type: 'too many calls', count: this.#runningCalls });
     await spendTime(messages);
-    const { failShare } = this.#plan.habits;
-    if (failShare !== undefined && !tasks.calm.aborted && draw.chance(failShare)) {
+    this.#runningCalls -= 1;
+    const { failShare, retries = Infinity } = this.#plan.habits;
+    const isPoisoned = !this.#hasRejected && messages.some(({ key }) => key === POISON_KEY);
+    if (isPoisoned || (failShare !== undefined && !tasks.calm.aborted && draw.chance(failShare))) {
       for (const [index, delivery] of deliveries.entries()) {
-        this.#failed.set(messages[index]?.value ?? null, delivery.deliveredMs);
+        const value = messages[index]?.value ?? null;
+        // Interrupted work may fail after a later delivery of its message, and only that one is retried.
+        this.#failed.set(value, Math.max(delivery.deliveredMs, this.#failed.get(value) ?? 0));
         record({ type: 'work failed', ...delivery });
+        if (this.#mayReject && attempt > retries) record({ type: 'failed for good', ...delivery });
       }
-      throw new PlannedFailure('the work has failed as planned');
+      throw new PlannedFailure(deliveries);
     }
     const [first] = messages;
     if (first !== undefined) await calls.fromWork(this.#stream, first);

@@ -10,6 +10,13 @@ export const RESET_DURATION_MS = 2_000;
 export const RETENTION_MS = 60_000;
 export const RENEWAL_MS = 5_000;
 export const HOUR_MS = 3_600_000;
+/** In seeds with a hot key, half of the messages have this one. */
+export const HOT_KEY = 'hot';
+/** The work on a message with this key fails until its loop has rejected. */
+export const POISON_KEY = 'poison';
+/** `notBefore` delays a message with this key by `LONG_DELAY_MS`. */
+export const LATE_KEY = 'late';
+export const LONG_DELAY_MS = 60_000;
 
 export type Side = 'zookeeper' | 'coordinator';
 export type Settings = Readonly<Record<string, string | number | boolean>>;
@@ -61,8 +68,13 @@ export interface Habits {
   readonly decodeMs: number;
   /** Whether its loops end and start again, some with `until: 'end'`. */
   readonly endsLoops: boolean;
+  /** Whether those loops get a list of offsets instead of `'end'`. */
+  readonly listsEnds?: boolean;
   /** The share of its work that fails, and is retried. */
   readonly failShare?: number;
+  /** Without this, retries never end. */
+  readonly retries?: number;
+  readonly onFailure?: 'resolves' | 'throws';
   /** The share of its messages that `notBefore` delays. */
   readonly delayShare?: number;
 }
@@ -208,7 +220,9 @@ export interface Scene {
     | 'retention'
     | 'other client'
     | 'empty ZooKeeper'
-    | 'cluster replaced';
+    | 'cluster replaced'
+    | 'long delay'
+    | 'loop rejects';
   /** For the choices that are made while it is played. */
   readonly seed: number;
   readonly kafka: Generation;
@@ -245,6 +259,7 @@ export interface Schedule {
   readonly historyMs?: number;
   /** Whether the servers have names with bad addresses and slow look-ups. See simulated/SimulatedNames.ts. */
   readonly hasNames?: boolean;
+  readonly hasHotKey?: boolean;
   readonly scene?: Scene;
 }
 

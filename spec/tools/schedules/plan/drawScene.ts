@@ -50,10 +50,16 @@ const CASTS: Readonly<Record<Scene['kind'], readonly [readonly GroupName[], read
   // Only KRaft brokers outlive the data of ZooKeeper.
   'empty ZooKeeper': [['zookeeper'], ['4']],
   'cluster replaced': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
+  'long delay': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
+  'loop rejects': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
 };
 
-/** In turn. Their number has no factor in common with the steps of the series. */
-const KINDS = Object.keys(CASTS) as readonly Scene['kind'][];
+/** The scenes about `forEach` and `forEachBatch` go to the last seeds of each cycle. */
+const LOOP_KINDS: readonly Scene['kind'][] = ['loop rejects', 'long delay'];
+const LOOP_CYCLE = 13;
+
+/** The other seeds get these in turn. Their number has no factor in common with the steps of the series. */
+const KINDS = (Object.keys(CASTS) as Scene['kind'][]).filter((kind) => !LOOP_KINDS.includes(kind));
 
 const NO_HABITS: Habits = {
   calls: [],
@@ -82,7 +88,7 @@ function slowTimings({ membership, hasConsumerProtocol = false }: GroupPlan): Se
 }
 
 export function drawScene(draw: Draw, seed: number): Scene {
-  const kind = KINDS[seed % KINDS.length] ?? 'replay';
+  const kind = LOOP_KINDS.at((seed % LOOP_CYCLE) - LOOP_CYCLE) ?? KINDS[seed % KINDS.length] ?? 'replay';
   const [groups, releases] = CASTS[kind];
   // Every second replay has the combination in which a member once spun for ever: default settings and `forEachBatch`.
   const isAimed = kind === 'replay' && seed % 2 === 1;
@@ -133,7 +139,21 @@ export function drawScene(draw: Draw, seed: number): Scene {
   const mayBeTwo =
     !isManual && name !== 'alone' && kind !== 'empty ZooKeeper' && kind !== 'replay' && !isQuiet;
   const size = mayBeTwo ? draw.between(1, 2) : 1;
-  return { kind, seed: draw.number(2 ** 31), kafka, group, member, size, isQuiet };
+  const scene = { kind, seed: draw.number(2 ** 31), kafka, group, member, size, isQuiet };
+  return LOOP_KINDS.includes(kind) ? withWorkLoop(draw, scene) : scene;
+}
+
+/** One loop reads all partitions of a topic. Only the message that the scene chooses is delayed or fails. */
+function withWorkLoop(draw: Draw, scene: Scene): Scene {
+  const loop = draw.one([...WORK_LOOPS, 'forEachBatch']);
+  const habits: Habits = {
+    ...NO_HABITS,
+    fillMs: loop === 'forEachBatch' ? draw.one([0, 100, 600]) : 0,
+    ...(scene.kind === 'long delay'
+      ? { delayShare: 0 }
+      : { failShare: 0, retries: draw.between(0, 2), ...(draw.chance(0.5) && { onFailure: 'throws' }) }),
+  };
+  return { ...scene, size: 1, member: { ...scene.member, loop, threads: 1, habits } };
 }
 
 /** Only what differs from the defaults. */

@@ -15,16 +15,53 @@ export function withGaps(draw: Draw, schedule: Schedule): Schedule {
   }));
 }
 
-/**
- * Lets some work of `forEach` fail, and be retried. The history could not tell a retry from a repeat if the loop ends in
- * between, or if the retry gets only the rest of a batch.
- */
+/** Lets some work of `forEach` fail, and be retried. */
 export function withFailingWork(draw: Draw, schedule: Schedule): Schedule {
   return withEachMember(schedule, (plan) => {
-    const { loop, habits } = plan;
-    if (!loop.startsWith('forEach') || habits.endsLoops || habits.marks) return plan;
-    return { ...plan, habits: { ...habits, failShare: draw.one([0.03, 0.2]) } };
+    if (!mayFail(plan)) return plan;
+    return { ...plan, habits: { ...plan.habits, failShare: draw.one([0.03, 0.2]) } };
   });
+}
+
+/** The history could not tell a retry from a repeat if the loop ends in between, or if the retry gets only the rest of a batch. */
+function mayFail({ loop, habits }: MemberPlan): boolean {
+  return loop.startsWith('forEach') && !habits.endsLoops && !habits.marks;
+}
+
+/** Adds some of these: a hot key, `concurrency: 1`, finite retries with `onFailure`, and `until` lists. */
+export function withLoopOptions(draw: Draw, schedule: Schedule): Schedule {
+  return [withHotKey, withOneSlot, withFiniteRetries, withListedEnds]
+    .filter(() => draw.chance(0.6))
+    .reduce((changed, change) => change(draw, changed), schedule);
+}
+
+/** With calls this slow, one burst of the load queues several seconds of work behind the hot key. */
+function withHotKey(draw: Draw, schedule: Schedule): Schedule {
+  return withEachMember({ ...schedule, hasHotKey: true }, (plan) => {
+    if (draw.chance(0.4)) return plan;
+    const habits = { ...plan.habits, marks: false, fillMs: 0 };
+    return { ...plan, loop: 'forEach', order: 'key', workMs: draw.one([400, 1000]), habits };
+  });
+}
+
+function withOneSlot(draw: Draw, schedule: Schedule): Schedule {
+  return withEachMember(schedule, (plan) => (draw.chance(0.5) ? { ...plan, concurrency: 1 } : plan));
+}
+
+function withFiniteRetries(draw: Draw, schedule: Schedule): Schedule {
+  return withEachMember(schedule, (plan) => {
+    if (!mayFail(plan) || draw.chance(0.3)) return plan;
+    const failures = { failShare: draw.one([0.1, 0.4]), retries: draw.between(0, 2) };
+    return { ...plan, habits: { ...plan.habits, ...failures, onFailure: 'resolves' } };
+  });
+}
+
+function withListedEnds(draw: Draw, schedule: Schedule): Schedule {
+  return withEachMember(schedule, (plan) =>
+    plan.habits.failShare === undefined && draw.chance(0.7)
+      ? { ...plan, habits: { ...plan.habits, endsLoops: true, listsEnds: true } }
+      : plan,
+  );
 }
 
 /** Lets the loops of `forEach` and `forEachBatch` delay some messages with `notBefore`. */

@@ -5,7 +5,7 @@ import { drawFaults } from './drawFaults';
 import { habitsOf } from './drawHabits';
 import { drawMigration } from './drawMigration';
 import { drawScene } from './drawScene';
-import { withDelays, withFailingWork, withGaps, withOldHistory } from './drawSituations';
+import { withDelays, withFailingWork, withGaps, withLoopOptions, withOldHistory } from './drawSituations';
 import {
   DEFAULT_GROUP,
   GROUP,
@@ -80,6 +80,8 @@ const SCENES = 0x5ce0_36c0;
 const NAMES = 0x6e61_0340;
 /** Likewise for delays. */
 const DELAYS = 0x6470_d900;
+/** Likewise for hot keys and further options of the loops. */
+const LOOP_OPTIONS = 0x6c72_f54b;
 
 type KindOfGroup = Omit<GroupPlan, 'reset' | 'commits'>;
 
@@ -91,6 +93,8 @@ export function scheduleOf(seed: number, cluster: ClusterKind): Schedule {
   if (fails) schedule = withFailingWork(draw, schedule);
   const forDelays = new Draw(seed ^ DELAYS);
   if (forDelays.chance(0.2)) schedule = withDelays(forDelays, schedule);
+  const forLoops = new Draw(seed ^ LOOP_OPTIONS);
+  if (forLoops.chance(0.3)) schedule = withLoopOptions(forLoops, schedule);
   if (cluster === 'real') return schedule;
   if (hasGaps) schedule = withGaps(draw, schedule);
   if (isOld) schedule = withOldHistory(draw, schedule);

@@ -1,11 +1,12 @@
 import { delay } from '../../../../lib/common/delay';
 import type { Draw } from '../../../support/Draw';
 import type { Fact } from '../check/History';
-import type { GapKind } from '../plan/Schedule';
+import { HOT_KEY, type GapKind } from '../plan/Schedule';
 import type { Servers } from './World';
 
 const MAX_PAUSE_MS = 400;
 const GAP_SHARE = 0.6;
+const COLD_KEYS = 50;
 
 /** Writes messages with unique values to random partitions. */
 export class Load {
@@ -31,20 +32,28 @@ export class Load {
     this.#record = record;
   }
 
-  async run(signal: AbortSignal): Promise<void> {
+  async run(signal: AbortSignal, hasHotKey = false): Promise<void> {
     const draw = this.#draw;
+    const nextKey = hasHotKey ? () => (draw.chance(0.5) ? HOT_KEY : `k${draw.number(COLD_KEYS)}`) : undefined;
     while (!signal.aborted) {
       const [topic, partitions] = draw.one([...this.topics]);
       // Large bursts fill the queues. A write may fail while servers are down.
-      await this.write(topic, draw.number(partitions), draw.one([1, 2, 5, 8, 30])).catch(() => undefined);
+      await this.write(topic, draw.number(partitions), draw.one([1, 2, 5, 8, 30]), nextKey).catch(
+        () => undefined,
+      );
       await delay(draw.number(MAX_PAUSE_MS), signal);
     }
   }
 
   /** Resolves with the offset of the first message. */
-  async write(topic: string, partition: number, count: number): Promise<number> {
+  async write(
+    topic: string,
+    partition: number,
+    count: number,
+    nextKey = (): string => `k${this.#draw.number(4)}`,
+  ): Promise<number> {
     const messages = Array.from({ length: count }, () => ({
-      key: `k${this.#draw.number(4)}`,
+      key: nextKey(),
       value: `v${(this.#count += 1)}`,
     }));
     const gaps = this.#gapsOf(topic);

@@ -88,7 +88,7 @@ export class Player {
 
       // 2. Play the faults under load, then heal everything.
       await Promise.all([
-        this.#load.run(this.#healing.signal),
+        this.#load.run(this.#healing.signal, this.#schedule.hasHotKey),
         ...faults.map((fault, id) => sleep(fault.startMs).then(() => this.#playFault(fault, id))),
         sleep(healMs).then(() => this.#healing.abort()),
       ]);

@@ -7,7 +7,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ResetTarget } from '../../../../lib/admin';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import { nowMs } from '../check/History';
-import { GROUP, HOUR_MS, RENEWAL_MS, SCENE_TOPICS, type Scene } from '../plan/Schedule';
+import {
+  GROUP,
+  HOUR_MS,
+  LATE_KEY,
+  LONG_DELAY_MS,
+  POISON_KEY,
+  RENEWAL_MS,
+  SCENE_TOPICS,
+  type Scene,
+} from '../plan/Schedule';
 import type { Journal } from './Journal';
 import { Stage, Stuck } from './Stage';
 import type { World } from './World';
@@ -30,6 +39,8 @@ const SCRIPTS: Readonly<Record<Scene['kind'], (stage: Stage) => Promise<void>>> 
   'other client': otherClient,
   'empty ZooKeeper': emptyZookeeper,
   'cluster replaced': clusterReplaced,
+  'long delay': longDelay,
+  'loop rejects': loopRejects,
 };
 
 /** Each scene ends with a restart, which shows whether the right offsets were stored. */
@@ -232,5 +243,45 @@ async function clusterReplaced(stage: Stage): Promise<void> {
   await sleep(1_000 + stage.draw.number(stage.scene.group.sessionMs));
   stage.reroute();
   await stage.catchUp();
+  await stage.pass();
+}
+
+/** One message is due much later. Meanwhile, messages arrive for a partition with the same stream and the same broker. */
+async function longDelay(stage: Stage): Promise<void> {
+  const { draw, load } = stage;
+  const { embedded } = stage.servers;
+  await stage.create(SCENE_TOPICS, 0);
+  for (const partition of [0, 1]) embedded.moveLeader(TOPIC, partition, 1);
+  // Another stream on that broker keeps its fetcher going, which can hide a bug.
+  embedded.moveLeader(OTHER, 0, draw.chance(0.2) ? 1 : 2);
+  await stage.start();
+  await stage.pass();
+  // A batch that begins with this message is still filling up when the late one arrives.
+  await load.write(TOPIC, 0, 1);
+  await sleep(draw.number(80));
+  await load.write(TOPIC, 0, 1, () => LATE_KEY);
+  await stage.until('the message has been delayed', (history) => history.all('delayed').length > 0);
+  const rounds = 12;
+  for (let round = 0; round < rounds; round += 1) {
+    await sleep(draw.number(LONG_DELAY_MS / rounds));
+    // In the second half, messages also pile up behind the late one.
+    if (round < rounds / 2) await load.write(TOPIC, 1, draw.between(1, 5));
+    else await stage.write(SCENE_TOPICS);
+  }
+  await stage.catchUp();
+}
+
+/** A message fails for good, and no `onFailure` takes it. The next loop or the next member must get it again. */
+async function loopRejects(stage: Stage): Promise<void> {
+  await begin(stage);
+  await stage.write(SCENE_TOPICS);
+  await stage.load.write(TOPIC, 0, 1, () => POISON_KEY);
+  await stage.write(SCENE_TOPICS);
+  await stage.until('the loop has rejected', (history) => history.all('loop rejected').length > 0);
+  if (stage.draw.chance(0.5)) {
+    await stage.commit();
+    await stage.stop();
+    await stage.start();
+  }
   await stage.pass();
 }
