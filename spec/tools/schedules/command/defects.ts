@@ -415,6 +415,27 @@ export const DEFECTS: readonly Defect[] = [
     ],
   },
   {
+    name: 'a delayed partition stops its neighbours',
+    searchFrom: 38,
+    rule: 'delays spare the neighbours',
+    edits: [
+      {
+        file: 'lib/fetch/FetcherPartitions.ts',
+        find: 'this.#idle.size > 0',
+        replace:
+          '[...this.#idle].some(({ partition: { queue } }, _, all) => queue.accepts(all.find((one) => one.partition.queue === queue).partition))',
+      },
+    ],
+  },
+  {
+    name: 'a retry does not wait for its lent slot',
+    searchFrom: 83,
+    rule: 'concurrency holds',
+    edits: [
+      { file: 'lib/stream/forEach/Slots.ts', find: 'task.mayRetry && !this.#mayCall', replace: 'false' },
+    ],
+  },
+  {
     name: 'a message that failed for good counts as done',
     searchFrom: 11,
     rule: 'nothing is skipped',
@@ -422,7 +443,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'onFailure not awaited',
-    searchFrom: 17,
+    searchFrom: 83,
     rule: 'only processed messages are committed',
     edits: [{ file: RUN_TASK, find: 'await onFailure(', replace: 'void onFailure(' }],
   },
@@ -500,8 +521,8 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: 'lib/stream/BlockingQueue.ts',
-        find: 'if (entry === undefined || entry.received === this.#mostReceived) return false;',
-        replace: 'return false;',
+        find: 'chunkCount < CHUNKS_PER_PARTITION',
+        replace: 'this.#chunks < CHUNKS_PER_PARTITION',
       },
     ],
   },
