@@ -5,8 +5,8 @@ import { seedRange } from './runSeeds';
 export const TEST_SEEDS = seedRange(1, 2);
 
 const DEFECT_SEEDS = DEFECTS.map(({ searchFrom = 1 }) => searchFrom);
-/** Without these, CI would reach no aborted messages, no compaction gap, and no work that fails and is retried. */
-const SITUATION_SEEDS = [22, 26];
+/** Without these, CI would reach no `forEach` with one slot among faults, no aborted messages, no compaction gap, and no work that fails and is retried. */
+const SITUATION_SEEDS = [17, 22, 26];
 
 /** The seeds that CI plays, including those of `npm test`. */
 export const CI_SEEDS = [...new Set([...seedRange(1, 10), ...DEFECT_SEEDS, ...SITUATION_SEEDS])];
