@@ -109,6 +109,11 @@ describe.each([
     // A quick member reads the rest, so that every message can be accounted for.
     for (const member of group.present) await group.leave(member);
     await join(0);
+    // `group.end` compares all messages at each poll, which would leave little time to read the member's output.
+    await group.until(
+      'the rest of the backlog',
+      () => members.reduce((sum, { messages }) => sum + messages.length, 0) >= produced.length,
+    );
     const stop = (): Promise<void> => Promise.resolve();
     group.addLoad({ produced, stop, [Symbol.asyncDispose]: stop });
     expect(await group.end()).toEqual(FLAWLESS);

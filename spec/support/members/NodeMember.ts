@@ -72,6 +72,7 @@ export class NodeMember implements AsyncDisposable {
   #owned: ReadonlyMap<string, string> = new Map();
   #lastLine: MemberProcessLine['line'] | null = null;
   #isStarted = false;
+  #isKilled = false;
   /** `performance.now()` when it reported the end of its shutdown. */
   #closedMs: number | null = null;
 
@@ -81,8 +82,14 @@ export class NodeMember implements AsyncDisposable {
       command: process.execPath,
       args: ['--require', 'tsx/cjs', script, JSON.stringify(options)],
       onLine: (line) => {
-        this.#receive(line);
-        return true;
+        try {
+          this.#receive(line);
+          return true;
+        } catch (error) {
+          // A process that is killed while its pipe is full ends in the middle of a line.
+          if (this.#isKilled) return false;
+          throw error;
+        }
       },
     });
   }
@@ -174,6 +181,7 @@ export class NodeMember implements AsyncDisposable {
 
   /** Like a crash: nothing is committed, and the session remains until it times out. Also ends a suspended process. */
   async kill(): Promise<void> {
+    this.#isKilled = true;
     await this.#process.kill();
   }
 
