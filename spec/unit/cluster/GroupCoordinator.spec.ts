@@ -1,5 +1,3 @@
-import { createServer, type AddressInfo } from 'node:net';
-
 import type { Connect } from '../../../lib/cluster/connectWith';
 import { HEAD_START_MS } from '../../../lib/cluster/KnownBrokers';
 import { delay } from '../../../lib/common/delay';
@@ -7,6 +5,7 @@ import { ConnectorError } from '../../../lib/common/errors';
 import { untilAborted } from '../../../lib/common/signals';
 import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
 import type { BrokerEndpoint } from '../../../lib/kafka/connection/brokerVersions';
+import { freePorts } from '../../support/cluster/freePorts';
 import { StandInResolver } from '../../support/names/StandInResolver';
 import { waitFor } from '../../support/waitFor';
 import { leavesNothing } from '../kafka/support/leavesNothing';
@@ -19,10 +18,7 @@ const RUNS = 5;
 
 /** An address where nobody listens. */
 async function nowhere(id: number): Promise<BrokerEndpoint> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
+  const [port = 0] = await freePorts(1);
   return { id, host: '127.0.0.1', port };
 }
 

@@ -362,7 +362,7 @@ describe('BrokerFetcher, missing positions', () => {
   });
 
   it('returns all partitions if it cannot connect to the broker', async () => {
-    const broker = await ScriptedBroker.start();
+    await using broker = await ScriptedBroker.start();
     await broker.stop();
     await using t = new FetcherUnderTest(broker);
     const infos = [t.add(0), t.add(1)];

@@ -4,6 +4,7 @@ import {
   TOPIC_AUTHORIZATION_FAILED,
   UNKNOWN_TOPIC_OR_PARTITION,
 } from '../../../lib/kafka/protocol/errorCodes';
+import { freePorts } from '../../support/cluster/freePorts';
 import { ManagerUnderTest } from './support/ManagerUnderTest';
 import { clusterOf, values } from './support/parts';
 import { ScriptedBroker } from './support/ScriptedBroker';
@@ -145,7 +146,7 @@ describe('ConsumerFetcherManager', () => {
 
   it('logs a broker that stays unreachable, with the partitions that wait for it', async () => {
     await using broker = await ScriptedBroker.start({ id: 1 });
-    const dead = await ScriptedBroker.start({ id: 2 });
+    await using dead = await ScriptedBroker.start({ id: 2 });
     await dead.stop();
     for (const partition of [0, 1]) broker.produce('t12', partition, 'a');
     broker.leaderOf = (_, partition) => (partition === 0 ? broker : dead);
@@ -183,8 +184,7 @@ describe('ConsumerFetcherManager', () => {
 
   it('asks another broker for the leaders if the first one does not respond', async () => {
     await using broker = await ScriptedBroker.start({ id: 1 });
-    const dead = await Promise.all([2, 3, 4].map((id) => ScriptedBroker.start({ id })));
-    for (const one of dead) await one.stop();
+    const dead = (await freePorts(3)).map((port) => ({ endpoint: { host: '127.0.0.1', port } }));
     broker.produce('t12', 0, 'a');
     await using t = new ManagerUnderTest(clusterOf([...dead, broker]));
     t.start(1);

@@ -194,10 +194,7 @@ describe('BrokerConnection.connect', () => {
 
   it('rejects when the broker is gone at the second attempt', async () => {
     await leavesNothing(async () => {
-      await using broker = await FakeBroker.start(({ socket }) => {
-        socket.destroy();
-        void broker.stop();
-      });
+      await using broker = await FakeBroker.start(() => void broker.stop());
       await expect(BrokerConnection.connect(broker.endpoint, defaults)).rejects.toMatchObject({
         code: 'BROKER_UNREACHABLE',
       });
@@ -243,7 +240,7 @@ describe('BrokerConnection.connect', () => {
   it('forgets a broker when it cannot connect to it', async () => {
     await leavesNothing(async () => {
       const memory = new BrokerVersionsMemory();
-      const broker = await FakeBroker.start(() => undefined);
+      await using broker = await FakeBroker.start(() => undefined);
       const { endpoint } = broker;
       await broker.stop();
       memory.markNoApiVersions(endpoint);

@@ -1,21 +1,13 @@
-import net, { createServer, type AddressInfo } from 'node:net';
+import net from 'node:net';
 
 import { openBrokerSocket } from '../../../../lib/kafka/connection/brokerSocket';
+import { freePorts } from '../../../support/cluster/freePorts';
 import { waitFor } from '../../../support/waitFor';
 import { FakeBroker } from '../support/FakeBroker';
 import { leavesNothing } from '../support/leavesNothing';
 import { SERVER, tlsSettings } from '../support/tlsFixtures';
 
 const options = { timeoutMs: 20_000 };
-
-/** A port that was free a moment ago. */
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 describe('openBrokerSocket', () => {
   it('loads kafka-node at the first connection, outside its timeout', async () => {
@@ -110,7 +102,7 @@ describe('openBrokerSocket', () => {
   });
 
   it('rejects with the broker and the cause when the connection is refused', async () => {
-    const port = await freePort();
+    const [port = 0] = await freePorts(1);
     await leavesNothing(async () => {
       await expect(openBrokerSocket({ host: '127.0.0.1', port, ...options })).rejects.toMatchObject({
         code: 'BROKER_UNREACHABLE',

@@ -1,5 +1,6 @@
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TlsOptions } from 'node:tls';
+import { HeldPort } from '../../../../lib/testing/network/HeldPort';
 import { waitFor } from '../../../support/waitFor';
 
 export interface ReceivedRequest {
@@ -28,6 +29,7 @@ export class FakeBroker implements AsyncDisposable {
   /** Specs replace it to change what the broker does. */
   handler: Handler;
   readonly #server: Server;
+  #heldPort: HeldPort | undefined;
 
   private constructor(handler: Handler, server: Server) {
     this.handler = handler;
@@ -57,14 +59,20 @@ export class FakeBroker implements AsyncDisposable {
         description: 'the client to close its connections',
       });
     } finally {
-      await this.stop();
+      for (const socket of this.sockets) socket.destroy();
+      this.#heldPort?.release();
+      await new Promise((resolve) => this.#server.close(resolve));
     }
   }
 
-  /** Closes everything immediately. */
+  /**
+   * Closes all connections, and refuses new ones. The port stays reserved until the broker is disposed of. A spec in
+   * another process could otherwise get it, and with it the requests of a client that keeps trying this broker.
+   */
   async stop(): Promise<void> {
+    this.#heldPort = await HeldPort.of(this.#server);
+    this.#server.close();
     for (const socket of this.sockets) socket.destroy();
-    await new Promise((resolve) => this.#server.close(resolve));
   }
 
   #accept(socket: Socket): void {
