@@ -3,6 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import type { SessionState } from '../../../lib/common/lease';
 import { silentLogger } from '../../../lib/common/logger';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
+import { freePorts } from '../../support/cluster/freePorts';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 import {
   TYPE,
@@ -336,8 +337,8 @@ describe('a session that cannot be opened', () => {
       cleanups.push(() => new Promise((resolve) => other.close(resolve)));
       addresses.push(`127.0.0.1:${(other.address() as AddressInfo).port}`);
     }
-    await server.stop();
-    const servers = [...addresses, server.address, 'no-such-host.invalid:2181'].join(',');
+    const [closedPort = 0] = await freePorts(1);
+    const servers = [...addresses, `127.0.0.1:${closedPort}`, 'no-such-host.invalid:2181'].join(',');
     const error: unknown = await ZookeeperSession.open(
       options({ servers, connectionTimeoutMs: 1_500 }),
     ).catch((failure: unknown) => failure);
@@ -347,7 +348,7 @@ describe('a session that cannot be opened', () => {
     expect(message).toMatch(new RegExp(`${silentAt}: no response within \\d+ ms`));
     expect(message).toContain(`${httpAt}: its response does not follow ZooKeeper's protocol`);
     expect(message).toContain(`${hangsUpAt}: it closed the connection without a response`);
-    expect(message).toContain(`${server.address}: connect ECONNREFUSED`);
+    expect(message).toContain(`127.0.0.1:${closedPort}: connect ECONNREFUSED`);
     expect(message).toMatch(/no-such-host\.invalid:2181: getaddrinfo (ENOTFOUND|EAI_AGAIN)/);
   });
 });
