@@ -9,6 +9,8 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 import { queuedIn } from './Metrics';
 import type { HealthProblemCode, Symptom } from './problems';
 
+const LOADING_ADVICE =
+  "Check what the module's top level is waiting for. If loading fails and is retried, the log has the error.";
 const SLOW_HANDLER_ADVICE =
   'Check that a loop reads the stream, and process its messages faster or raise max.poll.interval.ms. It gets partitions again when it asks for a message.';
 
@@ -83,7 +85,21 @@ export function* streamSymptoms(
     ({ queue }) => queue,
   );
   for (const stream of streams) {
-    const { name, queue, pollCount, isWaiting, hasLoop, isPaused, oldestTasks } = stream;
+    const { name, queue, pollCount, isWaiting, hasLoop, isPaused, oldestTasks, loadingModule } = stream;
+    if (loadingModule !== null) {
+      const { partitions } = queue;
+      const message = `${name} has not finished loading ${loadingModule} in its thread`;
+      const threshold = stream.isLeftOut && { thresholdMs: 0 };
+      yield {
+        code,
+        subject: `${name} loading ${pollCount}`,
+        partitions,
+        message,
+        advice: LOADING_ADVICE,
+        ...threshold,
+      };
+      continue;
+    }
     const what = hasLoop ? 'has not finished its current message' : 'has no loop that reads its messages';
     if (stream.isLeftOut && !isWaiting && queue.partitions.length === 0) {
       const message = `${name} ${what}, and has lost its partitions after max.poll.interval.ms`;

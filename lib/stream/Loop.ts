@@ -139,6 +139,14 @@ export abstract class Loop<K, V> {
    */
   abstract activityOf(at: TopicPartition): Activity;
 
+  /**
+   * The URL of the module that `forEachInThread` is loading, or null. No task starts in that time, and only an abort, a
+   * shutdown or a failure ends the loop.
+   */
+  get loadingModule(): string | null {
+    return null;
+  }
+
   /** Called when a rebalance or shutdown has stopped some of the stream's partitions. */
   stop(): void {
     this.filler?.prune();
@@ -177,12 +185,11 @@ export abstract class Loop<K, V> {
     partition: PartitionTopicInfo,
     decoder: MessageDecoder<K2, V2>,
     maxMessages: number,
-    concurrency = 1,
+    maxBytes = partition.queue.budget.batchBytes,
     isDue?: (raw: Message) => boolean,
   ): Message<K2, V2>[] | undefined {
     if (partition.isDeliveryPaused) return undefined;
-    const { reader, queue } = partition;
-    const maxBytes = queue.budget.batchBytes / concurrency;
+    const { reader } = partition;
     const size = this.safeSize(partition, maxMessages);
     if (this.filler !== null) {
       // Wait for more messages only if they could still be added to this batch. Nothing can be added if the next item

@@ -274,6 +274,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     return [...this.interrupted.oldestTasks, ...(this.#loop?.oldestTasks ?? [])];
   }
 
+  get loadingModule(): string | null {
+    return this.#loop?.loadingModule ?? null;
+  }
+
   activityOf(at: TopicPartition): Activity {
     if (this.interrupted.has(at)) return 'concurrent';
     const current = this.inProgress?.partition;

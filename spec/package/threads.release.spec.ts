@@ -16,6 +16,7 @@ import { runThreadProgram, threadProgram } from './support/threadProgram';
 
 const PACKAGE = 'zookeeper-consumer-connector';
 const PRINT = 'export default ({ value }) => console.log(`got ${value}`);';
+const PRINT_VERB = 'export default ({ value }) => console.log(`${verb} ${value}`);';
 const BOTH_READ = { lines: ['got a', 'got b'], committed: 2 };
 
 /** Node cannot run this by itself, because of the enum and the import without an extension. */
@@ -53,6 +54,16 @@ describe.each(NODES)('forEachInThread on Node %s', (version) => {
     expect(await runThreadProgram(node(), args, project)).toEqual(BOTH_READ);
   });
 
+  it('runs the --import preloads in the thread', async () => {
+    const project = await projectWith({
+      'main.mjs': threadProgram('esm', 'work.mjs'),
+      'setup.mjs': "globalThis.verb = 'got';",
+      'work.mjs': PRINT_VERB,
+    });
+    const args = ['--import', './setup.mjs', 'main.mjs'];
+    expect(await runThreadProgram(node(), args, project)).toEqual(BOTH_READ);
+  });
+
   it('replaces a thread that exhausts its heap, and fails only that message', async () => {
     const project = await projectWith({
       'main.mjs': threadProgram('esm', 'work.mjs'),
@@ -84,6 +95,17 @@ describe.each(NODES.filter((version) => version !== '20.0.0'))('under tsx on Nod
     ['node --import tsx', ['--import', 'tsx']],
     ['the tsx command', [path.join(ROOT, 'node_modules', '.bin', 'tsx')]],
   ])('with %s', (_, args) => {
+    it('a preload may be TypeScript', async () => {
+      const project = await projectWith({
+        ...TYPESCRIPT,
+        'main.mjs': threadProgram('esm', 'work.mjs'),
+        'setup.ts': "import { Verb } from './verb'; Object.assign(globalThis, { verb: Verb.Got });",
+        'work.mjs': PRINT_VERB,
+      });
+      const all = [...args, '--import', './setup.ts', '--max-old-space-size=500', 'main.mjs'];
+      expect(await runThreadProgram(nodeIn(folder, version), all, project)).toEqual(BOTH_READ);
+    });
+
     it.each([
       { type: 'commonjs', format: 'cjs', start: '' },
       { type: 'module', format: 'esm', start: 'await Promise.resolve();' },

@@ -4,7 +4,6 @@ import { keyOf, shortList } from '../../common/partitionNames';
 import type { BatchOptions, LoopOptions, TopicPartition } from '../../common/types';
 import { Loop, type Activity, type LoopSource } from '../Loop';
 import { ALL, type Selection } from '../partition/PartitionTopicInfo';
-import { deservesWarning } from './UnmarkedBatches';
 import { PartitionWork, type WorkSource } from './PartitionWork';
 import type { Plan, TaskOwner } from './plans';
 import { runTask } from './runTask';
@@ -18,6 +17,11 @@ import type { WorkFailures } from './WorkFailures';
  * switches partitions as soon as a millisecond has passed.
  */
 const MAX_RUN_CALLS = 64;
+/**
+ * A warning is logged when a `forEachBatch` callback has returned this many times in a row without marking any message
+ * as processed. It is logged again whenever that count has doubled.
+ */
+const WARN_AFTER_CALLS = 4;
 
 /**
  * The state of the loop. It can change only to a state further down this list. A task is the processing of one message
@@ -63,11 +67,18 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     super(source, options, plan.deliversBatches);
     this.slots = new Slots(plan, source.interrupted, () => this.resume());
     this.#plan = plan;
-    this.#workSource = { schedule: plan, loop: this, raw: source.decoder.raw, alarm: this.alarm };
+    this.#workSource = {
+      schedule: plan,
+      loop: this,
+      raw: source.decoder.raw,
+      alarm: this.alarm,
+      returned: { bytes: 0 },
+    };
   }
 
   /** True if the loop could start another task, or if one of its tasks is waiting for a retry. */
   get isWaiting(): boolean {
+    if (this.loadingModule !== null) return false;
     if (this.#state === 'running' && this.slots.freeCount > 0) return true;
     return this.#select(ALL).some(({ running }) => running.some((task) => task.waitsForRetry));
   }
@@ -90,18 +101,14 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   get holdsBack(): boolean {
-    return !this.#mayStart || this.source.isPaused;
+    return !this.#isActive || this.source.isPaused;
   }
 
-  /**
-   * True while a subclass is still initializing. No task starts in that time, and only an abort, a shutdown or a
-   * failure ends the loop. The subclass must call `wake` when the value changes.
-   */
-  protected get isStarting(): boolean {
-    return false;
+  get isFailing(): boolean {
+    return this.#state === 'failing';
   }
 
-  get #mayStart(): boolean {
+  get #isActive(): boolean {
     return this.#state === 'running' || this.#state === 'failing';
   }
 
@@ -157,16 +164,16 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       this.#state = 'closed';
       if (closed.failure !== null) this.#failure ??= { error: closed.failure };
       this.interrupt(ALL, 'the connector has ended');
-    } else if (this.#mayStart && this.isAborted) {
+    } else if (this.#isActive && this.isAborted) {
       this.#state = 'ending';
-      for (const work of this.#partitions.values()) work.abort();
+      for (const work of this.#partitions.values()) work.drain();
     }
   }
 
   override stop(): void {
     super.stop();
     for (const work of this.#select(({ isRunning }) => !isRunning)) {
-      work.stop();
+      work.drain();
       this.#enqueue(work);
     }
   }
@@ -230,8 +237,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
    * state has changed or other partitions should be served first.
    */
   continueAfter(task: Task, work: PartitionWork): Task | undefined {
-    if (this.#state !== 'running' || this.isWoken || !work.mayContinueAfter(task) || !this.mayDeliver())
-      return undefined;
+    if (this.isWoken || !work.isAwaited(task) || !work.mayStart() || !this.mayDeliver()) return undefined;
     const { startedMs, callNumber } = task;
     // Other work may be waiting for its turn. With `order: 'key'`, always assume that it is: the partition's unread
     // messages may have other keys, and only the scheduler can start those concurrently.
@@ -258,7 +264,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     if (task.isAborted) this.#abortedCount -= 1;
     work.end(task, outcome);
     this.slots.release(work);
-    if (outcome === 'left' && task === work.oldest && deservesWarning(task)) {
+    if (outcome === 'rest' && task === work.oldest && deservesWarning(task)) {
       this.logger.warn(
         `${keyOf(work.partition)} stands still at offset ${task.offset}, because the work has returned ` +
           `${task.callsWithoutMark} times without a mark. With autoMark: false, and for the rest of a marked batch, call markProcessed(message)`,
@@ -273,7 +279,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     }
     if (this.#hasEnded) this.source.interrupted.callEnded();
     this.#enqueue(work);
-    this.source.poll();
+    if (this.loadingModule === null) this.source.poll();
     this.resume();
   }
 
@@ -301,7 +307,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   #startTasks(): void {
-    if (this.isStarting) return;
+    if (this.loadingModule !== null) return;
     for (let work = this.#takeReady(); work !== undefined; work = this.#takeReady()) {
       work.isQueued = false;
       if (this.#plan.order !== 'none' && this.source.interrupted.has(work.partition)) continue;
@@ -321,7 +327,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   /** Removes and returns the partition that may start a task next, or undefined if none may. */
   #takeReady(): PartitionWork | undefined {
     const ready = this.#ready;
-    if (ready.length === 0 || !this.#mayStart) return undefined;
+    if (ready.length === 0 || !this.#isActive) return undefined;
     if (this.slots.freeCount <= 0) {
       const at = this.slots.mayLend ? ready.findIndex(({ running }) => running.length === 0) : -1;
       return at >= 0 && this.mayDeliver() ? ready.splice(at, 1)[0] : undefined;
@@ -339,7 +345,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
 
   #nextOf(work: PartitionWork): Task | undefined {
     try {
-      return work.startNext(this.#state === 'failing');
+      return work.startNext();
     } catch (error) {
       this.fail(error);
       return undefined;
@@ -366,7 +372,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     if (this.#state === 'closed') return true;
     if (this.slots.taskCount > this.#abortedCount || this.waitsForTurn) return false;
     if (this.#state !== 'running') return true;
-    if (this.isStarting) return false;
+    if (this.loadingModule !== null) return false;
     if (this.source.ends.areReached()) return true;
     // Do not apply `consumer.timeout.ms` while any `forEach` callback is running, even one that an earlier loop has
     // started. The stream may not be idle at all: new messages may be waiting for that callback to return.
@@ -384,4 +390,8 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     work.isQueued = true;
     this.#ready.push(work);
   }
+}
+
+function deservesWarning({ callsWithoutMark }: Task): boolean {
+  return callsWithoutMark >= WARN_AFTER_CALLS && Number.isInteger(Math.log2(callsWithoutMark));
 }

@@ -1,6 +1,6 @@
 import type { Message } from '../../common/types';
 import { KeyQueue, type HotKeys } from './HotKeys';
-import { takeBelow, type Task } from './Task';
+import type { Task } from './Task';
 
 /**
  * Reading of a partition pauses while this many bytes of its messages are waiting for earlier messages with the same
@@ -82,9 +82,11 @@ export class KeyOrder {
     else this.#ready.push(next);
   }
 
-  /** Removes and returns a task that has acquired its key, and whose index is less than `belowIndex`. */
-  takeReady(belowIndex: number): Task | undefined {
-    const task = takeBelow(this.#ready, belowIndex);
+  /** Removes and returns a task that has acquired its key, and may start. */
+  takeReady(mayStart: (task: Task) => boolean): Task | undefined {
+    const at = this.#ready.findIndex(mayStart);
+    if (at < 0) return undefined;
+    const task = at === 0 ? this.#ready.shift() : this.#ready.splice(at, 1)[0];
     if (task !== undefined) this.#waitingBytes -= bytesOf(task);
     return task;
   }

@@ -3,21 +3,17 @@ import type { Message } from '../../common/types';
 import type { Alarm } from '../Alarm';
 import type { MessageDecoder } from '../decoders';
 import type { Loop } from '../Loop';
-import { bytesOf } from '../partition/PartitionReader';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
 import { DueTimes } from './DueTimes';
 import { HotKeys } from './HotKeys';
 import { KeyOrder } from './KeyOrder';
-import { UnmarkedBatches } from './UnmarkedBatches';
 import type { Schedule } from './plans';
-import { takeBelow, Task, type Outcome, type TaskContext } from './Task';
-
-const NO_MESSAGES = [] as const;
+import { ReturnedTasks, type ReturnedTotal } from './ReturnedTasks';
+import { Task, type Outcome, type TaskContext } from './Task';
 
 const STATE_AFTER = {
   done: 'done',
-  split: 'waiting',
-  left: 'waiting',
+  rest: 'waiting',
   interrupted: 'unfinished',
   failed: 'unfinished',
 } as const;
@@ -25,9 +21,15 @@ const STATE_AFTER = {
 /** The settings and helpers that all partitions of one `forEach` loop share. */
 export interface WorkSource {
   readonly schedule: Schedule;
-  readonly loop: Pick<Loop<unknown, unknown>, 'take' | 'catchUp' | 'safeSize'>;
+  readonly loop: Pick<Loop<unknown, unknown>, 'take' | 'catchUp' | 'safeSize'> & {
+    /** True if no new message may be delivered, because the stream is paused or the loop is ending. */
+    readonly holdsBack: boolean;
+    /** True if the loop is going to reject, once the messages before a failed one are done. */
+    readonly isFailing: boolean;
+  };
   readonly raw: MessageDecoder<Buffer, Buffer>;
   readonly alarm: Alarm;
+  readonly returned: ReturnedTotal;
 }
 
 /**
@@ -66,12 +68,7 @@ export class PartitionWork {
   #newest: Task | null = null;
   /** The tasks that are running, in no particular order. */
   readonly #running: Task[] = [];
-  /**
-   * Tasks that must be started again, because some or all of their messages were not passed to the callback. For
-   * example, a batch is cut short before a message that cannot be decoded, and the rest waits here.
-   */
-  readonly #split: Task[] = [];
-  readonly #unmarked: UnmarkedBatches;
+  readonly #returned: ReturnedTasks;
   #nextIndex = 0;
   /** The highest index of any task that has been started. */
   #startedIndex = -1;
@@ -83,7 +80,7 @@ export class PartitionWork {
     this.#jumps = partition.reader.jumps;
     this.#source = source;
     this.#schedule = source.schedule;
-    this.#unmarked = new UnmarkedBatches(source.alarm);
+    this.#returned = new ReturnedTasks(source.alarm, source.returned);
     const { order, stopsAtHotKeys, maxAhead, notBefore } = source.schedule;
     this.#hotKeys = stopsAtHotKeys ? new HotKeys(maxAhead) : null;
     this.#keys = order === 'key' ? new KeyOrder(this.#hotKeys) : null;
@@ -128,7 +125,7 @@ export class PartitionWork {
    */
   get hasWaitingMessages(): boolean {
     const { isDeliveryPaused, reader } = this.#partition;
-    return !isDeliveryPaused && (!this.#unmarked.isEmpty || reader.isDelayed);
+    return !isDeliveryPaused && (!this.#returned.isEmpty || reader.isDelayed);
   }
 
   /** True if the partition is no longer being read, and has no tasks left. */
@@ -153,6 +150,18 @@ export class PartitionWork {
   }
 
   /**
+   * The size limit for the next batch. Every partition can hold the rest of a batch, so those rests are deducted from
+   * the stream's limit. But a partition always gets its equal share, so that others cannot starve it.
+   */
+  get #batchBytes(): number {
+    const { queue } = this.#partition;
+    const { batchBytes } = queue.budget;
+    const heldBytes = this.#source.returned.bytes;
+    const shareBytes = heldBytes === 0 ? 0 : batchBytes / queue.partitions.length;
+    return Math.max(batchBytes - heldBytes, shareBytes) / this.#schedule.concurrency;
+  }
+
+  /**
    * Discards all tasks if a seek or reset has moved the position, or if a rebalance has replaced the partition object.
    */
   followSeek(partition = this.#partition): void {
@@ -162,25 +171,22 @@ export class PartitionWork {
   }
 
   /**
-   * Returns true if this task, which has started, may still call the application's callback. A stale task never may.
-   *
-   * While the partition is being stopped, the call is allowed only if a later task has already started, because that
-   * task cannot be committed without this one. Even then it is refused if an earlier task has failed or was
-   * interrupted, because the commit stops there anyway.
+   * Returns true if the application's callback may be called for this task or, without a task, for new messages. The
+   * caller must also check that the group session is alive.
    */
-  wants({ isVoid, index }: Task): boolean {
-    return !isVoid && (this.#isOpen || index < this.#overtakenBelow);
-  }
-
-  /**
-   * Records that the `forEachBatch` callback is receiving a batch that ends before `nextOffset`.
-   *
-   * This is needed only for a warning. An application may commit an offset in the middle of a batch and return,
-   * expecting to get the rest again. With `autoMark`, the whole batch counts as processed, so `PartialBatches` warns.
-   */
-  handOver(nextOffset: number): void {
-    if (this.#schedule.autoMark) this.#partition.reader.markWorkEnd(nextOffset);
-  }
+  readonly mayStart = (task?: Task): boolean => {
+    const { loop } = this.#source;
+    const partition = this.#partition;
+    if (task?.isVoid === true || partition.reader.jumps !== this.#jumps) return false;
+    // A pause does not hold up the retries of a running task.
+    if (task?.state === 'running' && task.attempt > 1) return task.mayRetry && this.#isOpen;
+    if (loop.holdsBack || partition.isPaused) return false;
+    if (this.#isOpen && !loop.isFailing) return !partition.isHeld;
+    // A failing loop goes on only in the partition of the failed message, so that the next loop can begin there.
+    if (task === undefined || (loop.isFailing && this.#unfinishedIndex === Infinity)) return false;
+    // A callback that has left messages unmarked could do so again and again, so they are left to the next owner.
+    return task.index < this.#overtakenBelow && !task.needsMarks;
+  };
 
   /** Advances the partition's position after the application has marked messages as processed. */
   followMark(): void {
@@ -191,21 +197,12 @@ export class PartitionWork {
   /**
    * Picks the next task that may start, and records it as running. Returns undefined if there is none.
    *
-   * @param isFailing - true if a task has failed and the loop is ending. Only messages before the failed one are then
-   *   started, so that the application's next loop can begin at the failed message.
    * @throws ConnectorError if the partition cannot be read. Also rethrows an error from `notBefore`.
    */
-  startNext(isFailing: boolean): Task | undefined {
+  startNext(): Task | undefined {
     this.followSeek();
-    if (this.#partition.isPaused || (isFailing && this.#unfinishedIndex === Infinity)) return undefined;
     if (this.#schedule.order === 'partition' && this.#running.length > 0) return undefined;
-    // While the partition is stopping, start only tasks that a later task has overtaken. For example, if offset 6 has
-    // started, offset 5 must still run. Otherwise 6 could not be committed, and the next owner would process it again.
-    const isOpen = this.#isOpen && !isFailing;
-    if (isOpen && this.#partition.isHeld) return undefined;
-    const below = isOpen ? Infinity : this.#overtakenBelow;
-    const task =
-      takeBelow(this.#split, below) ?? this.#keys?.takeReady(below) ?? (isOpen ? this.#next() : undefined);
+    const task = this.#takeReturned() ?? this.#keys?.takeReady(this.mayStart) ?? this.#takeNew();
     if (task === undefined) return undefined;
     task.state = 'running';
     task.slot = this.#running.push(task) - 1;
@@ -218,23 +215,23 @@ export class PartitionWork {
   }
 
   /**
-   * Returns true if the successor of this task may start as soon as this task is done. The successor is the partition's
-   * next task. With `order: 'key'`, it is the next task with the same message key.
+   * Returns true if only this task holds up its successor. The successor is the partition's next task. With
+   * `order: 'key'`, it is the next task with the same message key.
    */
-  mayContinueAfter(task: Task): boolean {
-    if (task.isVoid || this.#partition.isHeld || this.#partition.reader.jumps !== this.#jumps) return false;
-    if (this.#keys !== null) return this.#keys.isAwaited(task) && !this.#partition.isFetchPaused;
+  isAwaited(task: Task): boolean {
+    if (this.#keys !== null) return !task.isVoid && this.#keys.isAwaited(task);
     return this.#schedule.order === 'partition' && task === this.#oldest;
   }
 
   /**
    * Finishes a task and starts the next one in a single step, which is faster than calling `end` and `startNext`. Call
-   * it only if `mayContinueAfter(task)` is true. Returns the started task, or undefined if no message is available.
+   * it only if `isAwaited(task)` and `mayStart()` are true. Returns the started task, or undefined if no message is
+   * available.
    */
   continueAfter(task: Task): Task | undefined {
     if (this.#keys !== null) {
       this.end(task, 'done');
-      return this.startNext(false);
+      return this.startNext();
     }
     const messages = this.#take();
     if (messages === undefined) return undefined;
@@ -267,10 +264,8 @@ export class PartitionWork {
     // An unfinished task keeps holding its message key, so that later messages with that key cannot overtake it.
     if (state === 'done' || task.isVoid) this.#keys?.release(task);
     if (task.isVoid) return;
-    if (state === 'done') task.messages = NO_MESSAGES;
-    else if (outcome === 'split') this.#split.push(task);
-    else if (outcome === 'left') this.#unmarked.add(task);
-    else this.#unfinishedIndex = Math.min(this.#unfinishedIndex, task.index);
+    if (state === 'waiting') this.#returned.add(task);
+    if (state === 'unfinished') this.#unfinishedIndex = Math.min(this.#unfinishedIndex, task.index);
     this.#movePosition();
   }
 
@@ -287,14 +282,16 @@ export class PartitionWork {
     for (const task of this.#running) if (task.index >= fromIndex) task.endRetries();
   }
 
-  /** Asks the running tasks to finish soon, because a rebalance or shutdown is stopping the partition. */
-  stop(): void {
-    this.#drain((task) => this.wants(task));
-  }
-
-  /** Asks the running tasks to finish soon, because the loop was aborted. */
-  abort(): void {
-    this.#drain(() => false);
+  /**
+   * Asks the running tasks to finish soon, because the partition is being stopped or the loop was aborted. Cancels their
+   * retries, aborts their `draining` signals, and cancels asynchronous decoding whose result would not be used.
+   */
+  drain(): void {
+    this.endRetries();
+    for (const task of this.#running) {
+      task.drain();
+      if (!this.mayStart(task)) task.decoding?.cancel();
+    }
   }
 
   /**
@@ -303,7 +300,7 @@ export class PartitionWork {
    * @param otherwise - the explanation if the task merely ran out of time
    */
   whyUnfinished(isStreamPaused: boolean, otherwise: string): string {
-    if (this.#oldest !== null && this.#unmarked.has(this.#oldest))
+    if (this.#oldest?.state === 'waiting' && this.#oldest.needsMarks)
       return 'the work has not marked it, so the later batches that have overtaken it are repeated';
     if (this.hasOvertaken && (isStreamPaused || this.#partition.isPaused))
       return 'its partition is released during a pause, so the later messages that have overtaken it are repeated';
@@ -343,28 +340,15 @@ export class PartitionWork {
     if (this.#isOpen) reader.unread(this.#unfinished().flatMap(({ messages }) => messages));
   }
 
-  /**
-   * Tells the running tasks to finish soon: cancels their retries, and aborts the `draining` signals that their
-   * callbacks see. If `isWanted` returns false for a task, its asynchronous decoding is cancelled as well.
-   */
-  #drain(isWanted: (task: Task) => boolean): void {
-    this.endRetries();
-    for (const task of this.#running) {
-      task.drain();
-      if (!isWanted(task)) task.decoding?.cancel();
-    }
+  #takeReturned(): Task | undefined {
+    const task = this.#returned.take(this.mayStart);
+    if (task?.needsMarks === true && this.#schedule.order === 'partition') this.#extend(task);
+    return task;
   }
 
-  /**
-   * Returns the next task. If the callback has returned without marking a batch as processed, that batch is delivered
-   * again before new messages.
-   */
-  #next(): Task | undefined {
-    if (this.#unmarked.isEmpty) return this.#read();
-    const task = this.#unmarked.take();
-    if (this.#schedule.order === 'none') return task ?? this.#read();
-    if (task !== undefined) this.#extend(task);
-    return task;
+  #takeNew(): Task | undefined {
+    const wouldOvertake = this.#schedule.order === 'partition' && !this.#returned.isEmpty;
+    return !wouldOvertake && this.mayStart() ? this.#read() : undefined;
   }
 
   /**
@@ -375,15 +359,13 @@ export class PartitionWork {
    */
   #extend(task: Task): void {
     const { reader, queue, isDeliveryPaused } = this.#partition;
-    const { maxMessages } = this.#schedule;
-    // `safeSize` lowers the size limit if batches have taken too long. But if the callback's last
-    // call marked no message as processed, it may need a larger batch to make any progress. So allow the full
-    // `maxMessages` in that case.
-    const size =
-      task.callsWithoutMark > 0 ? maxMessages : this.#source.loop.safeSize(this.#partition, maxMessages);
+    const { maxMessages, concurrency } = this.#schedule;
+    // The limits are lowered if batches have taken too long, or if memory is short. But if the callback's last call
+    // marked no message as processed, it may need a larger batch to make any progress. So it gets the full limits.
+    const isStuck = task.callsWithoutMark > 0;
+    const size = isStuck ? maxMessages : this.#source.loop.safeSize(this.#partition, maxMessages);
     const count = size - task.messages.length;
-    const batchBytes = queue.budget.batchBytes / this.#schedule.concurrency;
-    const bytes = task.messages.reduce((left, message) => left - bytesOf(message), batchBytes);
+    const bytes = (isStuck ? queue.budget.batchBytes / concurrency : this.#batchBytes) - task.bytes;
     if (isDeliveryPaused || count <= 0 || bytes <= 0 || this.#dueTimes?.holdsBack(reader) === true) return;
     reader.fill(this.#source.raw, count, bytes);
     const more = this.#taken(reader.take(this.#source.raw, count, bytes, this.#dueTimes?.isDue));
@@ -395,7 +377,7 @@ export class PartitionWork {
     const dueTimes = this.#dueTimes;
     if (dueTimes?.holdsBack(this.#partition.reader) === true) return undefined;
     return this.#taken(
-      loop.take(this.#partition, raw, schedule.maxMessages, schedule.concurrency, dueTimes?.isDue),
+      loop.take(this.#partition, raw, schedule.maxMessages, this.#batchBytes, dueTimes?.isDue),
     );
   }
 
@@ -461,8 +443,7 @@ export class PartitionWork {
     }
     this.endRetries();
     this.#keys?.reset(this.#running);
-    this.#split.length = 0;
-    this.#unmarked.clear();
+    this.#returned.clear();
     this.#oldest = this.#newest = null;
     this.#unfinishedIndex = Infinity;
     this.#nextOffset = null;

@@ -2,8 +2,10 @@ import { delay } from '../../common/delay';
 import type { ConnectorError } from '../../common/errors';
 import type { AttemptContext, Message, WorkContext } from '../../common/types';
 import type { Decoding } from '../Decoding';
+import { bytesOf } from '../partition/PartitionReader';
 
 export const RETRY_BACKOFF = { firstMs: 100, maxMs: 30_000 };
+const NO_MESSAGES = [] as const;
 
 /**
  * The state of a task.
@@ -20,13 +22,12 @@ export type TaskState = 'waiting' | 'running' | 'done' | 'unfinished';
  * Why a task has stopped running.
  *
  * - `done`: all its messages are processed.
- * - `split`: some messages have not been passed to the callback. Either decoding stopped at an invalid message, or
- *   delivery was stopped before the callback could be called.
- * - `left`: the callback has returned without marking all messages as processed.
+ * - `rest`: the task must start again for the rest of its messages. The callback has not marked them, or has not
+ *   received them, for example because decoding stopped at an invalid message, or because of a pause.
  * - `interrupted`: no further attempt was allowed, or the callback threw after it had been told to stop.
  * - `failed`: the task has failed for good, and the loop must reject with its last error.
  */
-export type Outcome = 'done' | 'split' | 'left' | 'interrupted' | 'failed';
+export type Outcome = 'done' | 'rest' | 'interrupted' | 'failed';
 
 /** Tracks one message (`forEach`) or one batch (`forEachBatch`) from the time it is read until it is processed. */
 export class Task {
@@ -72,6 +73,7 @@ export class Task {
   waitsForRetry = false;
   /** The asynchronous decoding that the task is waiting for, or null. */
   decoding: Decoding<unknown, unknown> | null = null;
+  #attempt = 1;
   /** False once retries have been cancelled, for example by a rebalance. */
   #mayRetry = true;
   #retryWait: AbortController | null = null;
@@ -81,7 +83,7 @@ export class Task {
    */
   #gone: AbortController | null = null;
   #draining: AbortController | null = null;
-  /** The offset after the last message that was marked as processed. */
+  /** The offset after the last message that is processed. */
   #markedOffset = -1;
 
   constructor(messages: readonly Message[], index: number, key: string) {
@@ -93,6 +95,16 @@ export class Task {
   /** The offset of the task's first message that is not yet processed or marked as processed. */
   get offset(): number {
     return this.messages[this.markedCount]?.offset ?? this.#markedOffset;
+  }
+
+  /** The number of the current or next attempt at the task's first message, starting at 1. */
+  get attempt(): number {
+    return this.#attempt;
+  }
+
+  /** The size of the keys and values of the task's messages. */
+  get bytes(): number {
+    return this.messages.reduce((sum, message) => sum + bytesOf(message), 0);
   }
 
   get signal(): AbortSignal {
@@ -107,12 +119,14 @@ export class Task {
     return this.#gone?.signal.aborted === true;
   }
 
-  /**
-   * True if the callback has been told to stop, through either its `signal` or its `draining` signal. An error that it
-   * throws afterwards does not count as a failure.
-   */
+  /** True if the callback has been told to stop, through either its `signal` or its `draining` signal. */
   get isStopped(): boolean {
     return this.#draining?.signal.aborted === true;
+  }
+
+  /** True if an error that the callback throws now does not count as a failure. */
+  get isCancelled(): boolean {
+    return this.isStopped || this.isVoid;
   }
 
   get mayRetry(): boolean {
@@ -130,7 +144,6 @@ export class Task {
     this.index = index;
     this.lastError = undefined;
     this.needsMarks = false;
-    this.callsWithoutMark = 0;
     this.#gone = this.#draining = null;
   }
 
@@ -146,15 +159,27 @@ export class Task {
     return true;
   }
 
-  /**
-   * Removes the messages that the callback has marked as processed, and returns how many there were. Called after the
-   * callback has ended.
-   */
-  dropMarked(): number {
-    const count = this.markedCount;
-    if (count > 0) this.messages = this.messages.slice(count);
-    this.markedCount = 0;
-    return count;
+  /** Removes the first `count` messages, which are processed. The counts start anew for the message after them. */
+  complete(count: number): 'done' | 'rest' {
+    const isDone = count === this.messages.length;
+    if (count > 0) {
+      this.#markedOffset = (this.messages[count - 1] as Message).offset + 1;
+      this.messages = isDone ? NO_MESSAGES : this.messages.slice(count);
+      this.markedCount = this.callsWithoutMark = 0;
+      this.#attempt = 1;
+    }
+    return isDone ? 'done' : 'rest';
+  }
+
+  /** Records that a `forEachBatch` callback has returned without an error, but has not marked all its messages. */
+  leaveUnmarked(): void {
+    this.needsMarks = true;
+    this.#attempt = 1;
+    if (this.markedCount === 0) this.callsWithoutMark += 1;
+  }
+
+  countRetry(): void {
+    this.#attempt += 1;
   }
 
   /**
@@ -186,13 +211,6 @@ export class Task {
     this.#mayRetry = false;
     this.#retryWait?.abort();
   }
-}
-
-/** Removes and returns the first task whose index is less than `belowIndex`. */
-export function takeBelow(tasks: Task[], belowIndex: number): Task | undefined {
-  if (belowIndex === Infinity) return tasks.shift();
-  const at = tasks.findIndex(({ index }) => index < belowIndex);
-  return at < 0 ? undefined : tasks.splice(at, 1)[0];
 }
 
 /**

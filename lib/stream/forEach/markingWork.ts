@@ -38,7 +38,6 @@ export function markingWork<K, V>(
       owner.countAsPoll();
     });
     task.call = context;
-    partition.handOver(range.nextOffset);
     return work(batch, context);
   };
 }

@@ -1,3 +1,4 @@
+import { backoff } from '../../common/backoff';
 import type { Logger } from '../../common/logger';
 import type {
   AttemptContext,
@@ -12,9 +13,10 @@ import type { Decoded, MessageDecoder } from '../decoders';
 import { Decoding } from '../Decoding';
 import type { LoopSource } from '../Loop';
 import { maxMessagesOf } from '../streamOptions';
+import type { FailureOptions } from './afterFailure';
 import type { PartitionWork } from './PartitionWork';
 import type { Slots } from './Slots';
-import type { Outcome, Task } from './Task';
+import { RETRY_BACKOFF, type Outcome, type Task } from './Task';
 import type { WorkFailures } from './WorkFailures';
 
 const DEFAULT_MESSAGES_AHEAD = 1000;
@@ -29,8 +31,6 @@ export interface Schedule {
   readonly stopsAtHotKeys: boolean;
   /** The maximum number of messages in one task. */
   readonly maxMessages: number;
-  /** True if a task's messages count as processed when the callback returns without calling `markProcessed`. */
-  readonly autoMark: boolean;
   readonly notBefore: ForEachOptions['notBefore'];
 }
 
@@ -42,8 +42,6 @@ export interface TaskOwner {
   readonly failures: WorkFailures;
   readonly slots: Pick<Slots, 'waitForRetry'>;
   readonly batchTimer: BatchTimer | null;
-  /** True if no new message may be delivered, because the stream is paused or the loop is ending. */
-  readonly holdsBack: boolean;
   /**
    * Returns undefined if the callback may be called now. If the stream must first yield to the event loop, returns a
    * promise; call this method again after it has resolved.
@@ -73,7 +71,7 @@ export type Call<Item> = (
 ) => unknown;
 
 /** Describes how a `forEach` loop decodes and processes its items. An item is a message or a batch. */
-export interface Plan<Item, Raw> extends Schedule {
+export interface Plan<Item, Raw> extends Schedule, FailureOptions {
   /** True if the callback receives batches and runs on the main thread. Such calls are timed (see `BatchLimits`). */
   readonly deliversBatches: boolean;
   /**
@@ -82,8 +80,8 @@ export interface Plan<Item, Raw> extends Schedule {
    */
   readonly failsFirstOnly: boolean;
   readonly call: Call<Item>;
-  readonly retries: number;
-  readonly retryDelayMs: ForEachOptions['retryDelayMs'];
+  /** Called when the callback has returned from `count` messages. Returns how many of them are processed. */
+  readonly afterReturn: (task: Task, count: number) => number;
   readonly onFailure: ForEachOptions<Item, Raw>['onFailure'];
   /**
    * Decodes messages into the item for the callback. It stops before the first message that cannot be decoded.
@@ -115,7 +113,7 @@ export function messagePlan<K, V>(
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
     stopsAtHotKeys: options.order === 'key' && options.maxAhead === undefined,
     maxMessages: 1,
-    autoMark: true,
+    afterReturn: () => 1,
     decode: (messages) => decoder.decode(firstOf(messages)),
     decodeAwaited: awaitedDecodeOf(decoder, firstOf),
     sizeOf: () => 1,
@@ -129,17 +127,28 @@ export function batchPlan<K, V>(
   options: ForEachBatchOptions<K, V>,
   { decoder, settings }: LoopSource<K, V>,
 ): Plan<MessageBatch<K, V>, MessageBatch> {
+  const { autoMark = true } = options;
   return {
     ...withDefaults(options),
     deliversBatches: true,
     failsFirstOnly: false,
-    call,
+    call: (batch, context, task, work, owner) => {
+      // This is needed only for a warning. An application may commit an offset in the middle of a batch and return,
+      // expecting to get the rest again. With `autoMark`, it does not, so `PartialBatches` warns.
+      if (autoMark) work.partition.reader.markWorkEnd(batch.nextOffset);
+      return call(batch, context, task, work, owner);
+    },
     // `order: 'key'` behaves like `order: 'partition'`, because a batch contains many keys.
     order: options.order === 'none' ? 'none' : 'partition',
     maxAhead: options.maxAhead ?? DEFAULT_BATCHES_AHEAD,
     stopsAtHotKeys: false,
     maxMessages: maxMessagesOf(options, settings),
-    autoMark: options.autoMark ?? true,
+    afterReturn: (task, count) => {
+      const usesMarks = task.markedCount > 0 || task.needsMarks || !autoMark;
+      if (!usesMarks) return count;
+      if (task.markedCount < count) task.leaveUnmarked();
+      return task.markedCount;
+    },
     decode: (messages) => batchOf(messagesOf(decoder.decodeAll(messages))),
     decodeAwaited: awaitedDecodeOf(decoder, batchOf),
     sizeOf: ({ messages }) => messages.length,
@@ -169,7 +178,7 @@ export function threadPlan(
     get maxMessages() {
       return batchSize();
     },
-    autoMark: false,
+    afterReturn: ({ markedCount }) => markedCount,
     decode: (messages) => messages,
     decodeAwaited: null,
     sizeOf: ({ length }) => length,
@@ -181,7 +190,8 @@ export function threadPlan(
 function withDefaults<Item, Raw>(
   options: ForEachOptions<Item, Raw>,
 ): Pick<Plan<Item, Raw>, 'concurrency' | 'order' | 'retries' | 'retryDelayMs' | 'onFailure' | 'notBefore'> {
-  const { concurrency = 1, order = 'partition', retries = 0, retryDelayMs, onFailure, notBefore } = options;
+  const { concurrency = 1, order = 'partition', retries = 0, onFailure, notBefore } = options;
+  const retryDelayMs = options.retryDelayMs ?? ((_, attempt) => backoff(attempt - 1, RETRY_BACKOFF));
   return { concurrency, order, retries, retryDelayMs, onFailure, notBefore };
 }
 

@@ -27,6 +27,11 @@ export class SharedProgress {
     return Atomics.load(this.#counts, FINISHED);
   }
 
+  /** True if the worker thread has started any message of its latest batch. */
+  get hasStarted(): boolean {
+    return Atomics.load(this.#counts, STARTED) > 0;
+  }
+
   /** True if the worker thread has started a message that it has not finished. */
   get isWorking(): boolean {
     return Atomics.load(this.#counts, STARTED) > this.finished;

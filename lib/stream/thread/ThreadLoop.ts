@@ -1,7 +1,5 @@
-import type { ConnectorError } from '../../common/errors';
-import { errorText } from '../../common/errorText';
 import type { ForEachInThreadOptions, Message } from '../../common/types';
-import { wrongArguments } from '../../common/wrongArguments';
+import { Wakeup } from '../../common/Wakeup';
 import { ForEachLoop } from '../forEach/ForEachLoop';
 import type { PartitionWork } from '../forEach/PartitionWork';
 import { threadPlan } from '../forEach/plans';
@@ -9,8 +7,9 @@ import type { Task } from '../forEach/Task';
 import type { LoopSource } from '../Loop';
 import type { Selection } from '../partition/PartitionTopicInfo';
 import { pack } from './packedMessages';
+import { ThreadLoader } from './ThreadLoader';
 import { MAX_BATCH_MS } from './threadMessages';
-import { WorkThread, type WorkThreadSettings } from './WorkThread';
+import type { WorkThread } from './WorkThread';
 
 const MAX_BATCH_MESSAGES = 1000;
 /**
@@ -24,23 +23,15 @@ interface Batch {
   readonly thread: WorkThread;
   readonly task: Task;
   readonly work: PartitionWork;
-  /**
-   * How often the partition's position had been set (`reader.jumps`) when the batch was sent to the thread. If that
-   * counter has changed since, a seek has made the batch stale.
-   */
-  readonly jumps: number;
-  readonly isRetry: boolean;
 }
 
 /**
- * Implements one call of `forEachInThread`. It works like `forEachBatch` with a built-in callback. That callback sends
- * each batch to the worker thread, and marks each message as processed once the thread has finished it. The base class
- * retries a failed message, and redelivers the rest of a batch that has stopped early.
+ * Implements one call of `forEachInThread`. It sends each batch to the worker thread, and marks each message as
+ * processed once the thread has finished it. The base class retries a failed message, and starts the rest of a batch
+ * that has stopped early.
  */
 export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], Message> {
-  readonly #threadSettings: WorkThreadSettings;
-  #thread: WorkThread | null = null;
-  #isLoaded = false;
+  readonly #loader: ThreadLoader;
   #batch: Batch | null = null;
   /**
    * The number of messages in the next batch. It adapts to the processing speed, so that the thread usually finishes a
@@ -50,33 +41,27 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
 
   constructor(source: LoopSource<Buffer, Buffer>, url: string, options: ForEachInThreadOptions) {
     const plan = threadPlan(
-      (messages, { attempt }, task, work) => this.#runBatch(messages, attempt, task, work),
+      (_messages, _context, task, work) => this.#runBatch(task, work),
       options,
       () => this.#batchSize,
     );
     super(source, plan, options);
-    this.#threadSettings = {
-      url,
-      workerData: options.workerData,
-      logger: source.settings.logger,
-      onLoaded: (error) => {
-        if (error !== null) this.fail(error);
-        this.#isLoaded = true;
-        this.wake();
-      },
-    };
+    this.#loader = new ThreadLoader(
+      { url, workerData: options.workerData, logger: this.logger },
+      plan.retries,
+    );
   }
 
-  protected override get isStarting(): boolean {
-    return !this.#isLoaded;
+  override get loadingModule(): string | null {
+    return this.#loader.loadingModule;
   }
 
   override async run(): Promise<void> {
-    this.#liveThread();
+    void this.#load();
     try {
       await super.run();
     } finally {
-      await this.#thread?.close();
+      await this.#loader.close();
     }
   }
 
@@ -98,33 +83,45 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
     if (batch?.task.isAborted === true) batch.thread.abort(batch.task.signal.reason);
   }
 
-  /**
-   * Returns the worker thread, and starts a new one if there is none or it has exited. If that fails, fails the loop
-   * and returns null.
-   */
-  #liveThread(): WorkThread | null {
+  /** Starts a thread. If it cannot load the module, the loop fails, but no message does. */
+  async #load(): Promise<void> {
     try {
-      if (this.#thread?.hasExited !== false) this.#thread = new WorkThread(this.#threadSettings);
-      return this.#thread;
+      await this.#loader.load();
     } catch (error) {
-      this.fail(startError(error));
-      return null;
+      this.fail(error);
     }
+    this.wake();
   }
 
-  async #runBatch(
-    messages: readonly Message[],
-    attempt: number,
-    task: Task,
-    work: PartitionWork,
-  ): Promise<void> {
-    const { partition } = work;
-    const isRetry = attempt > 1;
-    const thread = this.#liveThread();
+  /**
+   * Waits until the thread's earlier output has been written, and replaces a thread that has died. Resolves with null if
+   * there is no thread. The waits end when the task is told to stop.
+   */
+  async #threadFor(task: Task): Promise<WorkThread | null> {
+    for (const output of this.#loader.thread?.fullOutputs ?? []) {
+      const written = new Wakeup();
+      // Unlike the event `drain`, the callback also comes if the pipe breaks.
+      output.write('', written.wake);
+      await written.wait(task.draining);
+    }
+    if (this.#loader.thread === null && !task.isStopped) {
+      const loaded = new Wakeup();
+      void this.#load().then(loaded.wake);
+      await loaded.wait(task.draining);
+    }
+    return task.isStopped ? null : this.#loader.thread;
+  }
+
+  async #runBatch(task: Task, work: PartitionWork): Promise<void> {
+    const thread = await this.#threadFor(task);
     if (thread === null) return;
-    this.#batch = { thread, task, work, jumps: partition.reader.jumps, isRetry };
+    this.#batch = { thread, task, work };
     this.#updatePermission();
-    const running = thread.run(pack(partition, messages.slice(0, isRetry ? 1 : this.#batchSize)), attempt);
+    const { messages, attempt } = task;
+    const running = thread.run(
+      pack(work.partition, messages.slice(0, attempt > 1 ? 1 : this.#batchSize)),
+      attempt,
+    );
     const marking = setInterval(() => this.#markFinished(), MARK_INTERVAL_MS).unref();
     const { failure, durationMs } = await running;
     clearInterval(marking);
@@ -138,13 +135,8 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
 
   #updatePermission(): void {
     if (this.#batch === null) return;
-    const { thread, task, work, jumps, isRetry } = this.#batch;
-    const { state, reader, isPaused } = work.partition;
-    const isCurrent = !task.isVoid && state === 'reading' && reader.jumps === jumps;
-    // Pausing the stream keeps new messages from starting, but does not stop the retry of a failed one. `forEach`
-    // behaves the same way.
-    const isWanted = isRetry ? task.mayRetry : !(this.holdsBack || isPaused);
-    thread.progress.permit(isCurrent && isWanted && this.isValid ? this.source.lease.endsAtMs : 0);
+    const { thread, task, work } = this.#batch;
+    thread.progress.permit(this.isValid && work.mayStart(task) ? this.source.lease.endsAtMs : 0);
   }
 
   #markFinished(): void {
@@ -155,10 +147,4 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
     work.followMark();
     this.countAsPoll();
   }
-}
-
-function startError(cause: unknown): ConnectorError {
-  const isOfData = (cause as Partial<Error>).name === 'DataCloneError';
-  const what = isOfData ? 'cannot pass workerData to its thread' : 'cannot start a thread';
-  return wrongArguments([`forEachInThread ${what}: ${errorText(cause)}`]);
 }

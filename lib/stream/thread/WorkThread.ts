@@ -6,13 +6,13 @@ import type { Logger } from '../../common/logger';
 import { packError, unpackError } from './packedError';
 import type { PackedMessages } from './packedMessages';
 import { SharedProgress } from './SharedProgress';
-import type { Command, Report } from './threadMessages';
+import { FLUSH_MS, type Command, type Report } from './threadMessages';
 import { threadScript } from './threadScript';
 
 const SLOW_LOAD_MS = 10_000;
 /** How long the application's function has to react to an abort before its thread is terminated. */
 const ABORT_GRACE_MS = 250;
-/** How long `close` waits for the thread to exit. */
+/** How long `close` waits for a thread that should be exiting. Its `exit` listeners run in this time. */
 const CLOSE_MS = 1_000;
 
 export interface WorkThreadSettings {
@@ -20,11 +20,6 @@ export interface WorkThreadSettings {
   readonly url: string;
   readonly workerData: unknown;
   readonly logger: Logger;
-  /**
-   * Called once when loading the module has ended, with null on success. Not called if the thread is stopped before
-   * that.
-   */
-  readonly onLoaded: (error: ConnectorError | null) => void;
 }
 
 export interface BatchResult {
@@ -37,9 +32,9 @@ export interface BatchResult {
 /**
  * The state of a worker thread. It can change only to a state further down this list.
  *
- * - `loading`: the thread is loading the module. A batch that is sent now waits in its message port.
+ * - `loading`: the thread is loading the module.
  * - `ready`: the thread can run batches.
- * - `stopping`: the thread has been told to exit, so its exit causes no warning.
+ * - `stopping`: the thread has been told to exit, so only a crash causes a warning.
  * - `exited`: the thread has ended.
  */
 type State = 'loading' | 'ready' | 'stopping' | 'exited';
@@ -47,18 +42,25 @@ type State = 'loading' | 'ready' | 'stopping' | 'exited';
 /** Controls one worker thread from its start to its exit. The thread runs one batch at a time. */
 export class WorkThread {
   readonly progress = new SharedProgress();
+  /** Resolves when loading has ended, with its error. A thread that is stopped before that has no error. */
+  readonly loaded: Promise<ConnectorError | null>;
+  #endLoad: (error: ConnectorError | null) => void = () => undefined;
   readonly #settings: WorkThreadSettings;
   readonly #worker: Worker;
   #state: State = 'loading';
   /** The uncaught error that has crashed the thread, or null. */
   #crash: { readonly error: unknown } | null = null;
   #endBatch: ((result: BatchResult) => void) | null = null;
+  /** The streams that the thread has printed to. */
+  readonly #outputs = new Set<NodeJS.WriteStream>();
   readonly #loadWarning: NodeJS.Timeout;
   #termination: NodeJS.Timeout | undefined;
 
   constructor(settings: WorkThreadSettings) {
     const { url, workerData, logger } = (this.#settings = settings);
-    this.#worker = new Worker(threadScript(), { eval: true, workerData });
+    const script = threadScript();
+    this.loaded = new Promise((resolve) => (this.#endLoad = resolve));
+    this.#worker = new Worker(script.url, { ...script.options, workerData });
     this.#worker.on('message', (report: Report | null | undefined) => this.#onReport(report));
     this.#worker.on('error', (error) => (this.#crash ??= { error }));
     this.#worker.on('exit', (code) => this.#onExit(code));
@@ -70,8 +72,13 @@ export class WorkThread {
     }, SLOW_LOAD_MS);
   }
 
-  get hasExited(): boolean {
-    return this.#state === 'exited';
+  get isReady(): boolean {
+    return this.#state === 'ready';
+  }
+
+  /** The process's stdout and stderr, if the thread prints to them and their readers have fallen behind. */
+  get fullOutputs(): NodeJS.WriteStream[] {
+    return [...this.#outputs].filter(({ writableNeedDrain }) => writableNeedDrain);
   }
 
   /**
@@ -96,16 +103,17 @@ export class WorkThread {
     this.#termination ??= setTimeout(() => this.#terminate(), ABORT_GRACE_MS);
   }
 
-  /** Ends the thread. A thread that is stuck in native code cannot be stopped, and is abandoned after `CLOSE_MS`. */
+  /** Ends the thread. A thread that is stuck in native code cannot be stopped, and is abandoned. */
   async close(): Promise<void> {
     if (this.#state === 'exited') return;
-    if (this.#state === 'ready') this.#post({ command: 'end' });
+    const { isReady } = this;
+    if (isReady) this.#post({ command: 'end' });
     else this.#terminate();
     this.#state = 'stopping';
     let timer: NodeJS.Timeout | undefined;
     await new Promise((resolve) => {
       this.#worker.once('exit', resolve);
-      timer = setTimeout(resolve, CLOSE_MS);
+      timer = setTimeout(resolve, isReady ? FLUSH_MS + CLOSE_MS : CLOSE_MS);
     });
     clearTimeout(timer);
     this.#terminate();
@@ -127,7 +135,10 @@ export class WorkThread {
    * Handles a message from the thread. Unknown messages are ignored, because the application's module may post its own.
    */
   #onReport(report: Report | null | undefined): void {
-    if (report?.report === 'output') process[report.to].write(report.chunk, report.encoding);
+    if (report?.report === 'output') {
+      this.#outputs.add(process[report.to]);
+      process[report.to].write(report.chunk, report.encoding);
+    }
     if (report?.report === 'loaded') this.#loaded(report.error && { error: unpackError(report.error) });
     // Ignore a `done` report from a thread that is being terminated. If the batch counted as finished now, the loop
     // could send the next batch to the dying thread. The batch counts as finished when the thread exits.
@@ -145,7 +156,13 @@ export class WorkThread {
     if (this.#state === 'loading') this.#loaded(crash);
     else if (this.#state === 'ready' && (!isWorking || this.#endBatch === null))
       logger.warn(`the thread of ${url} has ended between two messages, and will be replaced`, crash);
+    else if (this.#state === 'stopping' && this.#crash !== null)
+      logger.warn(
+        `the thread of ${url} has crashed while it was ending, so its last writes may be lost`,
+        crash,
+      );
     this.#state = 'exited';
+    this.#endLoad(null);
     this.#finish({ failure: isWorking ? crash : null, durationMs: null });
   }
 
@@ -154,7 +171,7 @@ export class WorkThread {
     clearTimeout(this.#loadWarning);
     this.#state = 'ready';
     if (failure !== null) this.#terminate();
-    this.#settings.onLoaded(failure && loadError(this.#settings.url, failure.error));
+    this.#endLoad(failure && loadError(this.#settings.url, failure.error));
   }
 
   #finish(result: BatchResult): void {

@@ -8,7 +8,7 @@ import type { AttemptContext, Message, Work } from '../../common/types';
 import { packError, unpackError, type PackedError } from './packedError';
 import { unpack } from './packedMessages';
 import { SharedProgress } from './SharedProgress';
-import { MAX_BATCH_MS, type Command, type Report } from './threadMessages';
+import { FLUSH_MS, MAX_BATCH_MS, type Command, type Report } from './threadMessages';
 
 type ThreadWork = Work<Message, AttemptContext>;
 
@@ -83,9 +83,15 @@ async function run(
 /** Handles the commands `abort` and `end`, which can arrive while a batch is running. */
 function obey(command: Command): void {
   if (command.command === 'abort') (controller ??= new AbortController()).abort(unpackError(command.reason));
-  // In a worker, process.exit() ends only the thread. It is needed because the application may have left timers or
-  // sockets open.
-  if (command.command === 'end') process.exit();
+  if (command.command === 'end') end();
+}
+
+/** Lets the thread end like a program: as soon as nothing is pending. */
+function end(): void {
+  port.unref();
+  // The module may have left timers or sockets open. In a worker, process.exit() ends only the thread, and unlike a
+  // termination, it calls the `exit` listeners.
+  setTimeout(() => process.exit(), FLUSH_MS).unref();
 }
 
 /**

@@ -30,3 +30,6 @@ export type Report =
  * from delaying the stream's other partitions.
  */
 export const MAX_BATCH_MS = 100;
+
+/** At the end of the loop, how long the module's pending writes and timers may keep the thread alive. */
+export const FLUSH_MS = 750;

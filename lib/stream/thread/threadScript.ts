@@ -1,17 +1,36 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { pathToFileURL, URL } from 'node:url';
+import threads, { type WorkerOptions } from 'node:worker_threads';
 
 /** Matches "tsx", or the path of one of the files of tsx, in a Node option such as `--import`. */
 const TSX_OPTION = /(?:^|=)(tsx(?:\/esm|\/cjs)?$|[^=]*[/\\]tsx[/\\]dist[/\\].*)/;
 
-/** Returns the source code that a worker thread evaluates when it starts. */
-export function threadScript(): string {
+/**
+ * Returns what a worker thread is started with. The script is a `data:` URL. With `eval`, Node would skip the `--import`
+ * preloads and define `require` for all modules, and it refuses a file if the process has the option --input-type.
+ */
+export function threadScript(): { readonly url: URL; readonly options: WorkerOptions } {
   const main = JSON.stringify(mainFile());
-  const tsx = tsxModules().map((url) => `(await import(${JSON.stringify(url)})).register();`);
-  // Use `createRequire`, because `require` is not defined if the process was started with --input-type=module.
-  return `(async () => { ${tsx.join(' ')} (await import('node:module')).createRequire(${main})(${main}); })()`;
+  const start = `(await import('node:module')).createRequire(${main})(${main});`;
+  const given = process.env['NODE_OPTIONS'] ?? '';
+  const nodeOptions = [...process.execArgv, ...given.split(' ')];
+  const tsx = tsxModules(nodeOptions)
+    .map((url) => `(await import(${JSON.stringify(url)})).register();`)
+    .join('');
+  const hasOtherPreloads = nodeOptions.filter((option) => option.startsWith('--import')).length > 1;
+  const registersItself = 'isInternalThread' in threads;
+  if (tsx === '' || !hasOtherPreloads || registersItself) return { url: urlOf(tsx + start), options: {} };
+  // A preload may be TypeScript, so tsx must be registered before it. Only NODE_OPTIONS can add a preload, because
+  // `execArgv` would not accept the process's V8 options. The module and its child processes see the original value.
+  const preload = urlOf(`${tsx} process.env.NODE_OPTIONS = ${JSON.stringify(given)};`);
+  const env = { ...process.env, NODE_OPTIONS: `--import=${preload.href} ${given}` };
+  return { url: urlOf(start), options: { env } };
+}
+
+function urlOf(source: string): URL {
+  return new URL(`data:text/javascript,${encodeURIComponent(source)}`);
 }
 
 /**
@@ -34,8 +53,7 @@ function mainFile(): string {
  * If the process runs under tsx, returns the URLs of the modules that register tsx in a worker thread. Before Node
  * 22.14, tsx does not register itself there.
  */
-function tsxModules(): string[] {
-  const options = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(' ')];
+function tsxModules(options: readonly string[]): string[] {
   const tsx = options.map((option) => TSX_OPTION.exec(option)?.[1]).find((found) => found !== undefined);
   if (tsx === undefined) return [];
   const { resolve } = createRequire(tsx.startsWith('tsx') ? path.resolve('index.js') : tsx);

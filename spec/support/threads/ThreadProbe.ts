@@ -13,14 +13,18 @@ export interface ThreadCall {
   readonly offset: number;
   readonly attempt: number;
   readonly threadId: number;
+  readonly atMs: number;
 }
 
 type Report = ThreadCall | { readonly aborted: string | undefined };
 
+const sharedNumber = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
+
 /** Runs scriptedWork.mjs in real threads, and records its calls. */
 export class ThreadProbe implements Disposable {
   readonly #channel = new BroadcastChannel(randomUUID());
-  readonly #gate = new Int32Array(new SharedArrayBuffer(4));
+  readonly #gate = sharedNumber();
+  readonly #loading = { count: sharedNumber(), failsUpTo: sharedNumber(), isBlocked: sharedNumber() };
   readonly #reports: Report[] = [];
 
   constructor() {
@@ -36,19 +40,43 @@ export class ThreadProbe implements Disposable {
     return this.calls.map(({ offset }) => offset);
   }
 
+  /** The offset and attempt of each call, such as "0#1 0#2 1#1". */
+  get attempts(): string {
+    return this.calls.map(({ offset, attempt }) => `${offset}#${attempt}`).join(' ');
+  }
+
+  /** How many threads have begun to load the module. */
+  get loads(): number {
+    return Atomics.load(this.#loading.count, 0);
+  }
+
   /** The code of the signal's reason, for each call that has noticed an abort. */
   get aborts(): (string | undefined)[] {
     return this.#received().flatMap((report) => ('aborted' in report ? [report.aborted] : []));
   }
 
   read(stream: KafkaStream, options: ForEachInThreadOptions = {}): Promise<void> {
-    const workerData = { channel: this.#channel.name, memory: this.#gate.buffer };
+    const workerData = { channel: this.#channel.name, memory: this.#gate.buffer, loading: this.#loading };
     return forEachInThread(stream, path.join(__dirname, 'scriptedWork.mjs'), { ...options, workerData });
   }
 
   async untilCalls(count: number): Promise<void> {
     const details = (): string => JSON.stringify(this.calls);
     await waitFor(() => this.calls.length >= count, { description: `${count} calls in threads`, details });
+  }
+
+  async untilLoads(count: number): Promise<void> {
+    await waitFor(() => this.loads >= count, { description: `${count} loads of the module` });
+  }
+
+  /** Makes the module throw in the next `count` threads. */
+  failLoads(count: number): void {
+    Atomics.store(this.#loading.failsUpTo, 0, this.loads + count);
+  }
+
+  /** Makes the module's top level wait for `openGate`. */
+  blockLoads(): void {
+    Atomics.store(this.#loading.isBlocked, 0, 1);
   }
 
   /** Lets the messages "block" finish, now and later. */

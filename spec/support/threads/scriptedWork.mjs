@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { threadId, workerData } from 'node:worker_threads';
 
-const { channel, memory } = workerData;
+const { channel, memory, loading } = workerData;
 const gate = new Int32Array(memory);
 const calls = new BroadcastChannel(channel);
 calls.unref();
@@ -12,6 +12,10 @@ calls.unref();
 function waitAtGate(isOver = () => false) {
   while (Atomics.load(gate, 0) === 0 && !isOver()) Atomics.wait(gate, 0, 0, 5);
 }
+
+const load = Atomics.add(loading.count, 0, 1) + 1;
+if (load <= Atomics.load(loading.failsUpTo, 0)) throw new Error('the database is down');
+if (Atomics.load(loading.isBlocked, 0) === 1) waitAtGate();
 
 const ACTIONS = {
   block: () => waitAtGate(),
@@ -27,6 +31,7 @@ const ACTIONS = {
   crash: () => sleep(1).then(() => new Promise(() => setTimeout(() => JSON.parse('{')))),
   /** Stays in a native call, where Node cannot terminate the thread, until the spec has written to this FIFO. */
   readFifo: (file) => readFileSync(file),
+  print: (bytes) => process.stdout.write('x'.repeat(Number(bytes))),
   printAndBlock() {
     console.error('first');
     process.stderr.write(Buffer.from('second\n'));
@@ -41,7 +46,7 @@ const ACTIONS = {
 };
 
 export default function ({ partition, offset, value }, context) {
-  calls.postMessage({ partition, offset, attempt: context.attempt, threadId });
+  calls.postMessage({ partition, offset, attempt: context.attempt, threadId, atMs: Date.now() });
   const [action, argument] = value.toString().split(' ');
   return ACTIONS[action]?.(argument, context);
 }

@@ -439,13 +439,13 @@ export const DEFECTS: readonly Defect[] = [
     name: 'a message that failed for good counts as done',
     searchFrom: 11,
     rule: 'nothing is skipped',
-    edits: [{ file: RUN_TASK, find: "else outcome = 'failed';", replace: "else outcome = 'done';" }],
+    edits: [{ file: RUN_TASK, find: "return 'failed';", replace: "return 'done';" }],
   },
   {
     name: 'onFailure not awaited',
     searchFrom: 83,
     rule: 'only processed messages are committed',
-    edits: [{ file: RUN_TASK, find: 'await onFailure(', replace: 'void onFailure(' }],
+    edits: [{ file: RUN_TASK, find: 'await onFailure?.(', replace: 'void onFailure?.(' }],
   },
   {
     name: 'until ends early',

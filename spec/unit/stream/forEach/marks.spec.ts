@@ -1,4 +1,6 @@
+import { silentLogger } from '../../../../lib/common/logger';
 import type { BatchContext, ForEachBatchOptions, MessageBatch } from '../../../../lib/common/types';
+import { MemoryBudget } from '../../../../lib/stream/memory/MemoryBudget';
 import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { feed, isPending } from '../support/parts';
 import { nameOf, rebalance, recordingParts } from '../support/recordingParts';
@@ -267,5 +269,38 @@ describe('draining', () => {
     void stream.forEachBatch(work);
     await pass();
     expect(started).toEqual(['0@0,1,2', '0@1,2']);
+  });
+});
+
+describe('the rest of a batch', () => {
+  /** Batches may take six bytes, and each message has one. Partition 0 holds a rest of five. */
+  async function withRest(): Promise<ReturnType<typeof start>> {
+    const tested = start({ autoMark: false }, { budget: new MemoryBudget(48, silentLogger) });
+    for (const partition of [tested.a, tested.b]) feed(partition, 10);
+    const first = await tested.call('0@0,1,2,3,4,5');
+    first.mark(0);
+    tested.a.setPaused(true);
+    await first.end();
+    return tested;
+  }
+
+  it('limits the batches of other partitions to their share of the memory, until it is gone', async () => {
+    const { a, call, started } = await withRest();
+    const second = await call('1@0,1,2');
+    second.mark(0);
+    await second.end();
+    const third = await call('1@1,2,3');
+    a.seek(0);
+    await pass();
+    third.mark(3);
+    await third.end();
+    expect(started.slice(1)).toEqual(['1@0,1,2', '1@1,2,3', '1@4,5,6,7,8,9']);
+  });
+
+  it('does not keep a batch from growing whose call has marked nothing', async () => {
+    const { call, started } = await withRest();
+    await (await call('1@0,1,2')).end();
+    await pass(100);
+    expect(started.slice(1)).toEqual(['1@0,1,2', '1@0,1,2,3,4,5']);
   });
 });

@@ -1,26 +1,17 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { PassThrough } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 
 import { decoders, forEachInThread, type KafkaStream } from '../../../../lib';
-import { ALL, type PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
+import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { ThreadProbe } from '../../../support/threads/ThreadProbe';
 import { waitFor } from '../../../support/waitFor';
-import { messageSet } from '../../kafka/support/encodeMessageSet';
-import { FakeLease, feedRecords, halt, restart, startStream } from '../support/parts';
+import { FakeLease, halt, restart, startStream } from '../support/parts';
 import { recordingParts } from '../support/recordingParts';
-
-/** Queues messages whose values are actions of scriptedWork.mjs. */
-function feedActions(partition: PartitionTopicInfo, ...actions: string[]): void {
-  const from = partition.fetch.offset ?? 0;
-  const messages = actions.map((action, n) => ({ offset: from + n, value: Buffer.from(action) }));
-  feedRecords(partition, messageSet(messages), from + actions.length);
-}
-
-function untilProcessed({ reader }: PartitionTopicInfo, nextOffset: number): Promise<boolean> {
-  return waitFor(() => reader.processedOffset === nextOffset, { description: `position ${nextOffset}` });
-}
+import { feedActions, untilProcessed } from '../support/threadActions';
 
 /** A loop whose thread is busy with offset 2. It has got offsets 1 to 4 in one batch, unless the machine is very slow. */
 async function blockedLoop(action = 'block', lease = new FakeLease(Infinity)) {
@@ -46,9 +37,9 @@ async function blockedLoop(action = 'block', lease = new FakeLease(Infinity)) {
   };
 }
 
-describe('forEachInThread, while a message computes', () => {
-  afterEach(() => jest.restoreAllMocks());
+afterEach(() => jest.restoreAllMocks());
 
+describe('forEachInThread, while a message computes', () => {
   it('counts the messages before it as processed, and keeps the order', async () => {
     await using blocked = await blockedLoop();
     const { a, probe, stream } = blocked;
@@ -186,8 +177,7 @@ describe('forEachInThread', () => {
     await untilProcessed(a, 6);
     stream.close();
     await loop;
-    const attempts = probe.calls.map(({ offset, attempt }) => `${offset}#${attempt}`);
-    expect(attempts.join(' ')).toBe('0#1 1#1 2#1 2#2 3#1 4#1 4#2 4#3 5#1');
+    expect(probe.attempts).toBe('0#1 1#1 2#1 2#2 3#1 4#1 4#2 4#3 5#1');
     const message = { offset: 4, value: Buffer.from('fail') };
     const stack = expect.stringContaining('scriptedWork.mjs') as unknown;
     const error = {
@@ -198,6 +188,28 @@ describe('forEachInThread', () => {
       cause: { message: 'deeper' },
     };
     expect(onFailure.mock.calls).toMatchObject([[message, error, { raw: message, attempt: 3 }]]);
+  });
+
+  it('starts no batch while its output is not being read, but lets a rebalance go ahead', async () => {
+    const { stream, a } = recordingParts();
+    using probe = new ThreadProbe();
+    const pipe = new PassThrough({ highWaterMark: 100 });
+    jest.spyOn(process, 'stdout', 'get').mockReturnValue(pipe as unknown as typeof process.stdout);
+    feedActions(a, 'print 1000', 'ok');
+    const loop = probe.read(stream);
+    await probe.untilCalls(1);
+    await sleep(300);
+    const partitions = halt(stream);
+    await stream.drained(ALL);
+    stream.interrupt(ALL, 'the rebalance continues');
+    restart(stream, partitions);
+    feedActions(a, 'ok');
+    await sleep(100);
+    expect(probe.offsets).toEqual([0]);
+    pipe.resume();
+    await untilProcessed(a, 2);
+    stream.close();
+    await loop;
   });
 
   it('sends no message to the thread before it is due', async () => {
@@ -275,6 +287,48 @@ describe('the module of forEachInThread', () => {
     await expect(loop).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
     await expect(loop).rejects.toThrow(new RegExp(`cannot load file:.*${name}: .*${why}`));
     expect([onFailure.mock.calls, a.reader.processedOffset, stream.hasLoop]).toEqual([[], 0, false]);
+  });
+
+  /** Runs the module for one message, and ends the loop. Only the thread itself can end the wait for its exit. */
+  async function runOnce(module: string): Promise<string[]> {
+    const { stream, a, warnings } = recordingParts();
+    feedActions(a, 'ok');
+    const loop = forEachInThread(stream, module, { workerData: `${module}.out` });
+    await untilProcessed(a, 1);
+    jest.useFakeTimers({ doNotFake: ['Date', 'performance', 'setImmediate', 'nextTick', 'clearInterval'] });
+    stream.close();
+    await loop.finally(() => jest.useRealTimers());
+    return warnings;
+  }
+
+  it.each([
+    ['tidy.cjs', ''],
+    ['untidy.cjs', 'setInterval(() => {}, 1000);'],
+  ])('finishes its pending writes at the end, and runs its exit listeners: %s', async (name, start) => {
+    const module = await moduleOf(
+      name,
+      `const write = (text) => require('fs').appendFileSync(require('worker_threads').workerData, text + ' ');
+      process.on('exit', () => write('exit'));
+      module.exports = () => void setTimeout(write, 200, 'written'); ${start}`,
+    );
+    expect(await runOnce(module)).toEqual([]);
+    expect(await readFile(`${module}.out`, 'utf8')).toBe('written exit ');
+  });
+
+  it('causes a warning if it crashes at the end', async () => {
+    const text = "process.once('exit', () => JSON.parse('{')); module.exports = () => {};";
+    expect(await runOnce(await moduleOf('late.cjs', text))).toEqual([
+      expect.stringContaining('writes may be lost'),
+    ]);
+  });
+
+  it('sees no variables of CommonJS if it is an ES module', async () => {
+    const { stream, a } = recordingParts();
+    feedActions(a, 'ok');
+    const text = 'export default () => { throw new Error(`${typeof __dirname} ${typeof require}`); };';
+    await expect(forEachInThread(stream, await moduleOf('pure.mjs', text))).rejects.toThrow(
+      'undefined undefined',
+    );
   });
 
   it('holds up neither a rebalance nor a shutdown while it is loading', async () => {

@@ -1,0 +1,59 @@
+import { MAX_INT } from '../../common/delay';
+import { errorText } from '../../common/errorText';
+import { shownValue } from '../../common/shownValue';
+import { wrongArguments } from '../../common/wrongArguments';
+import { catchIfPromise, isWrongDecoder } from '../decoders';
+
+export interface FailedAttempt {
+  readonly error: unknown;
+  readonly thrownBy: 'decoder' | 'callback';
+  /** The number of the attempt, starting at 1. */
+  readonly attempt: number;
+  /** How many messages have failed. Messages that the callback marked before it threw are not among them. */
+  readonly failedCount: number;
+  /** True if the callback had been told to stop, or if a seek has made its messages stale. */
+  readonly isCancelled: boolean;
+}
+
+export interface FailureOptions {
+  readonly retries: number;
+  readonly retryDelayMs: (error: unknown, attempt: number) => unknown;
+  readonly onFailure: object | undefined;
+}
+
+/**
+ * - `ignore`: the error does not count, and the messages stay unprocessed.
+ * - `warn`: no message has failed, so the loop goes on.
+ * - `retry`: the callback gets the messages again.
+ * - `giveUp`: `onFailure` gets the messages.
+ * - `reject`: the loop ends with the error.
+ */
+export type Reaction =
+  | { readonly action: 'ignore' | 'warn' | 'giveUp' | 'reject' }
+  | { readonly action: 'retry'; readonly delayMs: number };
+
+/**
+ * Decides what follows a failed attempt.
+ *
+ * @throws what `retryDelayMs` throws, or ConnectorError CONFIG_INVALID if it returns neither a number nor null
+ */
+export function afterFailure(
+  { error, thrownBy, attempt, failedCount, isCancelled }: FailedAttempt,
+  { retries, retryDelayMs, onFailure }: FailureOptions,
+): Reaction {
+  const lastResort = onFailure === undefined ? 'reject' : 'giveUp';
+  if (isCancelled) return { action: 'ignore' };
+  if (failedCount === 0) return { action: onFailure === undefined && retries === 0 ? 'reject' : 'warn' };
+  // A decoder is not retried. One that is set up wrongly would send every message to `onFailure`.
+  if (thrownBy === 'decoder') return { action: isWrongDecoder(error) ? 'reject' : lastResort };
+  const ms = attempt > retries ? null : retryDelayMs(error, attempt);
+  return ms === null ? { action: lastResort } : { action: 'retry', delayMs: checkedDelay(ms, error) };
+}
+
+function checkedDelay(ms: unknown, error: unknown): number {
+  // Cap the delay, because Node fires a timer of more than MAX_INT milliseconds immediately.
+  if (typeof ms === 'number' && !Number.isNaN(ms)) return Math.min(Math.max(ms, 0), MAX_INT);
+  throw wrongArguments([
+    `retryDelayMs must return a number or null, not ${catchIfPromise(ms) ? 'a promise' : shownValue(ms)}. The work had failed with: ${errorText(error)}`,
+  ]);
+}
