@@ -12,9 +12,9 @@ export interface ConnectorOptions {
    * Receives the connector's log. By default, warnings and errors are written to the console, one line each. Pass
    * `null` to log nothing.
    */
-  readonly logger?: Logger | null;
+  readonly logger?: Logger | null | undefined;
   /** Aborting this signal has the same effect as `shutdown()`. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * Decompression functions that replace the built-in ones in this connector, for example with native code, which is
    * faster than the built-in JavaScript.
@@ -22,19 +22,19 @@ export interface ConnectorOptions {
    * They run synchronously, once per compressed batch (for snappy, once per block). If one throws, the partition stops
    * with DECODE_FAILED. Each function must respect its `maxBytes` argument; docs/reference/decoding.md has an example.
    */
-  readonly codecs?: Partial<Codecs>;
+  readonly codecs?: Partial<Codecs> | undefined;
   /**
    * A SASL login for the brokers, which replaces `sasl.jaas.config`. Pass either `oauthBearer(getToken)` or a mechanism
    * of your own. `security.protocol` must be `SASL_SSL` or `SASL_PLAINTEXT`. If your login code throws, the error is
    * reported as BROKER_ERROR.
    */
-  readonly sasl?: SaslLogin;
+  readonly sasl?: SaslLogin | undefined;
   /**
    * A function that opens all connections to brokers and ZooKeeper, for example through a proxy or a tunnel. The
    * connector runs TLS and SASL on top of the returned socket. It checks the server's identity against the host name
    * that it passed to the function. If the function throws, the server counts as unreachable.
    */
-  readonly socketFactory?: SocketFactory;
+  readonly socketFactory?: SocketFactory | undefined;
 }
 
 const OPTION_NAMES = Object.keys({

@@ -185,7 +185,7 @@ export class GroupAdmin {
   async importOffsets(
     group: string,
     offsets: Iterable<NextOffset>,
-    options: { readonly execute?: boolean } = {},
+    options: { readonly execute?: boolean | undefined } = {},
   ): Promise<OffsetReset> {
     assertOptions('importOffsets', options, ['execute']);
     const given = partitionsGiven(offsets, 'importOffsets takes a list of { topic, partition, nextOffset }');
@@ -204,7 +204,7 @@ export class GroupAdmin {
   async deleteOffsets(
     group: string,
     topics: readonly (string | TopicPartition)[],
-    options: { readonly execute?: boolean } = {},
+    options: { readonly execute?: boolean | undefined } = {},
   ): Promise<OffsetDeletion> {
     assertTopics(topics);
     assertOptions('deleteOffsets', options, ['execute']);
@@ -229,7 +229,7 @@ export class GroupAdmin {
   async removeMember(
     group: string,
     instanceId: string,
-    options: { readonly execute?: boolean } = {},
+    options: { readonly execute?: boolean | undefined } = {},
   ): Promise<MemberRemoval> {
     assertInstanceId(instanceId);
     assertOptions('removeMember', options, ['execute']);

@@ -12,9 +12,9 @@ export interface AdminOptions extends ConnectorOptions {
    * The timeout of one `GroupAdmin` call, in milliseconds. A server that does not respond within a third of this time
    * is considered down. Default: 15,000.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** Called when a call starts a step, and when it finishes items of that step. */
-  readonly onProgress?: (progress: Progress) => void;
+  readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
 
 /** The progress of the current step of a `GroupAdmin` call. */
@@ -238,7 +238,7 @@ export interface ResetOptions {
   /** Where to move the offsets. */
   readonly to: ResetTarget;
   /** True to write the new offsets. By default, the call is a dry run that only returns them. */
-  readonly execute?: boolean;
+  readonly execute?: boolean | undefined;
 }
 
 /** The change of one offset. */

@@ -101,18 +101,18 @@ export interface StreamOptions<K, V> {
   /** The decoder for message values. Default: `decoders.view`, which returns the bytes as a Buffer. */
   readonly valueDecoder?: Decoder<V> | AwaitedDecoder<V>;
   /** Aborting this signal ends every loop over these streams. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * The partitions to read if `group.membership` is `none`. By default, all partitions are read, including those that
    * are added later.
    */
-  readonly partitions?: Iterable<TopicPartition>;
+  readonly partitions?: Iterable<TopicPartition> | undefined;
 }
 
 /** Options that end a loop over a stream before the connector is shut down. */
 export interface LoopOptions {
   /** Aborting this signal ends the loop without an error. Calls that are already running are allowed to finish. */
-  signal?: AbortSignal;
+  signal?: AbortSignal | undefined;
   /**
    * With `'end'`, the loop ends when every partition of the stream has been read up to its end offset. The end offsets
    * are looked up when the loop starts. If a partition is assigned later, its end offset is looked up when it is
@@ -122,7 +122,7 @@ export interface LoopOptions {
    * read up to, but not including, the given offset. If the partition's end offset is lower, reading stops there.
    * Partitions that are not listed are read as with `'end'`.
    */
-  until?: 'end' | readonly NextOffset[];
+  until?: 'end' | readonly NextOffset[] | undefined;
 }
 
 /** Options that control the size of batches. */
@@ -132,15 +132,15 @@ export interface BatchOptions {
    * greater. If you set neither this option nor `max.poll.records`, slow batches shrink to fit
    * `rebalance.drain.timeout.ms`.
    */
-  maxMessages?: number;
+  maxMessages?: number | undefined;
   /**
    * A batch is held back until it has this many messages or `maxWaitMs` has passed. It is delivered earlier if the
    * memory limit or the end set by `until` is reached. On a rebalance or shutdown, held-back messages are not
    * delivered, and the partition's next owner reads them. By default, batches are not held back.
    */
-  minMessages?: number;
+  minMessages?: number | undefined;
   /** The maximum time in milliseconds that a batch waits to reach `minMessages`. Default: 1,000. */
-  maxWaitMs?: number;
+  maxWaitMs?: number | undefined;
 }
 
 /**
@@ -211,13 +211,13 @@ export interface FailureContext<Raw = Message> extends WorkContext {
 /** The options of `forEach`. `Item` is the type that the handler receives, and `Raw` is that type before decoding. */
 export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptions {
   /** The maximum number of handler calls that run at the same time. Default: 1. */
-  concurrency?: number;
+  concurrency?: number | undefined;
   /**
    * Which messages must be processed in order, one at a time. With `partition` (the default), this applies to all
    * messages of a partition. With `key`, it applies to messages with the same partition and key, and messages without a
    * key count as having the same key. With `none`, any messages may be processed concurrently.
    */
-  order?: 'partition' | 'key' | 'none';
+  order?: 'partition' | 'key' | 'none' | undefined;
   /**
    * While one message is slow, later messages of its partition pile up behind it: some are already finished, and some
    * wait for an earlier message with the same key. The partition pauses when this many have piled up. Default: 1,000.
@@ -225,29 +225,31 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    *
    * If you leave this unset with `order: 'key'`, the partition also pauses while about a second of work waits for one key.
    */
-  maxAhead?: number;
+  maxAhead?: number | undefined;
   /**
    * The maximum number of retries after the handler has thrown. The first retry comes after 100 ms, and the delay
    * roughly doubles each time, up to 30 s. Default: 0.
    */
-  retries?: number;
+  retries?: number | undefined;
   /**
    * Returns the delay in milliseconds before the next retry, replacing the default backoff, or null to stop retrying.
    * It requires `retries`, and is called only while retries remain. If it throws, the loop rejects with that error.
    */
-  retryDelayMs?: (error: unknown, attempt: number) => number | null;
+  retryDelayMs?: ((error: unknown, attempt: number) => number | null) | undefined;
   /**
    * Called when the last attempt to process a message has failed. It is also called, with the undecoded message, if a
    * decoder throws. If this function resolves, the message counts as processed. If it throws, the loop rejects with
    * that error.
    */
-  onFailure?: (item: Item | Raw, error: unknown, context: FailureContext<Raw> & AttemptContext) => unknown;
+  onFailure?:
+    | ((item: Item | Raw, error: unknown, context: FailureContext<Raw> & AttemptContext) => unknown)
+    | undefined;
   /**
    * Returns the earliest time at which a message may be processed, in milliseconds since 1970. The message's partition
    * waits until then, while other partitions continue. The function receives the undecoded message. If it throws or
    * does not return a number, the loop rejects.
    */
-  notBefore?: (raw: Message) => number;
+  notBefore?: ((raw: Message) => number) | undefined;
 }
 
 /**
@@ -262,7 +264,7 @@ export interface ForEachBatchOptions<K = Buffer, V = Buffer>
    * If the handler marks only part of a batch and returns, the rest is delivered again. The handler must then call
    * `markProcessed` for that rest, even if this option is true.
    */
-  autoMark?: boolean;
+  autoMark?: boolean | undefined;
 }
 
 /** The options of `forEachInThread`. Callbacks in these options, such as `onFailure`, run on the main thread. */
@@ -337,7 +339,7 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
    * The Readable never reads ahead, regardless of the `highWaterMark` option, because fetched messages are already
    * queued.
    */
-  toReadable(options?: { signal?: AbortSignal; highWaterMark?: number }): Readable;
+  toReadable(options?: { signal?: AbortSignal | undefined; highWaterMark?: number | undefined }): Readable;
   /** Stops delivering messages until `resume` is called. Fetching continues until the stream's queue is full. */
   pause(): void;
   /** Continues delivering messages after `pause`. */

@@ -2,7 +2,7 @@
 
 /**
  * Settings of a connector. Those that the JVM clients have keep their names. Each value can also be the text that a
- * properties file contains for it, such as "30000" or "true".
+ * properties file contains for it, such as "30000" or "true". A setting that is undefined counts as not set.
  */
 export interface ConnectorConfig {
   /**
@@ -26,7 +26,7 @@ export interface ConnectorConfig {
    * - Allowed: "zookeeper", "coordinator", "migrating" or "none"
    * - Default: zookeeper
    */
-  readonly 'group.membership'?: 'zookeeper' | 'coordinator' | 'migrating' | 'none';
+  readonly 'group.membership'?: 'zookeeper' | 'coordinator' | 'migrating' | 'none' | undefined;
 
   /**
    * The rebalance protocol of a coordinator group. With `consumer` (KIP-848, Kafka 4), the coordinator
@@ -36,7 +36,7 @@ export interface ConnectorConfig {
    * - Default: classic
    * - Only for coordinator groups
    */
-  readonly 'group.protocol'?: 'classic' | 'consumer';
+  readonly 'group.protocol'?: 'classic' | 'consumer' | undefined;
 
   /**
    * The server-side assignor that this member requests with `group.protocol=consumer`. The coordinator uses
@@ -46,7 +46,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for coordinator groups
    */
-  readonly 'group.remote.assignor'?: string;
+  readonly 'group.remote.assignor'?: string | undefined;
 
   /**
    * A name, unique in the group, that makes this member static (Kafka 2.3 and later). A static member can
@@ -56,7 +56,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for coordinator groups
    */
-  readonly 'group.instance.id'?: string;
+  readonly 'group.instance.id'?: string | undefined;
 
   /**
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
@@ -69,7 +69,7 @@ export interface ConnectorConfig {
    * - Default: 10000
    * - Only for coordinator groups
    */
-  readonly 'session.timeout.ms'?: number | string;
+  readonly 'session.timeout.ms'?: number | string | undefined;
 
   /**
    * How often to send a heartbeat to the coordinator. Use at most a third of `session.timeout.ms`, so that
@@ -78,7 +78,7 @@ export interface ConnectorConfig {
    * - Default: 1/3 of the value of `session.timeout.ms`, but at most 3000
    * - Only for coordinator groups
    */
-  readonly 'heartbeat.interval.ms'?: number | string;
+  readonly 'heartbeat.interval.ms'?: number | string | undefined;
 
   /**
    * The longest time that your code may take before it asks a stream for the next message. If it takes
@@ -88,7 +88,7 @@ export interface ConnectorConfig {
    * - Default: 300000
    * - Only for coordinator groups
    */
-  readonly 'max.poll.interval.ms'?: number | string;
+  readonly 'max.poll.interval.ms'?: number | string | undefined;
 
   /**
    * The unique name of this member. By default, it is generated from the host name, the time and a random
@@ -97,7 +97,7 @@ export interface ConnectorConfig {
    * - Allowed: text that is allowed in the name of a ZooKeeper node
    * - Default: generated
    */
-  readonly 'consumer.id'?: string;
+  readonly 'consumer.id'?: string | undefined;
 
   /**
    * The name under which brokers record this client in their logs, metrics and quotas. If there is no
@@ -106,7 +106,7 @@ export interface ConnectorConfig {
    * - Allowed in coordinator groups: any text
    * - Default: the value of `group.id`
    */
-  readonly 'client.id'?: string;
+  readonly 'client.id'?: string | undefined;
 
   /**
    * Whether topic filters ignore `__consumer_offsets`, `__transaction_state`, `__share_group_state` and other
@@ -114,7 +114,7 @@ export interface ConnectorConfig {
    * - Allowed: true or false
    * - Default: true
    */
-  readonly 'exclude.internal.topics'?: boolean | 'true' | 'false';
+  readonly 'exclude.internal.topics'?: boolean | 'true' | 'false' | undefined;
 
   /**
    * The ZooKeeper servers, separated by commas. If Kafka uses a chroot, add it once, after the last server.
@@ -133,7 +133,7 @@ export interface ConnectorConfig {
    * - Default: 6000
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.session.timeout.ms'?: number | string;
+  readonly 'zookeeper.session.timeout.ms'?: number | string | undefined;
 
   /**
    * How long `createMessageStreams` tries to reach ZooKeeper. Raise it if the application may start before
@@ -142,7 +142,7 @@ export interface ConnectorConfig {
    * - Default: the value of `zookeeper.session.timeout.ms`
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.connection.timeout.ms'?: number | string;
+  readonly 'zookeeper.connection.timeout.ms'?: number | string | undefined;
 
   /**
    * This setting only provides the default of `rebalance.backoff.ms`, and has no other effect.
@@ -150,7 +150,7 @@ export interface ConnectorConfig {
    * - Default: 2000
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.sync.time.ms'?: number | string;
+  readonly 'zookeeper.sync.time.ms'?: number | string | undefined;
 
   /**
    * The credentials for znodes that have ACLs. The password may contain colons. It is sent unencrypted unless
@@ -159,7 +159,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.auth'?: string;
+  readonly 'zookeeper.auth'?: string | undefined;
 
   /**
    * Whether the znodes that this member creates are read-only for other ZooKeeper users. If it is true, all
@@ -168,7 +168,7 @@ export interface ConnectorConfig {
    * - Default: false
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.set.acl'?: boolean | 'true' | 'false';
+  readonly 'zookeeper.set.acl'?: boolean | 'true' | 'false' | undefined;
 
   /**
    * Whether to connect to ZooKeeper with TLS. If it is true, `zookeeper.connect` must name the servers'
@@ -178,7 +178,7 @@ export interface ConnectorConfig {
    * - Default: false
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.client.enable'?: boolean | 'true' | 'false';
+  readonly 'zookeeper.ssl.client.enable'?: boolean | 'true' | 'false' | undefined;
 
   /**
    * This setting has no effect. It is accepted because JVM clients need it for TLS.
@@ -186,7 +186,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.clientCnxnSocket'?: string;
+  readonly 'zookeeper.clientCnxnSocket'?: string | undefined;
 
   /**
    * Like `ssl.truststore.type`, for ZooKeeper.
@@ -194,7 +194,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
+  readonly 'zookeeper.ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM' | undefined;
 
   /**
    * Like `ssl.truststore.location`, for ZooKeeper.
@@ -202,7 +202,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.truststore.location'?: string;
+  readonly 'zookeeper.ssl.truststore.location'?: string | undefined;
 
   /**
    * Like `ssl.truststore.password`, for ZooKeeper.
@@ -210,7 +210,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.truststore.password'?: string;
+  readonly 'zookeeper.ssl.truststore.password'?: string | undefined;
 
   /**
    * Like `ssl.keystore.type`, for ZooKeeper.
@@ -218,7 +218,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM';
+  readonly 'zookeeper.ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM' | undefined;
 
   /**
    * Like `ssl.keystore.location`, for ZooKeeper. By default, ZooKeeper servers require a client certificate.
@@ -226,7 +226,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.keystore.location'?: string;
+  readonly 'zookeeper.ssl.keystore.location'?: string | undefined;
 
   /**
    * The password of `zookeeper.ssl.keystore.location` and of its key.
@@ -234,7 +234,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.keystore.password'?: string;
+  readonly 'zookeeper.ssl.keystore.password'?: string | undefined;
 
   /**
    * Like `ssl.enabled.protocols`, for ZooKeeper.
@@ -242,7 +242,7 @@ export interface ConnectorConfig {
    * - Default: TLSv1.2,TLSv1.3
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.enabled.protocols'?: string;
+  readonly 'zookeeper.ssl.enabled.protocols'?: string | undefined;
 
   /**
    * Like `ssl.cipher.suites`, for ZooKeeper.
@@ -250,7 +250,7 @@ export interface ConnectorConfig {
    * - Default: none
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.cipher.suites'?: string;
+  readonly 'zookeeper.ssl.cipher.suites'?: string | undefined;
 
   /**
    * Like `ssl.endpoint.identification.algorithm`, for the hosts in `zookeeper.connect`.
@@ -258,7 +258,7 @@ export interface ConnectorConfig {
    * - Default: https
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.ssl.endpoint.identification.algorithm'?: 'https' | '';
+  readonly 'zookeeper.ssl.endpoint.identification.algorithm'?: 'https' | '' | undefined;
 
   /**
    * Whether to log in to ZooKeeper, with DIGEST-MD5 or Kerberos, using the login in the JAAS file
@@ -267,7 +267,7 @@ export interface ConnectorConfig {
    * - Default: true
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.sasl.client'?: boolean | 'true' | 'false';
+  readonly 'zookeeper.sasl.client'?: boolean | 'true' | 'false' | undefined;
 
   /**
    * The section of the JAAS file with the login for ZooKeeper.
@@ -275,7 +275,7 @@ export interface ConnectorConfig {
    * - Default: Client
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.sasl.clientconfig'?: string;
+  readonly 'zookeeper.sasl.clientconfig'?: string | undefined;
 
   /**
    * The service name in the ZooKeeper servers' Kerberos principals, such as `zookeeper` in
@@ -284,7 +284,7 @@ export interface ConnectorConfig {
    * - Default: zookeeper
    * - Only for ZooKeeper groups
    */
-  readonly 'zookeeper.sasl.client.username'?: string;
+  readonly 'zookeeper.sasl.client.username'?: string | undefined;
 
   /**
    * The brokers to contact first, to discover the rest of the cluster. A ZooKeeper group needs this setting
@@ -295,10 +295,10 @@ export interface ConnectorConfig {
    * - In a coordinator group, you can also set it under its librdkafka name, `metadata.broker.list`.
    *   ZooKeeper groups, `GroupAdmin` and `zkconsumer` do not read that name
    */
-  readonly 'bootstrap.servers'?: string;
+  readonly 'bootstrap.servers'?: string | undefined;
 
   /** The name of `bootstrap.servers` in librdkafka. */
-  readonly 'metadata.broker.list'?: string;
+  readonly 'metadata.broker.list'?: string | undefined;
 
   /**
    * How long to wait for a broker to accept a connection or to respond. The timeout is extended while a
@@ -307,10 +307,10 @@ export interface ConnectorConfig {
    * - Default: 30000
    * - Name in the Java consumer: `request.timeout.ms`
    */
-  readonly 'socket.timeout.ms'?: number | string;
+  readonly 'socket.timeout.ms'?: number | string | undefined;
 
   /** The name of `socket.timeout.ms` in the Java consumer. */
-  readonly 'request.timeout.ms'?: number | string;
+  readonly 'request.timeout.ms'?: number | string | undefined;
 
   /**
    * How long an idle connection to a broker stays open. Keep it below the idle timeout of any load balancer
@@ -319,7 +319,7 @@ export interface ConnectorConfig {
    * - Allowed: a whole number from -1 to 2147483647 (ms)
    * - Default: 540000
    */
-  readonly 'connections.max.idle.ms'?: number | string;
+  readonly 'connections.max.idle.ms'?: number | string | undefined;
 
   /**
    * This setting has no effect, because Node cannot set the receive buffer of a TCP socket.
@@ -327,10 +327,10 @@ export interface ConnectorConfig {
    * - Default: 65536
    * - Name in the Java consumer: `receive.buffer.bytes`
    */
-  readonly 'socket.receive.buffer.bytes'?: number | string;
+  readonly 'socket.receive.buffer.bytes'?: number | string | undefined;
 
   /** The name of `socket.receive.buffer.bytes` in the Java consumer. */
-  readonly 'receive.buffer.bytes'?: number | string;
+  readonly 'receive.buffer.bytes'?: number | string | undefined;
 
   /**
    * How many bytes to fetch from one partition in one request. The connector fetches more in two cases:
@@ -343,10 +343,10 @@ export interface ConnectorConfig {
    * - Default: 1048576
    * - Name in the Java consumer: `max.partition.fetch.bytes`
    */
-  readonly 'fetch.message.max.bytes'?: number | string;
+  readonly 'fetch.message.max.bytes'?: number | string | undefined;
 
   /** The name of `fetch.message.max.bytes` in the Java consumer. */
-  readonly 'max.partition.fetch.bytes'?: number | string;
+  readonly 'max.partition.fetch.bytes'?: number | string | undefined;
 
   /**
    * How many bytes to fetch from one broker in one request. Raise it if you get MESSAGE_TOO_LARGE. The old
@@ -358,7 +358,7 @@ export interface ConnectorConfig {
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (bytes)
    * - Default: the value of `fetch.message.max.bytes`, but at least 52428800
    */
-  readonly 'fetch.max.bytes'?: number | string;
+  readonly 'fetch.max.bytes'?: number | string | undefined;
 
   /**
    * The number of connections that fetch from each broker. Raise it if a single connection limits the
@@ -366,7 +366,7 @@ export interface ConnectorConfig {
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 1
    */
-  readonly 'num.consumer.fetchers'?: number | string;
+  readonly 'num.consumer.fetchers'?: number | string | undefined;
 
   /**
    * How many bytes a broker collects before it responds to a fetch. A larger value means fewer requests but
@@ -375,7 +375,7 @@ export interface ConnectorConfig {
    * - Allowed: a whole number from 0 to 2147483647 (bytes)
    * - Default: 1
    */
-  readonly 'fetch.min.bytes'?: number | string;
+  readonly 'fetch.min.bytes'?: number | string | undefined;
 
   /**
    * How long a broker may wait for `fetch.min.bytes` of data.
@@ -384,10 +384,10 @@ export interface ConnectorConfig {
    * - Default in coordinator groups: 500
    * - Name in the Java consumer: `fetch.max.wait.ms`
    */
-  readonly 'fetch.wait.max.ms'?: number | string;
+  readonly 'fetch.wait.max.ms'?: number | string | undefined;
 
   /** The name of `fetch.wait.max.ms` in the Java consumer. */
-  readonly 'fetch.max.wait.ms'?: number | string;
+  readonly 'fetch.max.wait.ms'?: number | string | undefined;
 
   /**
    * With `read_committed` (Kafka 0.11 and later), you get no messages from aborted transactions. Reading
@@ -396,7 +396,7 @@ export interface ConnectorConfig {
    * - Allowed: "read_uncommitted" or "read_committed"
    * - Default: read_uncommitted
    */
-  readonly 'isolation.level'?: 'read_uncommitted' | 'read_committed';
+  readonly 'isolation.level'?: 'read_uncommitted' | 'read_committed' | undefined;
 
   /**
    * This client's rack. If it is set, the client fetches from a replica whose `broker.rack` matches, instead
@@ -404,7 +404,7 @@ export interface ConnectorConfig {
    * - Allowed: any text
    * - Default: none
    */
-  readonly 'client.rack'?: string;
+  readonly 'client.rack'?: string | undefined;
 
   /**
    * How many chunks to prefetch. A chunk is the data that one fetch returned for one partition. If you leave
@@ -414,7 +414,7 @@ export interface ConnectorConfig {
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 2
    */
-  readonly 'queued.max.message.chunks'?: number | string;
+  readonly 'queued.max.message.chunks'?: number | string | undefined;
 
   /**
    * A soft limit on the memory that all of a connector's streams together use for fetched and decompressed
@@ -422,7 +422,7 @@ export interface ConnectorConfig {
    * - Allowed: a whole number from 1 to 2147483647 (bytes)
    * - Default: 268435456
    */
-  readonly 'queued.max.bytes'?: number | string;
+  readonly 'queued.max.bytes'?: number | string | undefined;
 
   /**
    * This setting provides the default of `refresh.leader.backoff.ms`, `offsets.channel.backoff.ms` and
@@ -431,7 +431,7 @@ export interface ConnectorConfig {
    * - Default: 100
    * - Only for coordinator groups
    */
-  readonly 'retry.backoff.ms'?: number | string;
+  readonly 'retry.backoff.ms'?: number | string | undefined;
 
   /**
    * How long to wait before looking up partition leaders again. While a partition has no leader, the backoff
@@ -440,7 +440,7 @@ export interface ConnectorConfig {
    * - Default: 200
    * - Default in coordinator groups: the value of `retry.backoff.ms`
    */
-  readonly 'refresh.leader.backoff.ms'?: number | string;
+  readonly 'refresh.leader.backoff.ms'?: number | string | undefined;
 
   /**
    * The maximum number of messages in a batch of `batches` or `forEachBatch`. Their option `maxMessages`
@@ -449,14 +449,14 @@ export interface ConnectorConfig {
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 1000
    */
-  readonly 'max.poll.records'?: number | string;
+  readonly 'max.poll.records'?: number | string | undefined;
 
   /**
    * How long a stream waits for a message before it rejects with CONSUMER_TIMEOUT. With -1 it waits forever.
    * - Allowed: a whole number from -1 to 2147483647 (ms)
    * - Default: -1
    */
-  readonly 'consumer.timeout.ms'?: number | string;
+  readonly 'consumer.timeout.ms'?: number | string | undefined;
 
   /**
    * Whether to commit the offsets of processed messages automatically: periodically, in each rebalance and at
@@ -466,10 +466,10 @@ export interface ConnectorConfig {
    * - Default: true
    * - Name in the Java consumer: `enable.auto.commit`
    */
-  readonly 'auto.commit.enable'?: boolean | 'true' | 'false';
+  readonly 'auto.commit.enable'?: boolean | 'true' | 'false' | undefined;
 
   /** The name of `auto.commit.enable` in the Java consumer. */
-  readonly 'enable.auto.commit'?: boolean | 'true' | 'false';
+  readonly 'enable.auto.commit'?: boolean | 'true' | 'false' | undefined;
 
   /**
    * The time between automatic commits. With a shorter interval, fewer messages are repeated after a crash.
@@ -483,7 +483,7 @@ export interface ConnectorConfig {
    * - Default: 60000
    * - Default in coordinator groups: 5000
    */
-  readonly 'auto.commit.interval.ms'?: number | string;
+  readonly 'auto.commit.interval.ms'?: number | string | undefined;
 
   /**
    * Where to start reading a partition whose committed offset is missing or out of range:
@@ -500,7 +500,7 @@ export interface ConnectorConfig {
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
    * - Default: largest
    */
-  readonly 'auto.offset.reset'?: 'smallest' | 'largest' | 'none' | `by_duration:${string}`;
+  readonly 'auto.offset.reset'?: 'smallest' | 'largest' | 'none' | `by_duration:${string}` | undefined;
 
   /**
    * Where a ZooKeeper group commits its offsets. All members must use the same value, and `kafka` needs Kafka
@@ -509,7 +509,7 @@ export interface ConnectorConfig {
    * - Default: zookeeper
    * - Only for ZooKeeper groups
    */
-  readonly 'offsets.storage'?: 'zookeeper' | 'kafka';
+  readonly 'offsets.storage'?: 'zookeeper' | 'kafka' | undefined;
 
   /**
    * Whether to commit to ZooKeeper as well when `offsets.storage` is `kafka`. Use it while you move offsets
@@ -518,7 +518,7 @@ export interface ConnectorConfig {
    * - Default: true if `offsets.storage` is `kafka`, otherwise false
    * - Only for ZooKeeper groups
    */
-  readonly 'dual.commit.enabled'?: boolean | 'true' | 'false';
+  readonly 'dual.commit.enabled'?: boolean | 'true' | 'false' | undefined;
 
   /**
    * How long to wait before retrying a failed request to find the coordinator, to commit offsets or to read
@@ -527,7 +527,7 @@ export interface ConnectorConfig {
    * - Default: 1000
    * - Default in coordinator groups: the value of `retry.backoff.ms`
    */
-  readonly 'offsets.channel.backoff.ms'?: number | string;
+  readonly 'offsets.channel.backoff.ms'?: number | string | undefined;
 
   /**
    * The timeout for committing or reading offsets in Kafka, including connecting and retries. If a commit
@@ -538,10 +538,10 @@ export interface ConnectorConfig {
    * - Default in coordinator groups: the value of `session.timeout.ms`
    * - Name in the Java consumer: `default.api.timeout.ms`
    */
-  readonly 'offsets.channel.socket.timeout.ms'?: number | string;
+  readonly 'offsets.channel.socket.timeout.ms'?: number | string | undefined;
 
   /** The name of `offsets.channel.socket.timeout.ms` in the Java consumer. */
-  readonly 'default.api.timeout.ms'?: number | string;
+  readonly 'default.api.timeout.ms'?: number | string | undefined;
 
   /**
    * How many times to retry committing or reading offsets in Kafka, within
@@ -551,7 +551,7 @@ export interface ConnectorConfig {
    * - Default: 5
    * - Default in coordinator groups: 2147483647
    */
-  readonly 'offsets.commit.max.retries'?: number | string;
+  readonly 'offsets.commit.max.retries'?: number | string | undefined;
 
   /**
    * `createMessageStreams` waits for the member's first rebalance. After this many failed attempts, it stops
@@ -561,7 +561,7 @@ export interface ConnectorConfig {
    * - Default: 4
    * - Default in coordinator groups: 50
    */
-  readonly 'rebalance.max.retries'?: number | string;
+  readonly 'rebalance.max.retries'?: number | string | undefined;
 
   /**
    * How long to wait before retrying a failed rebalance. A change in the group can end the wait early. While
@@ -570,14 +570,14 @@ export interface ConnectorConfig {
    * - Default: the value of `zookeeper.sync.time.ms`, but at least 1
    * - Default in coordinator groups: the value of `retry.backoff.ms`
    */
-  readonly 'rebalance.backoff.ms'?: number | string;
+  readonly 'rebalance.backoff.ms'?: number | string | undefined;
 
   /**
    * How often to check for new topics, partitions and leaders. Values below 1000 count as 1000.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 30000
    */
-  readonly 'metadata.max.age.ms'?: number | string;
+  readonly 'metadata.max.age.ms'?: number | string | undefined;
 
   /**
    * How partitions are divided among the members:
@@ -599,7 +599,7 @@ export interface ConnectorConfig {
    *   them, separated by commas
    * - Default: range
    */
-  readonly 'partition.assignment.strategy'?: 'range' | 'roundrobin';
+  readonly 'partition.assignment.strategy'?: 'range' | 'roundrobin' | undefined;
 
   /**
    * Which partitions a member of a ZooKeeper group releases in a rebalance. With `eager`, it releases all its
@@ -614,7 +614,7 @@ export interface ConnectorConfig {
    * - Allowed: "eager" or "cooperative"
    * - Default: eager
    */
-  readonly 'rebalance.protocol'?: 'eager' | 'cooperative';
+  readonly 'rebalance.protocol'?: 'eager' | 'cooperative' | undefined;
 
   /**
    * The order in which the `roundrobin` strategy assigns partitions in a ZooKeeper group. All members must
@@ -627,7 +627,7 @@ export interface ConnectorConfig {
    * - Default: 0.8
    * - Only for ZooKeeper groups
    */
-  readonly 'roundrobin.text.order'?: '0.8' | '1.0';
+  readonly 'roundrobin.text.order'?: '0.8' | '1.0' | undefined;
 
   /**
    * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
@@ -647,7 +647,7 @@ export interface ConnectorConfig {
    * - Default: 2000
    * - Default in coordinator groups: 1/3 of the value of `max.poll.interval.ms`, but at most 25000
    */
-  readonly 'rebalance.drain.timeout.ms'?: number | string;
+  readonly 'rebalance.drain.timeout.ms'?: number | string | undefined;
 
   /**
    * How connections to brokers are secured. `SSL` encrypts them with TLS, `SASL_PLAINTEXT` logs in with SASL,
@@ -655,7 +655,7 @@ export interface ConnectorConfig {
    * - Allowed: "PLAINTEXT", "SSL", "SASL_PLAINTEXT" or "SASL_SSL"
    * - Default: PLAINTEXT
    */
-  readonly 'security.protocol'?: 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
+  readonly 'security.protocol'?: 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL' | undefined;
 
   /**
    * The format of the trust store. You do not need to set it, because the format is detected from the file's
@@ -663,7 +663,7 @@ export interface ConnectorConfig {
    * - Allowed: "JKS", "PKCS12" or "PEM"
    * - Default: none
    */
-  readonly 'ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM';
+  readonly 'ssl.truststore.type'?: 'JKS' | 'PKCS12' | 'PEM' | undefined;
 
   /**
    * A file with the certificates to trust instead of Node's default CAs. It needs the brokers' root CA or,
@@ -671,14 +671,14 @@ export interface ConnectorConfig {
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
-  readonly 'ssl.truststore.location'?: string;
+  readonly 'ssl.truststore.location'?: string | undefined;
 
   /**
    * The trusted certificates as PEM text, as an alternative to `ssl.truststore.location`.
    * - Allowed: PEM text with certificates
    * - Default: none
    */
-  readonly 'ssl.truststore.certificates'?: string;
+  readonly 'ssl.truststore.certificates'?: string | undefined;
 
   /**
    * The password of the trust store. Without it, the file's integrity is not checked, and encrypted PKCS12
@@ -686,7 +686,7 @@ export interface ConnectorConfig {
    * - Allowed: any text
    * - Default: none
    */
-  readonly 'ssl.truststore.password'?: string;
+  readonly 'ssl.truststore.password'?: string | undefined;
 
   /**
    * The format of the key store. You do not need to set it, because the format is detected from the file's
@@ -697,7 +697,7 @@ export interface ConnectorConfig {
    * - Allowed: "JKS", "PKCS12" or "PEM"
    * - Default: none
    */
-  readonly 'ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM';
+  readonly 'ssl.keystore.type'?: 'JKS' | 'PKCS12' | 'PEM' | undefined;
 
   /**
    * A file with this client's private key and certificate. In a PEM file, the client's certificate must come
@@ -705,14 +705,14 @@ export interface ConnectorConfig {
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */
-  readonly 'ssl.keystore.location'?: string;
+  readonly 'ssl.keystore.location'?: string | undefined;
 
   /**
    * The password of a JKS or PKCS12 key store. It is not allowed for a PEM key store.
    * - Allowed: any text
    * - Default: none
    */
-  readonly 'ssl.keystore.password'?: string;
+  readonly 'ssl.keystore.password'?: string | undefined;
 
   /**
    * This client's private key as PEM text, as an alternative to `ssl.keystore.location`. It requires
@@ -720,14 +720,14 @@ export interface ConnectorConfig {
    * - Allowed: PEM text with a private key
    * - Default: none
    */
-  readonly 'ssl.keystore.key'?: string;
+  readonly 'ssl.keystore.key'?: string | undefined;
 
   /**
    * The certificates that belong to `ssl.keystore.key`.
    * - Allowed: PEM text with the client's certificate, then those of its issuers
    * - Default: none
    */
-  readonly 'ssl.keystore.certificate.chain'?: string;
+  readonly 'ssl.keystore.certificate.chain'?: string | undefined;
 
   /**
    * The password of the private key. You need it for an encrypted PEM key, and for a key whose password
@@ -735,7 +735,7 @@ export interface ConnectorConfig {
    * - Allowed: any text
    * - Default: none
    */
-  readonly 'ssl.key.password'?: string;
+  readonly 'ssl.key.password'?: string | undefined;
 
   /**
    * The TLS versions to allow. The list must include TLSv1.2 or TLSv1.3. Entries such as SSLv3 are ignored.
@@ -743,7 +743,7 @@ export interface ConnectorConfig {
    * - Allowed: TLS versions separated by commas, such as "TLSv1.2,TLSv1.3"
    * - Default: TLSv1.2,TLSv1.3
    */
-  readonly 'ssl.enabled.protocols'?: string;
+  readonly 'ssl.enabled.protocols'?: string | undefined;
 
   /**
    * The cipher suites to use instead of Node's defaults, in order of preference. Unknown suites are skipped
@@ -751,7 +751,7 @@ export interface ConnectorConfig {
    * - Allowed: names of cipher suites, from Java or OpenSSL, separated by commas
    * - Default: none
    */
-  readonly 'ssl.cipher.suites'?: string;
+  readonly 'ssl.cipher.suites'?: string | undefined;
 
   /**
    * With `https`, a broker's certificate must match its host name. An empty value turns off the host name
@@ -759,7 +759,7 @@ export interface ConnectorConfig {
    * - Allowed: "https" or ""
    * - Default: https
    */
-  readonly 'ssl.endpoint.identification.algorithm'?: 'https' | '';
+  readonly 'ssl.endpoint.identification.algorithm'?: 'https' | '' | undefined;
 
   /**
    * The SASL mechanism for logging in to brokers. The default is GSSAPI, as in Java. If you pass a login in
@@ -769,24 +769,26 @@ export interface ConnectorConfig {
    * - Default: none
    * - You can also set it under its librdkafka name, `sasl.mechanisms`
    */
-  readonly 'sasl.mechanism'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
+  readonly 'sasl.mechanism'?:
+    'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER' | undefined;
 
   /** The name of `sasl.mechanism` in librdkafka. */
-  readonly 'sasl.mechanisms'?: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER';
+  readonly 'sasl.mechanisms'?:
+    'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'GSSAPI' | 'OAUTHBEARER' | undefined;
 
   /**
    * The user name for PLAIN and SCRAM, as in librdkafka. It is ignored if `sasl.jaas.config` is set.
    * - Allowed: any text
    * - Default: none
    */
-  readonly 'sasl.username'?: string;
+  readonly 'sasl.username'?: string | undefined;
 
   /**
    * The password of `sasl.username`.
    * - Allowed: any text
    * - Default: none
    */
-  readonly 'sasl.password'?: string;
+  readonly 'sasl.password'?: string | undefined;
 
   /**
    * The JAAS entry for logging in to brokers. Its login module must match `sasl.mechanism`: PlainLoginModule,
@@ -795,7 +797,7 @@ export interface ConnectorConfig {
    *   org.apache.kafka.common.security.plain.PlainLoginModule required username="…" password="…";
    * - Default: none
    */
-  readonly 'sasl.jaas.config'?: string;
+  readonly 'sasl.jaas.config'?: string | undefined;
 
   /**
    * A JAAS file, like the Java system property of this name. Its `Client` section is the login for ZooKeeper,
@@ -804,7 +806,7 @@ export interface ConnectorConfig {
    * - Allowed: the path of a JAAS file
    * - Default: none
    */
-  readonly 'java.security.auth.login.config'?: string;
+  readonly 'java.security.auth.login.config'?: string | undefined;
 
   /**
    * The service name in the brokers' Kerberos principals, such as `kafka` in `kafka/host@REALM`. GSSAPI needs
@@ -812,7 +814,7 @@ export interface ConnectorConfig {
    * - Allowed: a name such as "kafka"
    * - Default: none
    */
-  readonly 'sasl.kerberos.service.name'?: string;
+  readonly 'sasl.kerberos.service.name'?: string | undefined;
 
   /**
    * The URL of an OAuth server that issues tokens in exchange for client credentials, or a `file:` URL of a
@@ -820,28 +822,28 @@ export interface ConnectorConfig {
    * - Allowed: a URL that starts with https:, http: or file:
    * - Default: none
    */
-  readonly 'sasl.oauthbearer.token.endpoint.url'?: string;
+  readonly 'sasl.oauthbearer.token.endpoint.url'?: string | undefined;
 
   /**
    * The OAuth client id. It overrides the option `clientId` in `sasl.jaas.config`.
    * - Allowed: any text
    * - Default: none
    */
-  readonly 'sasl.oauthbearer.client.credentials.client.id'?: string;
+  readonly 'sasl.oauthbearer.client.credentials.client.id'?: string | undefined;
 
   /**
    * The OAuth client secret. It overrides the option `clientSecret` in `sasl.jaas.config`.
    * - Allowed: any text
    * - Default: none
    */
-  readonly 'sasl.oauthbearer.client.credentials.client.secret'?: string;
+  readonly 'sasl.oauthbearer.client.credentials.client.secret'?: string | undefined;
 
   /**
    * The OAuth scope to request. It overrides the option `scope` in `sasl.jaas.config`.
    * - Allowed: any text
    * - Default: none
    */
-  readonly 'sasl.oauthbearer.scope'?: string;
+  readonly 'sasl.oauthbearer.scope'?: string | undefined;
 
   /**
    * Whether to URL-encode the client id and secret. Some token endpoints need this if the values contain `+`
@@ -849,7 +851,7 @@ export interface ConnectorConfig {
    * - Allowed: true or false
    * - Default: false
    */
-  readonly 'sasl.oauthbearer.header.urlencode'?: boolean | 'true' | 'false';
+  readonly 'sasl.oauthbearer.header.urlencode'?: boolean | 'true' | 'false' | undefined;
 }
 
 /**
@@ -867,10 +869,10 @@ export type ConnectorSettings = Omit<
   | 'zookeeper.connect'
 > & {
   /** See {@link ConnectorConfig}. */
-  readonly 'bootstrap.servers'?: string | readonly string[];
+  readonly 'bootstrap.servers'?: string | readonly string[] | undefined;
   /** See {@link ConnectorConfig}. */
   readonly 'auto.offset.reset'?:
-    'smallest' | 'largest' | 'none' | `by_duration:${string}` | 'earliest' | 'latest';
+    'smallest' | 'largest' | 'none' | `by_duration:${string}` | 'earliest' | 'latest' | undefined;
   /** See {@link ConnectorConfig}. */
   readonly 'partition.assignment.strategy'?:
     | 'range'
@@ -879,11 +881,12 @@ export type ConnectorSettings = Omit<
     | 'cooperative-sticky'
     | `${string}.${string}`
     | `${string},${string}`
-    | readonly string[];
+    | readonly string[]
+    | undefined;
 } & (
     | {
         /** See {@link ConnectorConfig}. */
-        readonly 'group.membership'?: 'zookeeper';
+        readonly 'group.membership'?: 'zookeeper' | undefined;
         /** See {@link ConnectorConfig}. */
         readonly 'group.id': string;
         /** See {@link ConnectorConfig}. */
@@ -901,9 +904,9 @@ export type ConnectorSettings = Omit<
         /** See {@link ConnectorConfig}. */
         readonly 'group.membership': 'none';
         /** See {@link ConnectorConfig}. */
-        readonly 'group.id'?: string;
+        readonly 'group.id'?: string | undefined;
         /** See {@link ConnectorConfig}. */
-        readonly 'zookeeper.connect'?: string;
+        readonly 'zookeeper.connect'?: string | undefined;
       }
     | {
         /** See {@link ConnectorConfig}. */
@@ -911,6 +914,6 @@ export type ConnectorSettings = Omit<
         /** See {@link ConnectorConfig}. */
         readonly 'group.id': string;
         /** See {@link ConnectorConfig}. */
-        readonly 'zookeeper.connect'?: string;
+        readonly 'zookeeper.connect'?: string | undefined;
       }
   );

@@ -21,7 +21,7 @@ import { maxMessagesOf } from './streamOptions';
 export interface LoopSettings {
   readonly threadId: string;
   /** Aborting this signal ends all loops of the stream. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * How long a loop waits for a message before it throws (`consumer.timeout.ms`). A negative value means no timeout.
    */

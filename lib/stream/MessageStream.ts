@@ -119,7 +119,9 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     return new PullLoop<K, V, MessageBatch<K, V>>(this, 'batches', options);
   }
 
-  toReadable(options: { signal?: AbortSignal; highWaterMark?: number } = {}): Readable {
+  toReadable(
+    options: { signal?: AbortSignal | undefined; highWaterMark?: number | undefined } = {},
+  ): Readable {
     assertLoopOptions('toReadable', options);
     const { signal } = options;
     return new MessageReadable(this.messages(signal === undefined ? {} : { signal }));

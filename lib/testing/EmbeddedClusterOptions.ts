@@ -29,15 +29,15 @@ export interface EmbeddedClusterOptions {
    * ZooKeeper. With '4', a consumer that joins its group through ZooKeeper therefore needs bootstrap.servers to find
    * the brokers.
    */
-  readonly kafka?: Generation;
+  readonly kafka?: Generation | undefined;
   /** Number of brokers. Their ids start at 1. With 0, the cluster consists of ZooKeeper only. Default 1. */
-  readonly brokers?: number;
+  readonly brokers?: number | undefined;
   /** Number of ZooKeeper servers. Clients are served while a majority of the servers is running. Default 1. */
-  readonly zookeepers?: number;
+  readonly zookeepers?: number | undefined;
   /** The ZooKeeper path under which the brokers keep their znodes, such as "/kafka". Default '', which is the root. */
-  readonly chroot?: string;
+  readonly chroot?: string | undefined;
   /** Topics to create when the cluster starts, by name. Each value is a partition count or an object with options. */
-  readonly topics?: Readonly<Record<string, number | EmbeddedTopicOptions>>;
+  readonly topics?: Readonly<Record<string, number | EmbeddedTopicOptions>> | undefined;
   /**
    * Properties for all brokers, or a function that is called whenever a broker starts and returns its properties. The
    * defaults are those of the Kafka release, except for group.initial.rebalance.delay.ms, which is 0.
@@ -47,14 +47,15 @@ export interface EmbeddedClusterOptions {
    */
   readonly brokerProperties?:
     | EmbeddedBrokerProperties
-    | ((broker: EmbeddedBrokerAddress) => EmbeddedBrokerProperties | Promise<EmbeddedBrokerProperties>);
+    | ((broker: EmbeddedBrokerAddress) => EmbeddedBrokerProperties | Promise<EmbeddedBrokerProperties>)
+    | undefined;
   /** ZooKeeper's time settings, named as in zoo.cfg. All values are in milliseconds. */
-  readonly zookeeperProperties?: EmbeddedZookeeperProperties;
+  readonly zookeeperProperties?: EmbeddedZookeeperProperties | undefined;
   /**
    * Seed for random values such as delays and member ids. The same seed produces the same values, except for the
    * cluster id and topic ids, which are always unique. Default 1.
    */
-  readonly seed?: number;
+  readonly seed?: number | undefined;
 }
 
 /** ZooKeeper's time settings, in milliseconds. */
@@ -63,29 +64,29 @@ export interface EmbeddedZookeeperProperties {
    * The length of a tick. Session expiry times are rounded up to a multiple of this value. The default is 100 rather
    * than ZooKeeper's 3000, so that tests do not wait long for a session to expire.
    */
-  readonly tickTime?: number | string;
+  readonly tickTime?: number | string | undefined;
   /** The shortest session timeout that a client can negotiate. Default: twice `tickTime`. */
-  readonly minSessionTimeout?: number | string;
+  readonly minSessionTimeout?: number | string | undefined;
   /**
    * The longest session timeout that a client can negotiate. Default: 40000, or `minSessionTimeout` if that is longer.
    * Real ZooKeeper uses 20 * `tickTime`.
    */
-  readonly maxSessionTimeout?: number | string;
+  readonly maxSessionTimeout?: number | string | undefined;
 }
 
 /** Options for a new topic. */
 export interface EmbeddedTopicOptions {
   /** Number of partitions. Default 1. */
-  readonly partitions?: number;
+  readonly partitions?: number | undefined;
   /** Number of replicas of each partition (the replication factor). Default 1. */
-  readonly replicas?: number;
+  readonly replicas?: number | undefined;
   /**
    * For each partition, the ids of the brokers that have a replica, with the preferred leader first. By default,
    * partition p is led by broker (p % brokers) + 1.
    */
-  readonly assignment?: readonly (readonly number[])[];
+  readonly assignment?: readonly (readonly number[])[] | undefined;
   /** Topic-level settings, such as `{ 'max.message.bytes': '2000' }`. Kafka stores them under /config/topics. */
-  readonly config?: Readonly<Record<string, string>>;
+  readonly config?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Cluster options that have been validated and have their defaults filled in. */

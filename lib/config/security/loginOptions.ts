@@ -2,7 +2,7 @@ import type { SaslLogin } from '../../security/sasl/SaslExchange';
 
 /** The constructor options that take part in a login. */
 export interface LoginOptions {
-  readonly sasl?: SaslLogin;
+  readonly sasl?: SaslLogin | undefined;
 }
 
 /**

@@ -8,7 +8,7 @@ const HEAD = `// Written by \`npm run docs\` from the settings in lib/config/set
 
 /**
  * Settings of a connector. Those that the JVM clients have keep their names. Each value can also be the text that a
- * properties file contains for it, such as "30000" or "true".
+ * properties file contains for it, such as "30000" or "true". A setting that is undefined counts as not set.
  */
 export interface ConnectorConfig {
 `;
@@ -32,14 +32,14 @@ function connectorSettings(): string {
   const wider = SETTINGS.filter(([, setting]) => widerTypes(setting).length > 0);
   const required = SETTINGS.filter(([, setting]) => setting.default === 'required');
   const changed = [...wider, ...required].map(([name]) => name);
-  const variant = (membership: string, mark: string, needed: readonly string[]): string =>
+  const variant = (membership: string, mark: '' | '?', needed: readonly string[]): string =>
     [
       '    | {',
       `        ${SEE_CONFIG}`,
-      `        readonly 'group.membership'${mark}: '${membership}';`,
+      declaration('group.membership', mark, `'${membership}'`, 8),
       ...required.flatMap(([name, setting]) => [
         `        ${SEE_CONFIG}`,
-        `        readonly '${name}'${needed.includes(name) ? '' : '?'}: ${typeText(setting)};`,
+        declaration(name, needed.includes(name) ? '' : '?', typeText(setting), 8),
       ]),
       '      }',
     ].join('\n');
@@ -64,15 +64,21 @@ ${variant('coordinator', '', ['group.id'])}
 }
 
 function widerProperty(name: string, setting: Setting): string {
-  const start = `  readonly '${name}'?:`;
-  const types = [...typeText(setting).split(' | '), ...widerTypes(setting)];
+  const type = [typeText(setting), ...widerTypes(setting)].join(' | ');
+  return `  ${SEE_CONFIG}\n${declaration(name, '?', type)}`;
+}
+
+/** With `exactOptionalPropertyTypes`, an optional property accepts `undefined` only if its type says so. */
+function declaration(name: string, mark: '' | '?', type: string, spaces = 2): string {
+  const indent = ' '.repeat(spaces);
+  const start = `${indent}readonly '${name}'${mark}:`;
+  const types = [...type.split(' | '), ...(mark === '?' ? ['undefined'] : [])];
   const union = `${types.join(' | ')};`;
   // The layouts that Prettier tries, in its order.
-  const fitting = [`${start} ${union}`, `${start}\n    ${union}`].find((text) =>
+  const fitting = [`${start} ${union}`, `${start}\n${indent}  ${union}`].find((text) =>
     text.split('\n').every((line) => line.length <= LINE_LENGTH),
   );
-  const text = fitting ?? `${[start, ...types].join('\n    | ')};`;
-  return `  ${SEE_CONFIG}\n${text}`;
+  return fitting ?? `${[start, ...types].join(`\n${indent}  | `)};`;
 }
 
 /** Types of values that only the constructor takes. */
@@ -92,7 +98,7 @@ function widerTypes(setting: Setting): string[] {
 
 function aliasProperty(alias: string | undefined, of: string, setting: Setting): string[] {
   if (alias === undefined) return [];
-  return [`  /** The name of ${of}. */\n  readonly '${alias}'?: ${typeText(setting)};\n`];
+  return [`  /** The name of ${of}. */\n${declaration(alias, '?', typeText(setting))}\n`];
 }
 
 function property(name: string, setting: Setting): string {
@@ -107,7 +113,7 @@ function property(name: string, setting: Setting): string {
     '  /**',
     ...comment.map((line) => `   * ${line}`.trimEnd()),
     '   */',
-    `  readonly '${name}'${mark}: ${typeText(setting)};`,
+    declaration(name, mark, typeText(setting)),
     '',
   ].join('\n');
 }

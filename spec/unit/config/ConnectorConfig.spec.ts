@@ -17,14 +17,14 @@ type GivenValue<S> = S extends { type: 'int' }
       : string;
 type RequiredKey = { [K in keyof Table]: Table[K] extends { default: 'required' } ? K : never }[keyof Table];
 type FromTable = { readonly [K in RequiredKey]: GivenValue<Table[K]> } & {
-  readonly [K in Exclude<keyof Table, RequiredKey>]?: GivenValue<Table[K]>;
+  readonly [K in Exclude<keyof Table, RequiredKey>]?: GivenValue<Table[K]> | undefined;
 } & {
   readonly [
     K in keyof Table as Table[K] extends
       { javaName: infer N extends string } | { librdkafkaName: infer N extends string }
       ? N
       : never
-  ]?: GivenValue<Table[K]>;
+  ]?: GivenValue<Table[K]> | undefined;
 };
 type Same<A, B> = [A, B] extends [B, A] ? true : false;
 
