@@ -16,8 +16,8 @@ import {
   type Logger,
   type OwnedPartition,
 } from 'zookeeper-consumer-connector';
-import { printMessage } from './printMessage';
-import { runExample, type Arguments } from './runExample';
+import { printMessage } from './printMessage.js';
+import { flushed, PROGRAM, runExample, shutDownOnSignal, type Arguments } from './runExample.js';
 
 /** Messages go to stdout, everything else to stderr. */
 const warn = (message: string, { error }: { error?: Error } = {}): void =>
@@ -38,12 +38,12 @@ async function main({ config, topic, threads, usesWorkerThreads }: Arguments): P
   reportRebalances(connector);
 
   // On Ctrl-C or kill, shutdown() ends the loops below, commits the offsets and releases the partitions immediately.
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void connector.shutdown());
+  const stopped = shutDownOnSignal(connector);
 
   try {
     const streams = await connector.createMessageStreams({ [topic]: threads });
     const loops = streams.get(topic)?.map(usesWorkerThreads ? consumeInThread : consume) ?? [];
-    await Promise.all([...loops, connector.closed]);
+    await Promise.race([Promise.all(loops), stopped]);
   } finally {
     await connector.shutdown();
   }
@@ -53,13 +53,15 @@ async function main({ config, topic, threads, usesWorkerThreads }: Arguments): P
 
 /** A message counts as processed when the loop asks for the next one. Only processed messages are committed. */
 async function consume(stream: KafkaStream): Promise<void> {
-  for await (const message of stream) printMessage(stream.threadId, message);
+  for await (const message of stream) {
+    printMessage(stream.threadId, message);
+    await flushed(process.stdout); // the reader of a pipe may be slow
+  }
 }
 
 /** Here, a message counts as processed when the default export of printMessage.ts has returned. */
 async function consumeInThread(stream: KafkaStream): Promise<void> {
-  // Unlike __dirname and import.meta.url, this works in both ESM and CommonJS projects.
-  const work = path.join(path.dirname(process.argv[1] ?? ''), 'printMessage.ts');
+  const work = path.join(path.dirname(PROGRAM), `printMessage${path.extname(PROGRAM) || '.js'}`);
   await forEachInThread(stream, work, { workerData: { threadId: stream.threadId } });
 }
 

@@ -8,18 +8,18 @@ import {
   ZookeeperConsumerConnector,
   type KafkaStream,
 } from 'zookeeper-consumer-connector';
-import { runExample, type Arguments } from './runExample';
+import { runExample, shutDownOnSignal, type Arguments } from './runExample.js';
 
 async function main({ config, topic, threads }: Arguments): Promise<void> {
   const connector = new ZookeeperConsumerConnector({ ...config, 'auto.commit.enable': false });
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void connector.shutdown());
+  const stopped = shutDownOnSignal(connector);
   try {
     const streams = await connector.createMessageStreams(
       { [topic]: threads },
       { valueDecoder: decoders.utf8 },
     );
     const loops = streams.get(topic)?.map((stream) => consume(connector, stream)) ?? [];
-    await Promise.all([...loops, connector.closed]);
+    await Promise.race([Promise.all(loops), stopped]);
   } finally {
     await connector.shutdown();
   }

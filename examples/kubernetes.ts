@@ -8,14 +8,16 @@ import type { AddressInfo } from 'node:net';
 
 import { register } from 'prom-client';
 import { registerMetrics, ZookeeperConsumerConnector } from 'zookeeper-consumer-connector';
-import { runExample, type Arguments } from './runExample';
+import { runExample, shutDownOnSignal, type Arguments } from './runExample.js';
 
 async function main({ config, topic, threads }: Arguments): Promise<void> {
   const connector = new ZookeeperConsumerConnector(config);
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void connector.shutdown());
+  const stopped = shutDownOnSignal(connector);
   registerMetrics(connector, register);
 
-  const server = createServer(({ url }, response) => void respond(connector, url, response));
+  const server = createServer(({ url }, response) => {
+    respond(connector, url, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
+  });
   await once(server.listen(Number(process.env['PORT'] ?? 8080)), 'listening');
   console.error(`serving /live, /ready and /metrics on port ${(server.address() as AddressInfo).port}`);
   try {
@@ -25,7 +27,7 @@ async function main({ config, topic, threads }: Arguments): Promise<void> {
       ?.map((stream) =>
         stream.forEach(({ partition, offset }) => console.log(`${topic}/${partition}  ${offset}`)),
       );
-    await Promise.all(loops ?? []);
+    await Promise.race([Promise.all(loops ?? []), stopped]);
   } finally {
     await connector.shutdown();
     server.close();
@@ -38,7 +40,8 @@ async function respond(
   response: ServerResponse,
 ): Promise<void> {
   if (url === '/metrics') {
-    response.writeHead(200, { 'content-type': register.contentType }).end(await register.metrics());
+    const metrics = await register.metrics();
+    response.writeHead(200, { 'content-type': register.contentType }).end(metrics);
   } else if (url === '/ready' || url === '/live') {
     const health = connector.health();
     // A restart helps only if this process is stuck. In an outage of the servers, the connector recovers by itself.

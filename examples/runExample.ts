@@ -1,7 +1,11 @@
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 
-import { ConnectorError, type ConnectorSettings } from 'zookeeper-consumer-connector';
+import {
+  ConnectorError,
+  type ConnectorSettings,
+  type ZookeeperConsumerConnector,
+} from 'zookeeper-consumer-connector';
 
 /** The parsed command line of an example. */
 export interface Arguments {
@@ -10,6 +14,12 @@ export interface Arguments {
   readonly threads: number;
   readonly usesWorkerThreads: boolean;
 }
+
+/**
+ * The path of the running example. Unlike __filename and import.meta.url, this works in both ESM and CommonJS projects.
+ * Under PM2, argv names PM2's own loader.
+ */
+export const PROGRAM = process.env['pm_exec_path'] ?? process.argv[1] ?? '';
 
 const NAMED = ['zookeeper', 'group', 'topic', 'threads'] as const;
 
@@ -37,12 +47,13 @@ const helpFor = (purpose: string, file: string, offersWorkerThreads: boolean): s
 Ctrl-C commits, leaves the group and exits.
 `;
 
-/** Parses the command line and runs an example. The exit code is 2 for wrong arguments and 1 after a ConnectorError. */
+/** Parses the command line, runs an example, and exits: with 2 for wrong arguments, and with 1 after an error. */
 export async function runExample(
   purpose: string,
   run: (args: Arguments) => Promise<void>,
   { offersWorkerThreads = false } = {},
-): Promise<void> {
+): Promise<never> {
+  for (const output of [process.stdout, process.stderr]) output.on('error', exitWithoutCommit);
   let args: Arguments | 'help';
   try {
     args = readArguments(process.argv.slice(2), offersWorkerThreads);
@@ -50,20 +61,58 @@ export async function runExample(
     console.error(
       `${error instanceof Error ? error.message : String(error)}\n--help explains the arguments.`,
     );
-    process.exitCode = 2;
-    return;
+    return exit(2);
   }
   if (args === 'help') {
-    process.stdout.write(helpFor(purpose, path.relative('', process.argv[1] ?? ''), offersWorkerThreads));
-    return;
+    process.stdout.write(helpFor(purpose, path.relative('', PROGRAM), offersWorkerThreads));
+    return exit(0);
   }
   try {
     await run(args);
   } catch (error) {
-    if (!ConnectorError.is(error)) throw error;
-    console.error(`${error.code}: ${error.message}`);
-    process.exitCode = 1;
+    console.error(ConnectorError.is(error) ? `${error.code}: ${error.message}` : error);
+    return exit(1);
   }
+  return exit(0);
+}
+
+/**
+ * Resolves when a signal has shut the connector down. Race it against the loops, because a loop whose body hangs never
+ * ends, whereas the shutdown has a time limit.
+ */
+export async function shutDownOnSignal(connector: ZookeeperConsumerConnector): Promise<void> {
+  await nextSignal();
+  await connector.shutdown();
+}
+
+/** Resolves when everything that was written to the output has left this process. */
+export async function flushed(output: NodeJS.WriteStream): Promise<void> {
+  if (output.writableLength > 0) await new Promise((resolve) => output.write('', resolve));
+}
+
+function nextSignal(): Promise<void> {
+  return new Promise((resolve) => {
+    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => resolve());
+    // On Windows, a signal from another process kills at once, so a parent process sends this message instead.
+    process.on('message', (message) => {
+      if (message === 'shutdown') resolve();
+    });
+  });
+}
+
+/** Without an explicit exit, a supervisor's channel or a request that hangs would keep the process alive. */
+async function exit(code: number): Promise<never> {
+  process.exitCode = code;
+  // Buffered lines may belong to committed messages, so only another signal ends the wait for a slow reader.
+  await Promise.race([Promise.all([process.stdout, process.stderr].map(flushed)), nextSignal()]);
+  process.exit();
+}
+
+/** A shutdown would commit messages that nobody has seen. */
+function exitWithoutCommit(error: NodeJS.ErrnoException): never {
+  if (error.code === 'EPIPE') process.exit(); // the reader of the pipe has exited, for example `head`
+  console.error(error);
+  process.exit(1);
 }
 
 function readArguments(args: string[], offersWorkerThreads: boolean): Arguments | 'help' {

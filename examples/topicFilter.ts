@@ -11,7 +11,7 @@ import {
   type ConsumerRebalanceListener,
   type KafkaStream,
 } from 'zookeeper-consumer-connector';
-import { runExample, type Arguments } from './runExample';
+import { runExample, shutDownOnSignal, type Arguments } from './runExample.js';
 
 const listener: ConsumerRebalanceListener = {
   beforeReleasingPartitions(owned) {
@@ -28,12 +28,12 @@ const listener: ConsumerRebalanceListener = {
 async function main({ config, topic: regex, threads }: Arguments): Promise<void> {
   const connector = new ZookeeperConsumerConnector(config);
   connector.setConsumerRebalanceListener(listener);
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void connector.shutdown());
+  const stopped = shutDownOnSignal(connector);
   try {
     const streams = await connector.createMessageStreamsByFilter(new Whitelist(regex), threads, {
       valueDecoder: decoders.utf8,
     });
-    await Promise.all([...streams.map(consume), connector.closed]);
+    await Promise.race([Promise.all(streams.map(consume)), stopped]);
   } finally {
     await connector.shutdown();
   }

@@ -18,9 +18,9 @@ export class ExampleProcess {
   constructor(file: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
     const command = ['--require', require.resolve('tsx/cjs'), path.join(EXAMPLES, file), ...args];
     this.#child = spawn(process.execPath, command, {
-      stdio: ['ignore', 'pipe', 'pipe'],
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       env: { ...process.env, ...env },
-    });
+    }) as ChildProcessByStdio<null, Readable, Readable>;
     const kill = (): void => void this.#child.kill('SIGKILL');
     process.once('exit', kill);
     this.#child.once('close', () => process.off('exit', kill));
@@ -35,6 +35,12 @@ export class ExampleProcess {
 
   get hasExited(): boolean {
     return this.#child.exitCode !== null || this.#child.signalCode !== null;
+  }
+
+  /** Like Ctrl-C, but with a message, because on Windows any signal would kill the process. Resolves like `end`. */
+  shutDown(): Promise<number | NodeJS.Signals> {
+    this.#child.send('shutdown', () => undefined); // it may have exited already
+    return this.exited;
   }
 
   /** Sends the signal, and resolves with the exit code or signal when the process has ended. */

@@ -46,7 +46,7 @@ export class Member extends ExampleProcess {
 
   /** Like Ctrl-C. Resolves with the exit code. */
   stop(): Promise<number | NodeJS.Signals> {
-    return withDeadline(this.end('SIGINT'), EXIT_LIMIT_MS, `end of ${this.name}`);
+    return withDeadline(this.shutDown(), EXIT_LIMIT_MS, `end of ${this.name}`);
   }
 }
 

@@ -119,7 +119,7 @@ async function drain(
 }
 
 async function leave(group: DemoGroup, screen: Screen, a: Member): Promise<void> {
-  screen.heading('5. member-a is stopped (SIGINT, like Ctrl-C)');
+  screen.heading('5. member-a is stopped (like Ctrl-C)');
   const startMs = performance.now();
   const code = await a.stop();
   screen.still();

@@ -21,13 +21,13 @@ export async function filesIn(folder: string): Promise<string[]> {
     .sort();
 }
 
-/** Puts the package into a project without npm: its dependencies are linked from this clone. Returns its folder. */
-export async function unpackInto(project: string): Promise<string> {
+/** Puts the package into a project without npm: all other packages are linked from this clone. Returns its folder. */
+export async function unpackInto(project: string, otherPackages: readonly string[] = []): Promise<string> {
   const modules = path.join(project, 'node_modules');
   const unpacked = path.join(modules, name);
   await mkdir(unpacked, { recursive: true });
   await run('tar', ['-xzf', TARBALL, '--strip-components=1'], unpacked);
-  for (const dependency of Object.keys(dependencies)) {
+  for (const dependency of [...Object.keys(dependencies), ...otherPackages]) {
     await mkdir(path.dirname(path.join(modules, dependency)), { recursive: true });
     await symlink(path.join(ROOT, 'node_modules', dependency), path.join(modules, dependency));
   }
