@@ -1,12 +1,14 @@
-import { spawn } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
+import { transformSync } from 'esbuild';
+
 import type { EmbeddedCluster } from '../../lib/testing';
 import { startCluster } from '../support/cluster/startCluster';
-import { waitFor, withDeadline } from '../support/waitFor';
+import { waitFor } from '../support/waitFor';
 import { ROOT, run } from './support/commands';
+import { LIKE_PM2, NodeProcess } from './support/NodeProcess';
 import { unpackInto } from './support/tarball';
 
 /** The guide says that its programs work in both kinds of groups. */
@@ -66,7 +68,7 @@ describe('the programs on the pages', () => {
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'programs-'));
-    await unpackInto(folder);
+    await unpackInto(folder, ['@nestjs']);
     cluster = await startCluster({ kafka: '1.1', topics: { orders: 1, images: 1 } });
     cluster.produce('orders', [MESSAGE]);
     cluster.produce('images', [MESSAGE]);
@@ -77,34 +79,38 @@ describe('the programs on the pages', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  /** Runs a program until it has the message, stops it as a service manager does, and resolves with its exit code. */
-  async function runUntilRead(
-    { group, code }: Pick<Program, 'group' | 'code'>,
-    otherFiles: Readonly<Record<string, string>> = {},
-    expected = /4711/,
-  ): Promise<number | null> {
+  /** Saves a program in a new folder, with the addresses of the cluster. */
+  async function save({
+    group,
+    code,
+  }: Pick<Program, 'group' | 'code'>): Promise<{ home: string; file: string }> {
     const home = await mkdtemp(path.join(folder, group));
     const file = path.join(home, code.includes('require(') ? 'program.cjs' : 'program.mjs');
     const connected = code
       .replace(ZOOKEEPER_ADDRESS, cluster.zookeeperConnect)
       .replace(BROKER_ADDRESS, cluster.bootstrapServers);
     await writeFile(file, connected);
+    return { home, file };
+  }
+
+  /** Runs a program until it has the message, stops it as a service manager does, and resolves with its exit code. */
+  async function runUntilRead(
+    program: Pick<Program, 'group' | 'code'>,
+    otherFiles: Readonly<Record<string, string>> = {},
+    expected = /4711/,
+  ): Promise<number | null> {
+    const { home, file } = await save(program);
     for (const [name, text] of Object.entries(otherFiles)) await writeFile(path.join(home, name), text);
-    const child = spawn(process.execPath, [file], { cwd: home, stdio: ['ignore', 'pipe', 'pipe'] });
-    let output = '';
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (output += String(data)));
-    const exited = new Promise<number | null>((resolve) => child.on('close', resolve));
-    try {
-      const description = `the message in what ${file} writes`;
-      const hasMessage = async (): Promise<boolean> =>
-        expected.test(output) || (await readFile(path.join(home, WRITTEN_FILE), 'utf8')).includes('4711');
-      await waitFor(hasMessage, { description, details: () => output });
-      // A program that reads to the end exits by itself. A signal during its exit would kill it.
-      if (!code.includes("until: 'end'")) child.kill('SIGTERM');
-      return await withDeadline(exited, 30_000, `the end of ${file}`);
-    } finally {
-      child.kill('SIGKILL');
-    }
+    await using node = new NodeProcess([file], home);
+    const hasMessage = async (): Promise<boolean> =>
+      expected.test(node.output) || (await readFile(path.join(home, WRITTEN_FILE), 'utf8')).includes('4711');
+    await waitFor(hasMessage, {
+      description: `the message in what ${file} writes`,
+      details: () => node.output,
+    });
+    // A program that reads to the end exits by itself. A signal during its exit would kill it.
+    if (!program.code.includes("until: 'end'")) node.child.kill('SIGTERM');
+    return await node.exitCode();
   }
 
   it('read a topic, and commit and leave the group at SIGTERM or at its end', async () => {
@@ -133,6 +139,67 @@ describe('the programs on the pages', () => {
       const result = { page, group, exitCode, members, stored };
       expect(result).toEqual({ page, group, exitCode: 0, members: [], stored: 1 });
     }
+  });
+
+  describe('under a supervisor that only logs unhandled rejections', () => {
+    const FAILING_WORK = "console.log = () => { throw new Error('the work has failed'); };";
+
+    async function expectCleanFailure(original: Pick<Program, 'group' | 'topic' | 'code'>): Promise<void> {
+      const group = `failing-${original.group}`;
+      const code = original.code
+        .replace(/(?<=group\.id['"]: ['"])/, 'failing-')
+        .replace('sleep(5_000)', 'sleep(0)');
+      const { home, file } = await save({ group, code: `${FAILING_WORK}\n${code}` });
+      await mkdir(path.join(home, WRITTEN_FILE)); // so that appending fails, too
+      await using node = new NodeProcess([...LIKE_PM2, file], home);
+      expect(await node.exitCode()).toBe(1);
+      expect(node.output).toMatch(/the work has failed|EISDIR/);
+      expect(cluster.describeGroup(group).members).toEqual([]);
+      expect(cluster.committedOffsets(group).get(original.topic)?.get(0)?.offset ?? 0).toBe(0);
+    }
+
+    async function startProduction(change: (code: string) => string): Promise<NodeProcess> {
+      const [code = ''] = await blocksOf('docs/guide/production.md');
+      const group = 'supervised';
+      const { home, file } = await save({ group, code: change(code.replace('thumbnails', group)) });
+      return new NodeProcess([...LIKE_PM2, file], home);
+    }
+
+    it.each(PAGES)('log a failure, leave the group and exit with 1: %s', async (page) => {
+      expect.hasAssertions();
+      for (const program of await programsOf(page)) await expectCleanFailure(await forCoordinator(program));
+    });
+
+    it('do the same in the provider for NestJS', async () => {
+      const page = await readFile(path.join(ROOT, 'docs/guide/moving-from-kafkajs.md'), 'utf8');
+      const [, provider = ''] = /^```ts\n(.*?)^```$/ms.exec(page) ?? [];
+      expect(provider).toContain('retries: 5');
+      const source = `${provider.replace('retries: 5', 'retries: 0')}
+        const save = console.log;
+        const application = { module: class {}, providers: [OrdersConsumer] };
+        require('@nestjs/core').NestFactory.createApplicationContext(application);`;
+      const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } };
+      const { code } = transformSync(source, { loader: 'ts', format: 'cjs', tsconfigRaw });
+      await expectCleanFailure({ group: 'invoices-server', topic: 'orders', code });
+    });
+
+    it('exit with 1 if a setting of the production program is invalid', async () => {
+      await using node = await startProduction((code) => code.replace('25_000', "'soon'"));
+      expect(await node.exitCode()).toBe(1);
+      expect(node.output).toContain('CONFIG_INVALID');
+    });
+
+    it('exit at SIGTERM if the work of the production program hangs', async () => {
+      await using node = await startProduction((code) =>
+        code
+          .replace('25_000', '100')
+          .replace('await sleep(5_000)', "console.log('hanging'); await sleep(1e9)"),
+      );
+      await node.untilPrinted('hanging');
+      node.child.kill('SIGTERM');
+      expect(await node.exitCode()).toBe(0);
+      expect([...cluster.znodes('/consumers/supervised/ids').keys()]).toEqual(['/consumers/supervised/ids']);
+    });
   });
 
   it('run the work in threads, if they are from the guide to processing', async () => {
