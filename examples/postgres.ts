@@ -21,10 +21,21 @@ import { runExample, type Arguments } from './runExample';
 const CONCURRENCY = 4;
 /** The health check fails while more than half of this many recent messages were rejected. */
 const RECENT_MESSAGES = 20;
-/** PostgreSQL's error codes for invalid values, violated constraints, and values that exceed a limit. */
-const BAD_DATA = /^(22|23|54)/;
+/** How long a batch searches for messages that satisfy a deferred constraint only together. */
+const SEARCH_MS = 5_000;
+/** PostgreSQL's error codes for invalid values, violated constraints, values that exceed a limit, and errors of PL/pgSQL. */
+const BAD_DATA = /^(22|23|54|P0)/;
+/** Its codes for trouble with a connection, another transaction or the server. */
+const TEMPORARY = /^(08|40|53|55|57|58)/;
 const LOCK_TIMEOUT = '55P03';
 const OF_PARTITION = 'WHERE group_id = $1 AND topic = $2 AND partition = $3';
+/**
+ * The first one ends the transaction of a frozen member, whose lock would otherwise stop the next owner. Each transaction sets them,
+ * because PgBouncer refuses them as options of a connection.
+ */
+const SET_TIMEOUTS = `SET LOCAL idle_in_transaction_session_timeout = '10s';
+  SET LOCAL lock_timeout = '5s';
+  SET LOCAL statement_timeout = '15s'`;
 
 /** Your work: here, messages such as {"id": "a7", "amount": 9.95} become rows. Write only through this client. */
 async function store(client: PoolClient, messages: readonly Message[]): Promise<void> {
@@ -37,34 +48,78 @@ async function store(client: PoolClient, messages: readonly Message[]): Promise<
   );
 }
 
-/**
- * Halves a batch that the database refuses until it has found the bad messages, and returns those. Any other error is worth a
- * retry.
- */
-async function storeOrReject(client: PoolClient, messages: readonly Message[]): Promise<Message[]> {
-  const [first] = messages;
-  if (first === undefined) return [];
-  const rejected: Message[] = [];
+interface Refusal {
+  readonly error: DatabaseError;
+  /** Whether it came from a deferred constraint, which other messages may yet satisfy. */
+  readonly isDeferred: boolean;
+}
+
+/** A trigger may RAISE an exception with a code of its own. */
+const isBadData = ({ code = '', routine }: DatabaseError): boolean =>
+  BAD_DATA.test(code) || (routine === 'exec_stmt_raise' && !TEMPORARY.test(code));
+
+/** Stores all of the messages and returns null, or none of them. It throws the errors that are worth a retry. */
+async function tryToStore(client: PoolClient, messages: readonly Message[]): Promise<Refusal | null> {
+  if (messages.length === 0) return null;
+  let isDeferred = false;
   await client.query('SAVEPOINT attempt');
   try {
     await store(client, messages);
+    isDeferred = true;
+    // Checks now what would otherwise fail the whole transaction at its end.
+    await client.query('SET CONSTRAINTS ALL IMMEDIATE; SET CONSTRAINTS ALL DEFERRED; RELEASE attempt');
+    return null;
   } catch (error) {
-    if (!(error instanceof DatabaseError && BAD_DATA.test(error.code ?? ''))) throw error;
-    await client.query('ROLLBACK TO attempt');
-    if (messages.length > 1) {
-      const half = Math.floor(messages.length / 2);
-      rejected.push(...(await storeOrReject(client, messages.slice(0, half))));
-      rejected.push(...(await storeOrReject(client, messages.slice(half))));
-    } else {
-      const { topic, partition, offset, key, value } = first;
-      const row = [topic, partition, offset, key, value, error.message];
-      await client.query('INSERT INTO rejected_messages VALUES ($1, $2, $3, $4, $5, $6)', row);
-      logger.warn('the database has refused a message', { topic, partition, offset, error });
-      rejected.push(first);
-    }
+    if (!(error instanceof DatabaseError && isBadData(error))) throw error;
+    await client.query('ROLLBACK TO attempt; RELEASE attempt');
+    return { error, isDeferred };
   }
-  await client.query('RELEASE attempt');
-  return rejected;
+}
+
+/** Halves a batch that the database refuses until it has found the messages that fail alone, and returns those. */
+async function storeByHalves(
+  client: PoolClient,
+  messages: readonly Message[],
+): Promise<[Message, Refusal][]> {
+  const refusal = await tryToStore(client, messages);
+  if (refusal === null) return [];
+  if (messages.length === 1) return messages.map((message) => [message, refusal]);
+  const half = Math.floor(messages.length / 2);
+  return [
+    ...(await storeByHalves(client, messages.slice(0, half))),
+    ...(await storeByHalves(client, messages.slice(half))),
+  ];
+}
+
+/** Halving separates messages that need each other. There are too many ways to combine them again, so these are the likely ones. */
+function* combinationsOf(messages: readonly Message[]): Generator<readonly Message[]> {
+  yield messages;
+  for (const message of messages.toReversed()) yield [message];
+  for (const at of messages.keys()) yield messages.slice(at, at + 2);
+  for (const at of messages.keys()) yield messages.toSpliced(at, 1);
+}
+
+/** Stores the good messages, and returns the bad ones after it has put them into rejected_messages. */
+async function storeOrReject(client: PoolClient, messages: readonly Message[]): Promise<Message[]> {
+  const refused = new Map(await storeByHalves(client, messages));
+  const isWaiting = (message: Message): boolean => refused.get(message)?.isDeferred === true;
+  const deadline = performance.now() + SEARCH_MS;
+  let before: number;
+  do {
+    before = refused.size;
+    for (const combination of combinationsOf(messages.filter(isWaiting))) {
+      if (performance.now() > deadline) break;
+      if (!combination.every(isWaiting) || (await tryToStore(client, combination)) !== null) continue;
+      for (const message of combination) refused.delete(message);
+    }
+  } while (refused.size < before);
+
+  for (const [{ topic, partition, offset, key, value }, { error }] of refused) {
+    const row = [topic, partition, offset, key, value, error.message];
+    await client.query('INSERT INTO rejected_messages VALUES ($1, $2, $3, $4, $5, $6)', row);
+    logger.warn('the database has refused a message', { topic, partition, offset, error });
+  }
+  return [...refused.keys()];
 }
 
 /** After a mistake in the schema, the database refuses good messages too. The lag does not show that, so the health check must. */
@@ -100,9 +155,8 @@ class Writer {
 
   /** The previous owner may still commit after this read. That does no harm, because `write` checks again. */
   async start(at: TopicPartition): Promise<void> {
-    const { rows } = await this.#pool.query<PositionRow>(
-      `SELECT next_offset FROM positions ${OF_PARTITION}`,
-      this.#keyOf(at),
+    const { rows } = await inTransaction(this.#pool, (client) =>
+      client.query<PositionRow>(`SELECT next_offset FROM positions ${OF_PARTITION}`, this.#keyOf(at)),
     );
     await this.#continueAt(at, positionIn(rows));
   }
@@ -161,11 +215,7 @@ function createPool(name: string, size: number): Pool {
   const pool = new Pool({
     application_name: name,
     max: size,
-    // The server ends the transaction of a frozen member, whose lock would otherwise stop the next owner.
-    idle_in_transaction_session_timeout: 10_000,
-    lock_timeout: 5_000,
-    statement_timeout: 15_000,
-    // These two also work if the server does not respond.
+    // Unlike SET_TIMEOUTS, these also work if the server does not respond.
     connectionTimeoutMillis: 5_000,
     query_timeout: 20_000,
   });
@@ -178,7 +228,7 @@ function createPool(name: string, size: number): Pool {
 async function inTransaction<T>(pool: Pool, work: (client: PoolClient) => Promise<T>): Promise<T> {
   const client = await pool.connect();
   try {
-    await client.query('BEGIN');
+    await client.query(`BEGIN; ${SET_TIMEOUTS}`);
     const result = await work(client);
     await client.query('COMMIT'); // may have happened even if it throws
     client.release();

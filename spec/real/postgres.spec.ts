@@ -15,6 +15,7 @@ import { FaultProxy, passBytes } from '../support/proxy/FaultProxy';
 import type { Link } from '../support/proxy/Link';
 import { WAIT_LIMIT_MS, waitFor, withDeadline } from '../support/waitFor';
 import { bundleProgram } from './support/bundleProgram';
+import { startPgBouncer } from './support/pgBouncer';
 import { Postgres } from './support/Postgres';
 
 const ROOT = path.resolve(__dirname, '../..');
@@ -22,6 +23,7 @@ const EXAMPLE = path.join(ROOT, 'examples/postgres.ts');
 /** A LineProcess must end with its stdin. */
 const SIGTERM_AT_END_OF_INPUT =
   'data:text/javascript,process.stdin.on("end",()=>process.kill(process.pid)).resume().unref()';
+const ROUTES = ['directly', 'through PgBouncer'] as const;
 const SHORT_SESSION = ['session.timeout.ms=6000', 'heartbeat.interval.ms=500'];
 
 let cluster: KraftCluster;
@@ -52,6 +54,22 @@ const brokers = (): string[] => cluster.brokers.map(({ host, port }) => `${host}
 const order = (id: number): string => JSON.stringify({ id, amount: 9.95 });
 const produce = (from: number, to: number, partition = 0): Promise<void> =>
   produceValues(cluster, name, range(from, to).map(order), partition);
+
+async function produceInTransaction(id: number, end: 'commit' | 'abort'): Promise<void> {
+  const producer = new Kafka({ brokers: brokers(), logLevel: logLevel.NOTHING }).producer({
+    transactionalId: name,
+    createPartitioner: Partitioners.DefaultPartitioner,
+    retry: { retries: 20, maxRetryTime: 1_000 },
+  });
+  await producer.connect();
+  try {
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: name, messages: [{ value: order(id) }] });
+    await transaction[end]();
+  } finally {
+    await producer.disconnect();
+  }
+}
 
 async function connect(database = name): Promise<Client> {
   const client = new Client({ host: postgres.host, port: postgres.port, user: postgres.user, database });
@@ -150,48 +168,55 @@ it('has the statements that the guide shows', async () => {
   const page = await readFile(path.join(ROOT, 'docs/guide/exactly-once.md'), 'utf8');
   const code = await readFile(EXAMPLE, 'utf8');
   const expanded = code.replaceAll('${OF_PARTITION}', () => /OF_PARTITION = '(.*)'/.exec(code)?.[1] ?? '');
-  const statements = page.match(/^[A-Z]{5,}.*(?=;$)/gm) ?? [];
+  const statements = /^BEGIN;.*^COMMIT;/ms.exec(page)?.[0].match(/^[A-Z]{5,}.*(?=;$)/gm) ?? [];
   expect(statements).toHaveLength(5);
   for (const statement of statements) expect(expanded).toContain(statement);
 });
 
-it('stores each message once while one member is killed and another is frozen, both inside a transaction', async () => {
-  await cluster.createTopic(name, { partitions: 3 });
-  const produceRound = (round: number): Promise<unknown> =>
-    Promise.all(range(0, 3).map((at) => produce((3 * round + at) * 2_000, (3 * round + at + 1) * 2_000, at)));
-  const admin = new Kafka({ brokers: brokers(), logLevel: logLevel.NOTHING }).admin();
-  const untilMembers = (count: number): Promise<unknown> =>
-    until(`${count} members`, async () => {
-      const [group] = (await admin.describeGroups([name])).groups;
-      return group?.state === 'Stable' && group.members.length === count;
-    });
-  await admin.connect();
-  try {
-    const [killed, frozen] = [start(), start(), start()];
-    await untilMembers(3);
-    await produceRound(0);
-    await untilStored(6_000);
-    await withWaitingTransactions(
-      3,
-      () => produceRound(1),
-      () => {
-        frozen.pause();
-        return killed.kill();
-      },
-    );
-    await untilStored(12_000); // although the frozen member had locked its position
-    frozen.resume();
-    await produceRound(2);
-    await untilMembers(2);
-    await produceRound(3);
-    await untilStored(24_000);
-    expect(frozen.logTail(400)).toContain('idle-in-transaction timeout');
-    expect(frozen.end).toBeNull();
-  } finally {
-    await admin.disconnect();
-  }
-  expect(await finalIds()).toEqual(range(0, 24_000));
-});
+it.each(ROUTES)(
+  'stores each message once %s while one member is killed and another is frozen, both inside a transaction',
+  async (route) => {
+    await using bouncer = route === 'directly' ? null : await startPgBouncer(postgres);
+    const { port } = bouncer ?? postgres;
+    await cluster.createTopic(name, { partitions: 3 });
+    const produceRound = (round: number): Promise<unknown> =>
+      Promise.all(
+        range(0, 3).map((at) => produce((3 * round + at) * 2_000, (3 * round + at + 1) * 2_000, at)),
+      );
+    const admin = new Kafka({ brokers: brokers(), logLevel: logLevel.NOTHING }).admin();
+    const untilMembers = (count: number): Promise<unknown> =>
+      until(`${count} members`, async () => {
+        const [group] = (await admin.describeGroups([name])).groups;
+        return group?.state === 'Stable' && group.members.length === count;
+      });
+    await admin.connect();
+    try {
+      const [killed, frozen] = [start({ port }), start({ port }), start({ port })];
+      await untilMembers(3);
+      await produceRound(0);
+      await untilStored(6_000);
+      await withWaitingTransactions(
+        3,
+        () => produceRound(1),
+        () => {
+          frozen.pause();
+          return killed.kill();
+        },
+      );
+      await untilStored(12_000); // although the frozen member had locked its position
+      frozen.resume();
+      await produceRound(2);
+      await untilMembers(2);
+      await produceRound(3);
+      await untilStored(24_000);
+      expect(frozen.logTail(400)).toContain('idle-in-transaction timeout');
+      expect(frozen.end).toBeNull();
+    } finally {
+      await admin.disconnect();
+    }
+    expect(await finalIds()).toEqual(range(0, 24_000));
+  },
+);
 
 // Connectors without a group both read everything, like a new owner and an old one that has not noticed.
 it.each([
@@ -212,12 +237,21 @@ it.each([
   expect(await finalIds()).toEqual(expected);
 });
 
-/** Gives the first request that contains the text to `tamper`. From then on, that connection is silent in both directions. */
-function proxyThatStopsAt(text: string, tamper: (request: Buffer, link: Link) => void): Promise<FaultProxy> {
+/**
+ * Gives the first request that contains the text to `tamper`, counting from the insert of an order. From then on, that connection is
+ * silent in both directions.
+ */
+function proxyThatStopsAt(
+  text: string,
+  tamper: (request: Buffer, link: Link) => void,
+  target: { host: string; port: number } = postgres,
+): Promise<FaultProxy> {
+  let hasInserted = false;
   let hasStopped = false;
-  return FaultProxy.to(postgres, (link) => {
+  return FaultProxy.to(target, (link) => {
     link.client.on('data', (request: Buffer) => {
-      if (hasStopped || !request.includes(text)) return;
+      hasInserted ||= request.includes('INSERT INTO orders');
+      if (!hasInserted || hasStopped || !request.includes(text)) return;
       hasStopped = true;
       link.isSilent = () => true;
       tamper(request, link);
@@ -247,17 +281,25 @@ it.each([
   expect(member.logTail()).toContain('lost a connection');
 });
 
-it('frees the lock of a transaction that has stopped in the middle of a statement', async () => {
-  await cluster.createTopic(name);
-  await produce(0, 100);
-  await using proxy = await proxyThatStopsAt('INSERT INTO orders', (request, { server }) => {
-    server.write(request.subarray(0, 1_000));
-  });
-  const member = start({ port: proxy.port });
-  await untilStored(100);
-  expect(await finalIds()).toEqual(range(0, 100));
-  expect(member.logTail()).toContain('ended stuck transactions');
-});
+it.each(ROUTES)(
+  'frees the lock of a transaction that has stopped in the middle of a statement, %s',
+  async (route) => {
+    await using bouncer = route === 'directly' ? null : await startPgBouncer(postgres);
+    await cluster.createTopic(name);
+    await produce(0, 100);
+    await using proxy = await proxyThatStopsAt(
+      'INSERT INTO orders',
+      (request, { server }) => {
+        server.write(request.subarray(0, 1_000));
+      },
+      bouncer ?? postgres,
+    );
+    const member = start({ port: proxy.port });
+    await untilStored(100);
+    expect(await finalIds()).toEqual(range(0, 100));
+    expect(member.logTail()).toContain('ended stuck transactions');
+  },
+);
 
 it('reports an outage of the database, shuts down during one, and continues after it', async () => {
   await cluster.createTopic(name);
@@ -287,28 +329,29 @@ it('reports an outage of the database, shuts down during one, and continues afte
   expect(await query('SELECT FROM rejected_messages')).toEqual([]);
 });
 
+it('reports a database that hangs, and shuts down meanwhile', async () => {
+  await cluster.createTopic(name);
+  await produce(0, 10);
+  await using proxy = await FaultProxy.to(postgres);
+  const member = start({ port: proxy.port });
+  await untilStored(10);
+  proxy.blackHole();
+  await produce(10, 20);
+  expect(await healthOf(member)).toMatchObject({ status: 503 });
+  await member.stop(3 * WAIT_LIMIT_MS);
+  expect(member.end).toBe('exit code 0');
+  start();
+  await untilStored(20);
+  expect(await finalIds()).toEqual(range(0, 20));
+});
+
 it('reads messages again that the database has lost, but accepts the gaps that transactions leave', async () => {
   await cluster.createTopic(name);
-  const producer = new Kafka({ brokers: brokers(), logLevel: logLevel.NOTHING }).producer({
-    transactionalId: name,
-    createPartitioner: Partitioners.DefaultPartitioner,
-    retry: { retries: 20, maxRetryTime: 1_000 },
-  });
-  const send = async (id: number, end: 'commit' | 'abort'): Promise<void> => {
-    const transaction = await producer.transaction();
-    await transaction.send({ topic: name, messages: [{ value: order(id) }] });
-    await transaction[end]();
-  };
   const member = start();
-  await producer.connect();
-  try {
-    for (const id of range(0, 3)) {
-      await send(-1, 'abort');
-      await send(id, 'commit');
-      await untilStored(id + 1);
-    }
-  } finally {
-    await producer.disconnect();
+  for (const id of range(0, 3)) {
+    await produceInTransaction(-1, 'abort');
+    await produceInTransaction(id, 'commit');
+    await untilStored(id + 1);
   }
   expect(member.logTail()).not.toContain('has lost rows');
 
@@ -332,6 +375,68 @@ it('sets bad messages aside, and stores the others of their batch', async () => 
     'SELECT value FROM rejected_messages ORDER BY message_offset',
   );
   expect(rejected.map(({ value }) => String(value))).toEqual(bad);
+});
+
+describe('constraints and triggers', () => {
+  /** Runs the service on one batch, whose ids are its offsets. Returns the rejected ids, and checks that all others are stored. */
+  async function rejectedOf(amounts: readonly (number | null)[], file = example): Promise<number[]> {
+    await cluster.createTopic(name);
+    await produceValues(
+      cluster,
+      name,
+      amounts.map((amount, id) => JSON.stringify({ id, amount })),
+    );
+    start({ file });
+    const atEnd = `SELECT FROM positions WHERE next_offset = ${amounts.length}`;
+    await until('the end of the batch', async () => (await query(atEnd)).length > 0);
+    const rows = await query<{ id: number }>(
+      'SELECT message_offset::integer AS id FROM rejected_messages ORDER BY 1',
+    );
+    const rejected = rows.map(({ id }) => id);
+    expect(await finalIds()).toEqual(range(0, amounts.length).filter((id) => !rejected.includes(id)));
+    return rejected;
+  }
+
+  // Each amount is the id of the order that this one needs. There is no order -1, and null fails at once.
+  it.each([
+    ['need nothing', [0, -1, 2], [1]],
+    ['need later ones', [2, -1, 4, -1, 5, 5], [1, 3]],
+    ['form a chain', [-1, ...range(2, 20), 19, -1], [0, 20]],
+    ['form a ring around invalid ones', [2, null, 4, null, 0], [1, 3]],
+    ['form a ring around a bad one', [2, -1, 3, 0], [1]],
+    ['come in pairs', [-1, 2, 1, 4, 3, 6, 5, -1], [0, 7]],
+    ['are outnumbered', [0, ...range(1, 500).map(() => -1)], range(1, 500)],
+  ])('a deferred constraint rejects only the bad messages if the good ones %s', async (_, amounts, bad) => {
+    await query(`ALTER TABLE orders ADD number numeric GENERATED ALWAYS AS (id::numeric) STORED UNIQUE,
+      ADD FOREIGN KEY (amount) REFERENCES orders (number) DEFERRABLE INITIALLY DEFERRED`);
+    expect(await rejectedOf(amounts)).toEqual(bad);
+  });
+
+  it('stay deferred until the end of each call of store', async () => {
+    await query(`CREATE TABLE carts (id text PRIMARY KEY);
+      ALTER TABLE orders ADD FOREIGN KEY (id) REFERENCES carts DEFERRABLE INITIALLY DEFERRED`);
+    const addCarts = 'INSERT INTO carts SELECT id FROM orders WHERE amount > 0 ON CONFLICT DO NOTHING';
+    const file = await bundleProgram(EXAMPLE, (code) =>
+      code.replace('await store(client, messages);', `$& await client.query('${addCarts}');`),
+    );
+    expect(await rejectedOf([1, 1, -1, 1, 1], file)).toEqual([2]);
+  });
+
+  it.each([
+    'TRIGGER checked BEFORE INSERT ON orders',
+    'CONSTRAINT TRIGGER checked AFTER INSERT ON orders INITIALLY DEFERRED',
+  ])('an exception of %s rejects its message, unless it is temporary', async (trigger) => {
+    await query(`CREATE SEQUENCE attempts;
+      CREATE FUNCTION check_order() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        IF NEW.amount = 1 THEN RAISE 'refused'; END IF;
+        IF NEW.amount = 2 THEN RAISE 'refused' USING ERRCODE = 'U0001'; END IF;
+        ASSERT NEW.amount <> 3;
+        IF NEW.amount = 4 AND nextval('attempts') < 4 THEN RAISE serialization_failure; END IF;
+        RETURN NEW;
+      END $$;
+      CREATE ${trigger} FOR EACH ROW EXECUTE FUNCTION check_order()`);
+    expect(await rejectedOf(range(0, 6))).toEqual([1, 2, 3]);
+  });
 });
 
 it('rejects invalid UTF-8 and a null value, and stores other text unchanged', async () => {
@@ -384,6 +489,32 @@ it('exits instead of skipping messages if its position is beyond the log', async
   const member = start();
   expect(await withDeadline(member.exited, 3 * WAIT_LIMIT_MS, 'the exit')).toBe('exit code 1');
   expect(member.logTail()).toContain('OFFSET_OUT_OF_RANGE');
+});
+
+it("exits if retention has removed only a transaction marker, and continues after the guide's remedy", async () => {
+  await cluster.createTopic(name);
+  await produceInTransaction(0, 'commit');
+  start();
+  await untilStored(1);
+  expect(await finalIds()).toEqual([0]);
+  const admin = new Kafka({ brokers: brokers(), logLevel: logLevel.NOTHING }).admin();
+  await admin.connect();
+  try {
+    await admin.fetchTopicOffsets(name); // kafkajs needs the topic's metadata first
+    await admin.deleteTopicRecords({ topic: name, partitions: [{ partition: 0, offset: '2' }] });
+  } finally {
+    await admin.disconnect();
+  }
+  const member = start();
+  expect(await withDeadline(member.exited, 3 * WAIT_LIMIT_MS, 'the exit')).toBe('exit code 1');
+  expect(member.logTail()).toMatch(new RegExp(`^OFFSET_OUT_OF_RANGE.*${name}`, 'm'));
+
+  const page = await readFile(path.join(ROOT, 'docs/guide/exactly-once.md'), 'utf8');
+  await query(/^DELETE FROM positions.*/m.exec(page)?.[0].replaceAll(/billing|orders/g, name) ?? '');
+  await produce(1, 2);
+  start();
+  await untilStored(2);
+  expect(await finalIds()).toEqual([0, 1]);
 });
 
 it('continues at its stored position in a ZooKeeper group, on the oldest brokers too', async () => {

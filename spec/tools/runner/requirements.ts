@@ -1,6 +1,7 @@
 import { whatChromiumLacks } from '../../browser/support/findChromium';
 import { isInPath, whatJavaLacks } from '../../support/cluster/javaTools';
 import { whatKerberosLacks } from '../../support/kerberos/kerberosTools';
+import { whatPgBouncerLacks } from '../../real/support/pgBouncer';
 import { whatPostgresLacks } from '../../real/support/Postgres';
 import type { Run } from './plan';
 
@@ -26,6 +27,7 @@ export function whatLacks(run: Run): string | null {
   if (WITH_GO.test(run.file) && !isInPath('go'))
     return '"go" is not in PATH. Install the version in spec/support/go/go.mod.';
   if (!usesJava(run)) return null;
-  if (run.file.startsWith('real/postgres')) return whatJavaLacks() ?? whatPostgresLacks();
+  if (run.file.startsWith('real/postgres'))
+    return whatJavaLacks() ?? whatPostgresLacks() ?? whatPgBouncerLacks();
   return whatJavaLacks() ?? (WITH_KERBEROS.test(run.file) ? whatKerberosLacks() : null);
 }
