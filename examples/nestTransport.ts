@@ -1,10 +1,11 @@
 /**
  * A transport for NestJS that takes the place of Transport.KAFKA, so that controllers with `@EventPattern` stay as they are.
- * Copy it into your application. docs/guide/recipes.md shows how to use it.
+ * It works with Nest 10 to 12. Copy it into your application. docs/guide/recipes.md shows how to use it.
  */
 import { EventEmitter } from 'node:events';
 
 import {
+  BaseRpcExceptionFilter,
   KafkaContext,
   KafkaParser,
   Server,
@@ -13,8 +14,10 @@ import {
   type Deserializer,
   type KafkaOptions,
   type MessageHandler,
+  type MsPattern,
 } from '@nestjs/microservices';
-import { lastValueFrom } from 'rxjs';
+import { RequestContextHost } from '@nestjs/microservices/context/request-context-host.js';
+import { lastValueFrom, throwError } from 'rxjs';
 import type { ForEachOptions, Message, ZookeeperConsumerConnector } from 'zookeeper-consumer-connector';
 
 /** The options of `forEach`, and two of Nest's own Kafka transport. */
@@ -23,19 +26,33 @@ export type ConnectorTransportOptions = ForEachOptions &
 
 type ContextArguments = ConstructorParameters<typeof KafkaContext>[0];
 type ParsedMessage = ContextArguments[0];
-type Events = Record<'error', (error: unknown) => void>;
+type ErrorListener = (error: unknown) => void;
+type Handler = (...args: unknown[]) => Promise<unknown>;
 
-export class ConnectorTransport extends Server<Events> implements CustomTransportStrategy {
-  /** Handlers that name Transport.KAFKA belong to this transport too. */
-  override transportId = Transport.KAFKA;
+/** What Nest's Server has from 11.1 on, for tracing. */
+interface ProcessingHooks {
+  readonly transportId: Transport;
+  onProcessingStartHook?(
+    transport: Transport,
+    context: KafkaContext,
+    work: () => Promise<void>,
+  ): Promise<void>;
+  onProcessingEndHook?(transport: Transport, context: KafkaContext): void;
+}
+
+export class ConnectorTransport extends Server implements CustomTransportStrategy {
   readonly #connector: ZookeeperConsumerConnector;
   readonly #parser: KafkaParser;
-  readonly #deserializer: Deserializer<ParsedMessage, { data: unknown }> | undefined;
+  readonly #deserializer:
+    Deserializer<ParsedMessage, { pattern?: MsPattern | null; data: unknown }> | undefined;
   readonly #loopOptions: ForEachOptions;
   readonly #events = new EventEmitter();
+  readonly #handlersByPattern = new Map<string, Handler[]>();
 
   constructor(connector: ZookeeperConsumerConnector, options: ConnectorTransportOptions = {}) {
     super();
+    // Handlers that name Transport.KAFKA belong to this transport too. Nest 10 has no such field to override.
+    Object.assign(this, { transportId: Transport.KAFKA });
     const { parser, deserializer, ...loopOptions } = options;
     this.#connector = connector;
     this.#parser = new KafkaParser(parser);
@@ -57,8 +74,9 @@ export class ConnectorTransport extends Server<Events> implements CustomTranspor
   }
 
   /** `error` means that a loop has failed and the transport has closed. Without a listener, it ends the process. */
-  on<Name extends keyof Events>(event: Name, listener: Events[Name]): void {
-    this.#events.on(event, listener);
+  // eslint-disable-next-line @typescript-eslint/no-unsafe-function-type -- Nest's signature
+  on(event: string, listener: ErrorListener | Function): void {
+    this.#events.on(event, listener as ErrorListener);
   }
 
   /** Returns the connector. */
@@ -67,45 +85,84 @@ export class ConnectorTransport extends Server<Events> implements CustomTranspor
     return this.#connector as T;
   }
 
+  /** Nest would turn every regular expression into "{}". */
+  protected override normalizePattern(pattern: MsPattern | RegExp): string {
+    return pattern instanceof RegExp ? String(pattern) : super.normalizePattern(pattern);
+  }
+
   async #start(): Promise<void> {
-    const handlers = [...this.messageHandlers];
-    const [request] = handlers.find(([, handler]) => handler.isEventHandler !== true) ?? [];
-    if (request !== undefined) {
-      throw new Error(
-        `@MessagePattern('${request}') needs a producer for its replies, and this transport has none. ` +
-          'Use @EventPattern, or name another transport in the decorator.',
-      );
+    for (const [pattern, handler] of this.messageHandlers) {
+      assertSupported(pattern, handler);
+      this.#handlersByPattern.set(pattern, unchain(handler));
     }
-    const counts = Object.fromEntries(handlers.map(([topic]) => [topic, 1]));
+    const counts = Object.fromEntries([...this.messageHandlers.keys()].map((topic) => [topic, 1]));
     const streams = await this.#connector.createMessageStreams(counts);
-    const loops = handlers.flatMap(([topic, handler]) =>
-      (streams.get(topic) ?? []).map((stream) =>
-        stream.forEach((message) => this.#handle(handler, message), this.#loopOptions),
-      ),
-    );
+    const loops = [...streams.values()]
+      .flat()
+      .map((stream) => stream.forEach((message) => this.#handle(message), this.#loopOptions));
     void Promise.all(loops).catch(async (error: unknown) => {
       await this.close(); // so that other members get the partitions
-      this.#events.emit('error', error);
+      // Without a listener this throws. Inside a promise, that would not end a process under PM2.
+      process.nextTick(() => this.#events.emit('error', error));
     });
   }
 
-  /** The first handler of a pattern also calls the others. */
-  async #handle(handler: MessageHandler, message: Message): Promise<void> {
+  async #handle(message: Message): Promise<void> {
     const parsed = this.#parser.parse<ParsedMessage>(asInKafkajs(message));
     const packet = await this.#deserializer?.deserialize(parsed, { channel: message.topic });
     const payload: unknown = packet === undefined ? (parsed.value ?? parsed) : packet.data;
+    const pattern = this.normalizePattern(packet?.pattern ?? message.topic);
     const context = new ConnectorContext(parsed, message);
-    // Nest's types say that this hook returns nothing, but it returns the promise of the work.
-    const runWithHook: (...args: Parameters<Server['onProcessingStartHook']>) => unknown =
-      this.onProcessingStartHook;
-    await runWithHook(this.transportId, context, async () => {
-      // Even a handler that throws gives an observable, which fails only for a subscriber.
-      const result = this.transformToObservable<unknown>(handler(payload, context));
-      await lastValueFrom(result, { defaultValue: undefined });
-      // eslint-disable-next-line @typescript-eslint/no-unnecessary-condition -- undefined by default, despite its type
-      this.onProcessingEndHook?.(this.transportId, context);
-    });
+    const hooks = this as unknown as ProcessingHooks;
+    const work = async (): Promise<void> => {
+      await this.#callHandlers(pattern, payload, context);
+      hooks.onProcessingEndHook?.(hooks.transportId, context);
+    };
+    await (hooks.onProcessingStartHook
+      ? hooks.onProcessingStartHook(hooks.transportId, context, work)
+      : work());
   }
+
+  async #callHandlers(pattern: string, payload: unknown, context: KafkaContext): Promise<void> {
+    const handlers = this.#handlersByPattern.get(pattern);
+    if (handlers === undefined) {
+      throw new Error(`The deserializer returned the pattern '${pattern}', which no @EventPattern handles.`);
+    }
+    const request = RequestContextHost.create(pattern, payload, context); // shares request-scoped providers
+    const results = handlers.map((handler) =>
+      // Even a handler that throws gives an observable, which fails only for a subscriber.
+      lastValueFrom(this.transformToObservable(handler(request, payload, context)), {
+        defaultValue: undefined,
+      }),
+    );
+    await Promise.allSettled(results); // so that a retry does not overlap a handler that is still running
+    await Promise.all(results);
+  }
+}
+
+function assertSupported(pattern: string, { isEventHandler }: MessageHandler): void {
+  if (isEventHandler !== true) {
+    throw new Error(
+      `@MessagePattern('${pattern}') needs a producer for its replies, and this transport has none. ` +
+        'Use @EventPattern, or name another transport in the decorator.',
+    );
+  }
+  if (/^\/.+\/[a-z]*$/.test(pattern)) {
+    throw new Error(
+      `@EventPattern(${pattern}) is a regular expression, which this transport does not support. ` +
+        "List the topics instead, as in @EventPattern(['orders', 'refunds']).",
+    );
+  }
+}
+
+/**
+ * Nest makes each handler of a pattern call the next one. Nest 10 and 11.0 then stop waiting for all of them as soon as one returns
+ * an empty observable, which would commit a message whose work is still running.
+ */
+function unchain(handler: MessageHandler): Handler[] {
+  const { next } = handler;
+  delete handler.next;
+  return [handler, ...(next === undefined ? [] : unchain(next))];
 }
 
 class ConnectorContext extends KafkaContext {
@@ -122,6 +179,15 @@ class ConnectorContext extends KafkaContext {
     throw new Error('This transport has no producer. Inject one into the controller.');
   }
 }
+
+// If no exception filter handles an error, Nest's default filter replaces it with "Internal server error". This keeps the error, for
+// this transport's messages only. A global filter would hide the application's own, and also get the errors of HTTP requests.
+// eslint-disable-next-line @typescript-eslint/unbound-method -- called with its `this` below
+const catchByDefault = BaseRpcExceptionFilter.prototype.catch;
+BaseRpcExceptionFilter.prototype.catch = function (error: unknown, host) {
+  const isOurs = host.getArgs().some((argument) => argument instanceof ConnectorContext);
+  return isOurs ? throwError(() => error) : catchByDefault.call(this, error, host);
+};
 
 /** Nest's parser and controllers expect numbers as text, and headers by name, with an array for a repeated name. */
 function asInKafkajs({ topic, partition, offset, timestamp, key, value, headers }: Message): object {

@@ -1,14 +1,29 @@
-// examples/nestTransport.ts in a real Nest application.
-import { Controller, Logger, type INestMicroservice, type Type } from '@nestjs/common';
+// examples/nestTransport.ts in a real Nest application. nestProgram.ci.spec.ts runs the guide's program around it.
+import {
+  Inject,
+  Logger,
+  Scope,
+  UseGuards,
+  type INestMicroservice,
+  type Provider,
+  type Type,
+} from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { Ctx, EventPattern, KafkaContext, MessagePattern, Payload, Transport } from '@nestjs/microservices';
-import { defer, EMPTY, throwError } from 'rxjs';
+import { ExecutionContextHost } from '@nestjs/core/helpers/execution-context-host';
+import {
+  BaseRpcExceptionFilter,
+  EventPattern,
+  type KafkaContext,
+  MessagePattern,
+  Transport,
+} from '@nestjs/microservices';
+import { defer, EMPTY, lastValueFrom, throwError } from 'rxjs';
 
 import { ConnectorTransport, type ConnectorTransportOptions } from '../../../examples/nestTransport';
 import { ZookeeperConsumerConnector, type ConnectorSettings } from '../../../lib';
 import { startCluster, type Started } from '../../support/cluster/startCluster';
-import { blocksOf, run } from '../../support/pageCode';
 import { waitFor } from '../../support/waitFor';
+import { controller, globalFilter, Root } from '../support/nest/application';
 
 const GROUP = 'billing-server';
 
@@ -20,7 +35,6 @@ beforeEach(async () => {
   cluster = await startCluster({ kafka: '4', topics: { orders: 1, refunds: 1 } });
 });
 afterEach(async () => {
-  jest.restoreAllMocks();
   await app?.close();
   await cluster.stop();
 });
@@ -36,62 +50,28 @@ const committed = (topic = 'orders'): number =>
 const untilLength = (list: unknown[], length: number): Promise<unknown> =>
   waitFor(() => list.length >= length, { description: `${length} calls` });
 
-/** A controller with one handler. The specs are compiled without Nest's syntax for decorators, so this calls them. */
-function controller(
-  pattern: MethodDecorator,
-  work: (payload: unknown, context: KafkaContext) => unknown,
-): Type {
-  class Handlers {
-    handle(context: KafkaContext, payload: unknown): unknown {
-      return work(payload, context);
-    }
-  }
-  Ctx()(Handlers.prototype, 'handle', 0);
-  Payload()(Handlers.prototype, 'handle', 1);
-  pattern(Handlers.prototype, 'handle', Object.getOwnPropertyDescriptor(Handlers.prototype, 'handle') ?? {});
-  Controller()(Handlers);
-  return Handlers;
+const transport = (options?: ConnectorTransportOptions): ConnectorTransport =>
+  new ConnectorTransport(new ZookeeperConsumerConnector(settings(), { logger: null }), options);
+
+async function create(
+  controllers: Type[],
+  strategy: ConnectorTransport,
+  providers: Provider[] = [],
+): Promise<INestMicroservice> {
+  return (app = await NestFactory.createMicroservice({ module: Root, controllers, providers }, { strategy }));
 }
 
-class Root {
-  readonly isModule = true;
-}
-
-async function create(controllers: Type[], options?: ConnectorTransportOptions): Promise<INestMicroservice> {
-  const strategy = new ConnectorTransport(
-    new ZookeeperConsumerConnector(settings(), { logger: null }),
-    options,
-  );
-  return (app = await NestFactory.createMicroservice({ module: Root, controllers }, { strategy }));
-}
-
-async function listen(controllers: Type[], options?: ConnectorTransportOptions): Promise<INestMicroservice> {
-  const created = await create(controllers, options);
+async function listen(
+  controllers: Type[],
+  options?: ConnectorTransportOptions,
+  providers?: Provider[],
+): Promise<INestMicroservice> {
+  const created = await create(controllers, transport(options), providers);
   await created.listen();
   return created;
 }
 
-/** Runs the code of the guide, with `more` added to the transport's options. */
-async function listenAsInGuide(
-  controllers: Type[],
-  more: ConnectorTransportOptions = {},
-): Promise<INestMicroservice> {
-  const code = blocksOf('guide/recipes.md', 'NestJS')
-    .join('')
-    .replace(/^import .*/, '');
-  return (await run(`${code.replace('concurrency: 10', '$&, ...more')} return app;`, {
-    ZookeeperConsumerConnector,
-    ConnectorTransport,
-    NestFactory,
-    // eslint-disable-next-line @typescript-eslint/no-deprecated -- the recipe does not use the deprecated overload
-    throwError,
-    more,
-    settings: settings(),
-    AppModule: { module: Root, controllers },
-  })) as INestMicroservice;
-}
-
-it("gives controllers the payloads and contexts of Nest's own transport, when started as in the guide", async () => {
+it("gives controllers the payloads and contexts of Nest's own transport", async () => {
   const headers = [
     { key: 'trace', value: Buffer.from('{"id":1}') },
     { key: 'via', value: Buffer.from('a') },
@@ -135,7 +115,7 @@ it("gives controllers the payloads and contexts of Nest's own transport, when st
   await app.close();
 
   const ours = recorder();
-  app = await listenAsInGuide(ours.controllers);
+  app = await listen(ours.controllers);
   await untilLength(ours.calls, 7);
   await app.close();
   expect(new Set(ours.calls)).toEqual(new Set(theirs.calls));
@@ -185,7 +165,7 @@ it.each([
 it('closes and reports an error when the retries are used up', async () => {
   cluster.produce('orders', ['bad']);
   const failing = controller(EventPattern('orders'), () => Promise.reject(new Error('no database')));
-  const created = await create([failing], { retries: 0 });
+  const created = await create([failing], transport({ retries: 0 }));
   const errors: unknown[] = [];
   created.on('error', (error: unknown) => errors.push(error));
   await created.listen();
@@ -212,20 +192,65 @@ it("takes onFailure, and Nest's parser options and deserializer", async () => {
   expect(calls).toEqual(['gave up 0', 'orders 7b7d']);
 });
 
-it("gives onFailure the handler's own error, with the exception filter of the guide", async () => {
-  cluster.produce('orders', ['promise', 'observable']);
-  const error = new Error('sold out');
-  const work = (payload: unknown): unknown =>
-    payload === 'promise' ? Promise.reject(error) : throwError(() => error);
-  const errors: unknown[] = [];
-  const warn = jest.spyOn(console, 'warn').mockImplementation();
-  app = await listenAsInGuide([controller(EventPattern('orders'), work)], {
+it("lets a deserializer's pattern choose the handler, and fails a message whose pattern is unknown", async () => {
+  cluster.produce('orders', ['{"pattern":"refunds","data":1}', '{"data":2}', '{"pattern":"gifts","data":3}']);
+  const calls: string[] = [];
+  const controllers = ['orders', 'refunds'].map((pattern) =>
+    controller(EventPattern(pattern), (id) => calls.push(`${pattern} ${String(id)}`)),
+  );
+  await listen(controllers, {
     retries: 0,
-    onFailure: (_, failure) => errors.push(failure),
+    onFailure: (_, error) => calls.push(String(error)),
+    deserializer: { deserialize: ({ value }: { value: unknown }) => value },
   });
-  await untilLength(errors, 2);
-  expect(errors).toEqual([error, error]);
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('goes to onFailure: sold out'));
+  await untilLength(calls, 3);
+  expect(calls).toEqual([
+    'refunds 1',
+    'orders 2',
+    expect.stringContaining("'gifts', which no @EventPattern"),
+  ]);
+});
+
+it('gives onFailure the original error of a handler or guard, unless a filter handles it', async () => {
+  cluster.produce('orders', ['invalid', 'promise', 'observable']);
+  cluster.produce('refunds', ['guarded']);
+  const error = new Error('sold out');
+  const work = (payload: unknown): unknown => {
+    if (payload === 'invalid') throw new RangeError('out of range');
+    return payload === 'promise' ? Promise.reject(error) : throwError(() => error);
+  };
+  const guarded = controller(EventPattern('refunds'), () => null);
+  UseGuards({ canActivate: () => Promise.reject(error) })(guarded);
+  const errors: unknown[] = [];
+  await listen(
+    [controller(EventPattern('orders'), work), guarded],
+    { retries: 0, onFailure: (_, failure) => errors.push(failure) },
+    [globalFilter(RangeError, () => EMPTY)],
+  );
+  await untilLength(errors, 3);
+  expect(errors).toEqual([error, error, error]);
+});
+
+it('does not reveal errors to the clients of other transports', async () => {
+  const reply = new BaseRpcExceptionFilter().catch(
+    new Error('secret'),
+    new ExecutionContextHost(['data', {}]),
+  );
+  await expect(lastValueFrom(reply)).rejects.toEqual({ status: 'error', message: 'Internal server error' });
+});
+
+it("runs the handlers of a message in one request scope, between Nest's hooks for tracing", async () => {
+  cluster.produce('orders', ['a', 'b']);
+  const calls: unknown[] = [];
+  const controllers = [1, 2].map(() => controller(EventPattern('orders'), (payload) => calls.push(payload)));
+  for (const one of controllers) Inject('scoped')(one, undefined, 0);
+  const strategy = transport();
+  strategy.setOnProcessingStartHook((_, __, work): unknown => (calls.push('start'), work()));
+  strategy.setOnProcessingEndHook(() => calls.push('end'));
+  const scoped = { provide: 'scoped', scope: Scope.REQUEST, useFactory: () => calls.push('scope') };
+  await (await create(controllers, strategy, [scoped])).listen();
+  await untilLength(calls, 10);
+  expect(calls).toEqual(['a', 'b'].flatMap((value) => ['start', 'scope', value, value, 'end']));
 });
 
 it('refuses a handler that expects to reply', async () => {

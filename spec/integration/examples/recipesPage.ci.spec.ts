@@ -1,4 +1,6 @@
 // The code of docs/guide/recipes.md, except for retry topics and NestJS, which have specs of their own in this folder.
+import { setTimeout as sleep } from 'node:timers/promises';
+
 import { circuitBreaker, ConsecutiveBreaker, handleWhen, isBrokenCircuitError } from 'cockatiel';
 
 import {
@@ -184,6 +186,23 @@ describe('the circuit breaker', () => {
     expect([database.calls, database.dead, committed()]).toEqual([calls, [], 0]);
   });
 
+  it('opens when the database hangs', async () => {
+    const { running } = await startOnOrders('A circuit breaker', ['a'], {
+      console: { warn },
+      AbortSignal: { timeout: () => AbortSignal.timeout(10) },
+      handleWhen,
+      ConsecutiveBreaker,
+      circuitBreaker,
+      isBrokenCircuitError,
+      isOutage: ({ name }: Error) => name === 'AbortError',
+      sendToDeadLetters: jest.fn(),
+      store: (_: Message, options?: { signal: AbortSignal }) => sleep(2 * WAIT_LIMIT_MS, null, options),
+    });
+    await waitFor(() => warn.mock.calls.length > 0, { description: 'the open breaker' });
+    await Promise.all([shutDown(), running]);
+    expect(committed()).toBe(0);
+  });
+
   it('sends only bad messages to the dead letters', async () => {
     const { running, database } = await startInOutage(1_500);
     database.isUp = true;
@@ -232,11 +251,13 @@ describe('the cache', () => {
     expect(onReady).not.toHaveBeenCalled();
   });
 
-  it('is not ready after a shutdown in the middle', async () => {
+  it('is not ready after a shutdown in the middle, and ends without an error', async () => {
     cluster.createTopic('prices', { partitions: 1 });
     for (const key of 'abc') put(key, '1');
     const utf8 = (bytes: Buffer): string => (void connectors[0]?.shutdown(), String(bytes));
-    await expect(start(jest.fn(), { decoders: { utf8 } })).rejects.toThrow('was not read');
+    const onReady = jest.fn();
+    await start(onReady, { decoders: { utf8 } });
+    expect(onReady).not.toHaveBeenCalled();
   });
 });
 

@@ -11,6 +11,7 @@ import { startCluster } from '../../support/cluster/startCluster';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const ADDRESS = 'http://registry:8081';
+const UNANSWERED_ID = 4;
 const ID = { name: 'id', type: 'int' };
 /** The fields of each version of an order, by the path of its schema. */
 const FIELDS = new Map([
@@ -21,6 +22,7 @@ const FIELDS = new Map([
 
 async function startRegistry(): Promise<Server> {
   const server = createServer(({ url = '' }, response) => {
+    if (url.startsWith(`/schemas/ids/${UNANSWERED_ID}`)) return;
     const fields = FIELDS.get(url.replace(/\?.*/, ''));
     const body =
       fields === undefined
@@ -53,18 +55,18 @@ function programOf(recipe: string, { zookeeperConnect }: EmbeddedCluster): strin
     const seen = [];
     await streams.get('orders')[0].forEach(({ value }) => seen.push(value), {
       until: 'end',
-      onFailure: ({ offset }, { code, cause }) => seen.push({ offset, code, status: cause.status }),
+      onFailure: ({ offset }, { code, cause }) => seen.push({ offset, code, status: cause.status ?? cause.message }),
     });
     await connector.shutdown();
     console.log(JSON.stringify(seen));`;
 }
 
-it("the recipe for a schema registry reads Avro with Confluent's client", async () => {
+it("the recipe for a schema registry reads Avro with Confluent's client, and gives up on a request that hangs", async () => {
   const page = readFileSync(path.join(ROOT, 'docs/reference/decoding.md'), 'utf8');
   const blocks = Array.from(page.matchAll(/^```js\n(.*?)^```$/gms), ([, code = '']) => code);
   const recipe = blocks.find((code) => code.includes(ADDRESS)) ?? '';
   await using cluster = await startCluster({ topics: { orders: 1 } });
-  const values = [order(1, 7), order(2, 8, 'tea'), order(3, 9), null, order(1, 10)];
+  const values = [order(1, 7), order(2, 8, 'tea'), order(3, 9), null, order(UNANSWERED_ID, 9), order(1, 10)];
   cluster.produce(
     'orders',
     values.map((value) => ({ value })),
@@ -88,6 +90,7 @@ it("the recipe for a schema registry reads Avro with Confluent's client", async 
       { id: 8, item: 'tea' },
       { offset: 2, code: 'DECODE_FAILED', status: 404 },
       null,
+      { offset: 4, code: 'DECODE_FAILED', status: expect.stringContaining('timeout') as unknown },
       { id: 10 },
       { id: 11 },
     ]);

@@ -1,0 +1,3 @@
+import { describeNestProgram } from '../support/nest/describeNestProgram';
+
+describeNestProgram('10.4.22');
