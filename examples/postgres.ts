@@ -15,7 +15,7 @@ import {
   type MessageBatch,
   type TopicPartition,
 } from 'zookeeper-consumer-connector';
-import { runExample, type Arguments } from './runExample';
+import { runExample, shutDownOnSignal, type Arguments } from './runExample.js';
 
 /** The number of partitions that a stream writes at once. */
 const CONCURRENCY = 4;
@@ -282,7 +282,7 @@ async function main({ config, topic, threads }: Arguments): Promise<void> {
     { 'isolation.level': 'read_committed', ...config, 'auto.offset.reset': 'none' },
     { logger },
   );
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void connector.shutdown());
+  const stopped = shutDownOnSignal(connector);
 
   // Two more connections serve the listener and the health check.
   const pool = createPool(`consumer ${connector.groupId}`, threads * CONCURRENCY + 2);
@@ -305,7 +305,7 @@ async function main({ config, topic, threads }: Arguments): Promise<void> {
     const loops = streams
       .get(topic)
       ?.map((stream) => stream.forEachBatch((batch) => writer.write(batch), options));
-    await Promise.all(loops ?? []);
+    await Promise.race([Promise.all(loops ?? []), stopped]);
   } finally {
     await connector.shutdown(); // waits for the running transactions
     server.close();
