@@ -128,7 +128,9 @@ async function change(
     return { group, topic, partition, currentOffset, newOffset, requestedOffset, newLag: end - newOffset };
   });
   warnOfHiddenChanges(access, record, partitions);
-  if (stores.includes('kafka')) warnOfExpiry(access, record);
+  // Members that read ZooKeeper do not need the copy in Kafka.
+  if (stores.includes('kafka') && storeOf(record, access.storage) !== 'zookeeper')
+    warnOfExpiry(access, record);
   if (execute) {
     await writeOffsets(
       access,

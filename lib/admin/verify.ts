@@ -19,6 +19,9 @@ import type { Finding, Verification } from './types';
 
 type Owners = Pick<Verification, 'assignor' | 'partitions' | 'findings'>;
 
+export const TWO_KINDS =
+  'the group has members in ZooKeeper and at the coordinator, which do not see each other, so messages are read twice: stop one kind';
+
 const UNCHECKED: Owners = { assignor: null, partitions: 0, findings: [] };
 
 /**
@@ -105,12 +108,7 @@ async function checkOwners(record: GroupRecord, metadata: MetadataCache | null):
       ? UNCHECKED
       : only('no-members', 'the group has no members, so nobody reads its partitions');
   }
-  if (kind === 'both') {
-    return only(
-      'two-kinds',
-      'the group has members in ZooKeeper and at the coordinator, which do not see each other: stop one kind',
-    );
-  }
+  if (kind === 'both') return only('two-kinds', TWO_KINDS);
   if (metadata === null) return UNCHECKED;
   if (kind === 'coordinator' && kafka !== null) return checkAssignments(kafka, metadata);
   return zookeeper === null ? UNCHECKED : checkOwnerNodes(zookeeper, metadata);

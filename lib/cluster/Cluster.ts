@@ -19,6 +19,7 @@ import { HEAD_START_MS, KnownBrokers } from './KnownBrokers';
 import { lookUpOffsets, type OffsetLookUp } from './lookUpOffsets';
 import { MetadataCache, type Leader, type RefreshOptions } from './MetadataCache';
 import { ReachableListeners } from './ReachableListeners';
+import { SetUpWarnings } from './SetUpWarnings';
 import type { TopicIdentity } from './TopicIdentity';
 import { withinLoginLimit } from './withinLoginLimit';
 import { ZookeeperRegistry, type ExistingTopic, type TopicNode } from './ZookeeperRegistry';
@@ -81,6 +82,7 @@ export class Cluster {
   readonly pool: BrokerPool;
   readonly brokers: KnownBrokers;
   readonly metadata: MetadataCache;
+  readonly setUpWarnings: SetUpWarnings;
   readonly listeners = new Set<ClusterListener>();
   /**
    * Decides whether ZooKeeper is used. While it returns false, all information comes from the brokers, as if there were
@@ -105,6 +107,7 @@ export class Cluster {
     const { serverTimeoutMs } = options;
     this.#context = context;
     this.#options = options;
+    this.setUpWarnings = new SetUpWarnings(context.logger);
     const listeners = new ReachableListeners((broker, signal) => this.#connect(broker, signal));
     const timeoutMs = config['socket.timeout.ms'];
     // With `client.rack`, a member fetches from follower replicas. It goes back to the partition leaders only once per

@@ -212,7 +212,7 @@ function noneRegistered(): ConnectorError {
   return new ConnectorError(
     'BROKER_UNREACHABLE',
     `no broker is registered in ${BROKER_IDS_PATH}: all brokers are down, zookeeper.connect has the wrong chroot, or the brokers ` +
-      'have migrated to KRaft; then set bootstrap.servers',
+      'have migrated to KRaft. Only in the last case, set bootstrap.servers',
     { path: BROKER_IDS_PATH },
   );
 }

@@ -7,9 +7,11 @@ import { ConnectTimeout } from '../kafka/connection/ConnectTimeout';
 import { joinMessages } from '../kafka/connection/firstToConnect';
 import { MechanismInterrupted } from '../kafka/connection/logIn';
 import { BROKER_IDS_PATH } from '../zookeeper/paths';
+import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import type { BrokerPool } from './BrokerPool';
 import type { Cluster } from './Cluster';
 import { ForeignBroker } from './ClusterIdentity';
+import { warnOfChroot } from './warnOfChroot';
 
 /** How many brokers are tried. Trying several distinguishes wrong client settings from one faulty broker. */
 const MAX_BROKERS_TO_TRY = 3;
@@ -29,16 +31,33 @@ type Pool = Pick<BrokerPool, 'take' | 'giveBack'>;
  *
  * Unreachable brokers are tolerated if they are registered in ZooKeeper, because they may come back. If no broker is
  * registered, one of `bootstrap.servers` must be reachable, because nothing else can list the partitions.
+ *
+ * @param session - if no broker is registered, it is searched in the background for a forgotten chroot
  */
-export async function assertServed(cluster: Cluster, { config, logger, signal }: Context): Promise<void> {
+export async function assertServed(
+  cluster: Cluster,
+  context: Context,
+  session?: ZookeeperSession,
+): Promise<void> {
+  const findsChroot = async (): Promise<boolean> =>
+    session !== undefined && warnOfChroot(context, cluster, session);
   let brokers: readonly BrokerEndpoint[];
   try {
     brokers = await cluster.brokers.all();
   } catch (error) {
     if (!ConnectorError.is(error) || error.code !== 'BROKER_UNREACHABLE') throw error;
-    logger.warn(error.message);
+    void findsChroot().then((isFound) => isFound || context.logger.warn(error.message));
     return;
   }
+  await assertAccepted(cluster, brokers, context);
+  if (!cluster.brokers.areRegistered) void findsChroot();
+}
+
+async function assertAccepted(
+  cluster: Cluster,
+  brokers: readonly BrokerEndpoint[],
+  { config, signal }: Context,
+): Promise<void> {
   const { areRegistered } = cluster.brokers;
   // Skip the connection test if the brokers are registered in ZooKeeper and use PLAINTEXT. No login can fail then.
   if (areRegistered && config['security.protocol'] === 'PLAINTEXT') return;

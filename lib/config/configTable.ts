@@ -44,6 +44,8 @@ export type ResolvedConfig = { readonly [K in ConfigKey]: ValueOf<Table[K]> } & 
    * automatically when it has a backlog of messages, but never a size that the user has set.
    */
   readonly given: ReadonlySet<ConfigKey>;
+  /** The names of the settings that the user set, but that have no effect with the chosen `group.membership`. */
+  readonly ignored: ReadonlySet<ConfigKey>;
 };
 
 /**

@@ -95,6 +95,7 @@ export function resolveConfig(
   const config = Object.freeze({
     ...Object.fromEntries(values),
     given: givenKeys,
+    ignored: new Set(givenParts.ignored.keys()),
   }) as unknown as ResolvedConfig;
   return { config, security, zookeeper, warnings: [...warnings, ...combinationWarnings(givenParts, config)] };
 }
@@ -369,7 +370,8 @@ function violatedLimit(
 function combinationWarnings({ given, ignored }: GivenSettings, config: ResolvedConfig): readonly string[] {
   const membership = config['group.membership'];
   // Warn about settings that have no effect with this `group.membership`. A connector that does not use ZooKeeper stays
-  // silent about leftover ZooKeeper settings, because many properties files contain them and they are harmless.
+  // silent about leftover ZooKeeper settings, because many properties files contain them. They matter only if
+  // the group turns out to have no offsets in Kafka (see `warnOfChangedMembership`).
   const unused = [...ignored.keys()].filter(
     (name) => usesZookeeper(config) || (membership === 'none' && ONLY_FOR_MEMBERS.includes(name)),
   );

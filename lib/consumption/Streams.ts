@@ -114,7 +114,7 @@ export class Streams implements Iterable<ConnectorStream> {
     drained.abort();
     const limit = `rebalance.drain.timeout.ms (${limitMs})`;
     for (const stream of streams) {
-      const advice = lateWorkAdvice(config, stream.readsBatches);
+      const advice = lateWorkAdvice(this.#context, stream.readsBatches);
       stream.interrupt(isStopped, `the work has not finished within ${limit}`, advice);
       const message = stream.inProgress;
       if (message === null || !isStopped(message.partition)) continue;
@@ -126,10 +126,13 @@ export class Streams implements Iterable<ConnectorStream> {
   }
 }
 
-function lateWorkAdvice(config: Context['config'], readsBatches: boolean): string {
+function lateWorkAdvice({ config, signal }: Context, readsBatches: boolean): string {
+  const lead = signal.aborted
+    ? 'If your loop awaits shutdown(), each waits for the other: call it without await. Otherwise,'
+    : 'To prevent that,';
   const advice =
     "Work that is still running can finish after the next owner's newer messages, which breaks the order of a key. " +
-    `${readsBatches ? 'Lower maxMessages, or raise' : 'Raise'} rebalance.drain.timeout.ms`;
+    `${lead} ${readsBatches ? 'lower maxMessages, or raise' : 'raise'} rebalance.drain.timeout.ms`;
   const isInZookeeper = ['zookeeper', 'migrating'].includes(config['group.membership']);
   return isInZookeeper && config['rebalance.drain.timeout.ms'] < SCALA_PATIENCE_MS
     ? `${advice}, for example to 25000. Only a group with Scala members must keep it below ${SCALA_PATIENCE_MS}`

@@ -1,4 +1,5 @@
 import { ConnectorError } from '../common/errors';
+import { orNull } from '../common/orError';
 import { keyOf } from '../common/partitionNames';
 import type { Context } from '../config/Context';
 import { isoDurationMs } from '../config/isoDuration';
@@ -48,9 +49,24 @@ export function lookUpResets(
       if (ConnectorError.is(found)) return found;
       const { endAtClaim = Infinity } = assigned.partition.evidence;
       const isLate = at !== 'first message' && reason !== 'out of range' && endAtClaim < found.offset;
-      return { ...found, reason, ...(isLate && { offset: endAtClaim, leaderEpoch: NO_EPOCH }) };
+      const position = { ...found, reason, ...(isLate && { offset: endAtClaim, leaderEpoch: NO_EPOCH }) };
+      if (reason === 'new group') await reportSkipping(assigned.partition, position.offset, source);
+      return position;
     }),
   );
+}
+
+/** Calls `onSkipping` if the partition has messages before this offset. Retention may have deleted them all. */
+async function reportSkipping(
+  partition: PartitionTopicInfo,
+  offset: number,
+  { list }: OffsetSource<PartitionTopicInfo>,
+): Promise<void> {
+  const { onSkipping } = partition.evidence;
+  if (onSkipping === undefined || offset === 0) return;
+  // A failure must not discard the position that was found, because a second look-up could find a later one.
+  const first = await list(partition, 'smallest').then(orNull, () => null);
+  if (first !== null && first.offset < offset) onSkipping(partition.topic);
 }
 
 /**

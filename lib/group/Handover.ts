@@ -14,6 +14,7 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 import { NO_EVIDENCE } from '../stream/partition/startOf';
 import { ownersOf, type Assignment } from './Assignor';
 import type { GroupMembershipOptions } from './GroupMembership';
+import { skippedBacklogWarning, warnOfChangedMembership } from './newGroupWarnings';
 import type { RebalanceCallbacks, UnfinishedCall } from './RebalanceCallbacks';
 import type { OldPartitions } from './OldPartitions';
 import type { RebalanceRuns } from './RebalanceRuns';
@@ -56,6 +57,8 @@ export interface NewClaim extends Omit<Claim, 'offsets' | 'evidence'> {
    * topic. The answers are combined with those of `OldPartitions`.
    */
   readonly findEvidence?: (missing: readonly TopicPartition[]) => Promise<Claim['evidence']>;
+  /** Called with the committed offsets of this member's first partitions, before they start. Must not reject. */
+  readonly checkFirstOffsets?: (offsets: Claim['offsets']) => Promise<void> | undefined;
 }
 
 export interface FinishedAttempt {
@@ -79,6 +82,7 @@ export class Handover {
   readonly #callbacks: RebalanceCallbacks;
   readonly #consumerId: string;
   readonly #oldPartitions: OldPartitions;
+  #hasOwnedPartitions = false;
 
   constructor(
     runs: RebalanceRuns,
@@ -215,17 +219,24 @@ export class Handover {
    *
    * @returns false if `signal` was aborted before the partitions were claimed. Nothing has changed in that case.
    */
-  async assign({ owners, signal, findEvidence, ...claim }: NewClaim): Promise<boolean> {
+  async assign({ owners, signal, findEvidence, checkFirstOffsets, ...claim }: NewClaim): Promise<boolean> {
     const { partitions } = claim;
     let isClaimed = false;
     try {
       const offsets = await this.#runs.step('read-offsets', () =>
         untilAnyAborted([this.#context.signal, signal], (ended) => readPositions(claim, partitions, ended)),
       );
+      if (!this.#hasOwnedPartitions && partitions.length > 0) {
+        await checkFirstOffsets?.(offsets);
+        await untilAnyAborted([this.#context.signal, signal], (ended) =>
+          warnOfChangedMembership({ ...this.#context, signal: ended }, { ...claim, offsets }),
+        );
+      }
       const evidence = await this.#evidenceFor(claim, offsets, findEvidence);
       if (signal.aborted) return false;
       this.#consumption.claim({ ...claim, offsets, evidence });
       this.#oldPartitions.claimed();
+      this.#hasOwnedPartitions ||= partitions.length > 0;
       isClaimed = true;
       const unfinished = await this.#beforeStarting(owners ?? ownersOf(partitions), signal);
       await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));
@@ -273,6 +284,7 @@ export class Handover {
     const hasOffsets =
       missing.length < partitions.length ||
       this.#consumption.claimed.all.some(({ commits }) => commits.storedOffset !== null);
+    const onSkipping = skippedBacklogWarning(this.#context, cluster);
     return new Map(
       missing.map((at) => {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
@@ -280,7 +292,10 @@ export class Handover {
         // Two sources say whether the partition was added after the group began to consume the topic: the driver
         // (`more`) and `OldPartitions` (`own`). If the driver says yes, ignore `own`, which can overlook an addition.
         // That also drops `own.provesOld`, a later timestamp check that could otherwise overrule the driver.
-        return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
+        return [
+          keyOf(at),
+          { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at), onSkipping },
+        ];
       }),
     );
   }

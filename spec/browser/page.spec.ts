@@ -36,6 +36,17 @@ async function tabToRow(row: number): Promise<void> {
   for (let n = 0; n < 6 + row; n += 1) await page.keyboard.press('Tab');
 }
 
+it('does not call the ZooKeeper member of a group of both kinds idle', async () => {
+  const view = madeUpGroup('g', {
+    topics: { orders: 1 },
+    members: ['a', 'b', 'c'],
+    summary: { kind: 'both' },
+  });
+  const members = view.members.map((one) => (one.consumerId === 'c' ? { ...one, host: null } : one));
+  await open([{ ...view, members }], '?group=g');
+  await expectTexts(page.locator('li.member'), [/1 partition/, /Idle/, /^c Reads through ZooKeeper/]);
+});
+
 describe('the list', () => {
   it('says that it waits for the cluster, and then shows what is known of each group', async () => {
     await page.goto(monitor.url);

@@ -1,3 +1,4 @@
+import { isUnderWay } from '../../admin/groups/migrationState';
 import type {
   GroupDescription,
   GroupFilter,
@@ -5,6 +6,7 @@ import type {
   GroupSummary,
   PartitionDescription,
 } from '../../admin/types';
+import { TWO_KINDS } from '../../admin/verify';
 import { shortList } from '../../common/partitionNames';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { required, usageError, type Values } from '../options';
@@ -125,7 +127,8 @@ function listPage({ groups: summaries }: GroupList, { values, settings, terminal
       `No groups were found. Brokers list only those that the client may describe.${settings['zookeeper.connect'] === undefined ? ' Groups in ZooKeeper need --zookeeper.' : ''}`,
     );
   }
-  if (summaries.some(({ storesDiffer }) => storesDiffer))
+  notes.push(...summaries.filter(isSplit).map(({ group }) => `${group}: ${TWO_KINDS}.`));
+  if (summaries.some((one) => one.storesDiffer && !isSplit(one)))
     notes.push(`ZooKeeper and Kafka hold different offsets for some groups. ${CHOOSE_STORE}`);
   return { lines: tableLines(columns, summaries, terminal.width), notes };
 }
@@ -147,9 +150,19 @@ function groupPage(description: GroupDescription, { values, terminal }: Invocati
     { title: 'MARKS', overflow: 'below', cell: marksOf },
   ];
   const notes = values.json ? [] : ['', totalOf(description), ...memberNotes(description)];
-  if (description.storesDiffer)
+  if (isSplit(description)) {
+    const hidden = description.consumers.filter(({ host }) => host === null).map((one) => one.consumerId);
+    notes.push(
+      `Warning: ${TWO_KINDS}.`,
+      `Members in ZooKeeper, which OWNER may not show: ${shortList(hidden)}.`,
+    );
+  } else if (description.storesDiffer)
     notes.push(`ZooKeeper and Kafka hold different offsets, so both are shown. ${CHOOSE_STORE}`);
   return { lines: tableLines(columns, description.partitions, terminal.width), notes };
+}
+
+function isSplit({ kind, migrationPhase }: GroupSummary): boolean {
+  return kind === 'both' && !isUnderWay(migrationPhase);
 }
 
 /**

@@ -25,6 +25,7 @@ import { OwnReadiness } from './OwnReadiness';
 import { readsThrough, ROLES, SIDES, type GroupSide } from './phases';
 import { PhaseWatch } from './PhaseWatch';
 import { Side } from './Side';
+import { warnOfOtherStore } from './otherStoreWarnings';
 
 /** The longest time that a call from the application waits while the migration has paused the whole group. */
 const PAUSE_LIMIT_MS = 30_000;
@@ -275,6 +276,16 @@ export class MigratingMembership implements GroupMembership {
         // The owner znodes that were just created are deleted when this member follows the new phase.
         if (readsThrough(phase) !== 'zookeeper') throw this.#outdated();
         return phase === 'zookeeper' ? offsets.store : offsets.inZookeeper;
+      },
+      checkFirstOffsets: async (session, claim) => {
+        // In the other phases, the migration chooses the store.
+        if (this.#watch.phase === 'zookeeper')
+          await warnOfOtherStore(
+            this.#context,
+            this.#options.cluster,
+            { session, kafka: this.#kafka },
+            claim,
+          );
       },
     };
   }

@@ -3,7 +3,7 @@ import { findCoordinator } from '../../cluster/findCoordinator';
 import { Deadline } from '../../common/Deadline';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
-import { keyOf, namesOf } from '../../common/partitionNames';
+import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
 import { brokerAddress } from '../../kafka/connection/brokerVersions';
@@ -18,11 +18,13 @@ import {
   type Renewal,
   type StoredPositions,
 } from '../../offsets/OffsetStore';
+import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { asRebalanceError } from '../attemptFailures';
 import type { DriverParts } from '../Driver';
 import { canMigrate } from './KafkaGroup';
 import { markedPhase } from './marks';
 import { missingOffsets } from './missingOffsets';
+import { warnOfOffsetsInKafka, warnOfOffsetsInZookeeper } from './otherStoreWarnings';
 
 /**
  * If a partition has no offset in the member's own store, a past migration may have left one in Kafka. This is how long
@@ -36,7 +38,7 @@ const LOOK_LIMIT_MS = 10_000;
  */
 const GIVE_UP_AFTER_MS = 30_000;
 
-type Parts = Pick<DriverParts, 'cluster' | 'oldPartitions'>;
+type Parts = Pick<DriverParts, 'cluster' | 'oldPartitions'> & { readonly session: ZookeeperSession };
 
 /**
  * The result of checking Kafka for a past migration: the group's offsets if their metadata shows that it has migrated,
@@ -57,8 +59,11 @@ export class RolledBackOffsets implements OffsetStore {
   readonly #parts: Parts;
   readonly #store: OffsetStore;
   #group: 'unknown' | 'moved' | 'ordinary' = 'unknown';
-  /** The partitions that have offsets in Kafka although no offset metadata shows a migration, by {@link keyOf}. */
-  readonly #unmarked = new Set<string>();
+  /**
+   * The offsets in Kafka if their metadata shows no migration, by {@link keyOf}. They are not used, because they may be
+   * stale leftovers. Each is removed once it has been compared with the member's own offset.
+   */
+  readonly #unmarked = new Map<string, number>();
   #looking: Promise<Look> | null = null;
   /** When to stop waiting for the coordinator. Set while the brokers respond but the coordinator does not. */
   #giveUpDeadline: Deadline | null = null;
@@ -77,13 +82,18 @@ export class RolledBackOffsets implements OffsetStore {
    * This method may therefore write offsets. Call it only for partitions that this member owns and has not started yet.
    */
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
-    const { cluster, oldPartitions } = this.#parts;
+    const { cluster, oldPartitions, session } = this.#parts;
     const positions = new Map(await this.#store.read(partitions, signal));
     const looking =
       this.#group === 'ordinary'
         ? null
         : (this.#looking ??= this.#look().finally(() => (this.#looking = null)));
     const missing = missingOffsets(partitions, positions, cluster);
+    const own = { partitions, offsets: new Map(positions) };
+    void Promise.resolve(looking).then(() => {
+      warnOfOffsetsInKafka(this.#context, cluster, own, this.#unmarked);
+      for (const at of partitions) this.#unmarked.delete(keyOf(at));
+    });
     if (missing.length === 0) return positions;
 
     const inKafka =
@@ -93,7 +103,7 @@ export class RolledBackOffsets implements OffsetStore {
         `the group has none, but a migration may have left one in Kafka: ${inKafka.message}`,
       );
       for (const at of missing) positions.set(keyOf(at), error);
-    } else if (inKafka === null) this.#warnOfUnmarked(missing);
+    } else if (inKafka === null) await warnOfOffsetsInZookeeper(this.#context, cluster, session, missing);
     else {
       // A partition without a committed offset must start at its first message if it was added after the group began to
       // consume the topic. `oldPartitions` infers which ones were added from the committed offsets, so give it Kafka's.
@@ -120,21 +130,6 @@ export class RolledBackOffsets implements OffsetStore {
 
   close(): void {
     this.#store.close();
-  }
-
-  /**
-   * Warns that this member ignores offsets that exist only in Kafka. It ignores them if their metadata shows no
-   * migration, because they may then be stale leftovers. The warning is needed because they may also be valid: the
-   * group may have migrated, and another client may have overwritten the metadata since.
-   */
-  #warnOfUnmarked(missing: readonly TopicPartition[]): void {
-    const { config, logger } = this.#context;
-    const ignored = missing.filter((at) => this.#unmarked.delete(keyOf(at)));
-    if (ignored.length === 0 || config['offsets.storage'] === 'kafka') return;
-    logger.warn(
-      `the group has offsets for ${namesOf(ignored)} only in Kafka, and this member starts without them, so it may skip or repeat ` +
-        'messages. If the group has moved to the coordinator, stop this member, and see "Going back after finish" in docs/reference/migrating.md',
-    );
   }
 
   /** Checks whether the group has migrated, and updates `#group`. Never rejects. */
@@ -178,7 +173,7 @@ export class RolledBackOffsets implements OffsetStore {
     const storedIn = (at: StoredPartition): ReturnType<typeof positionIn> =>
       at.errorCode === NONE ? positionIn(at) : failure(at.errorCode, at);
     if (markedPhase(offsets) !== null) return new Map(offsets.map((at) => [keyOf(at), storedIn(at)]));
-    for (const at of offsets) if (at.offset >= 0) this.#unmarked.add(keyOf(at));
+    for (const at of offsets) if (at.offset >= 0) this.#unmarked.set(keyOf(at), at.offset);
     return null;
   }
 

@@ -1,4 +1,5 @@
 import type { NamedCluster } from '../../cluster/ClusterIdentity';
+import { MAX_CHROOTS } from '../../cluster/warnOfChroot';
 import { clusterIdAt, nullIfDenied } from '../../cluster/ZookeeperRegistry';
 import { inParallel } from '../../common/inParallel';
 import { CLUSTER_ID_PATH, type GroupPaths } from '../../zookeeper/paths';
@@ -6,12 +7,6 @@ import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { MigrationNodes } from './MigrationNodes';
 
 /** Finds out which Kafka cluster a group's znodes belong to. */
-
-/**
- * The maximum number of top-level znodes to search for a chroot that the user may have left out of `zookeeper.connect`.
- * A shared ZooKeeper can have many such znodes, and the search only serves to improve an error message.
- */
-const MAX_CHROOTS = 200;
 
 /**
  * Returns the id of the Kafka cluster that this ZooKeeper belongs to, or null if no id is stored. The id is read from

@@ -23,8 +23,9 @@ export function ordinaryHooks(parts: DriverParts): ZookeeperHooks {
       const id = await clusterIdAt(session, path);
       if (id !== null) await cluster.tieTo({ id, path }, signal);
     },
-    storeAfterClaim: (_, { store }) => {
-      const guard = guards.get(store) ?? new RolledBackOffsets(parts.runs.context, parts, store);
+    storeAfterClaim: (session, { store }) => {
+      const guard =
+        guards.get(store) ?? new RolledBackOffsets(parts.runs.context, { ...parts, session }, store);
       guards.set(store, guard);
       return Promise.resolve(guard);
     },

@@ -81,7 +81,7 @@ export class ZookeeperAccess implements StandaloneAccess {
     try {
       await cluster.useSession(session, signal);
       await cluster.watchForKraft();
-      await assertServed(cluster, this.#context);
+      await assertServed(cluster, this.#context, session);
     } catch (error) {
       session.end();
       throw error;

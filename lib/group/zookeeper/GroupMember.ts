@@ -155,7 +155,7 @@ export class GroupMember {
       await member.cluster.watchForKraft();
       // Check broker access before registering. A member that cannot fetch would only take partitions away from the
       // others.
-      await assertServed(member.cluster, context);
+      await assertServed(member.cluster, context, session);
       await options.beforeRegistering(session);
       await member.#registry.register(options.subscription.current, signal);
     } catch (error) {

@@ -290,7 +290,8 @@ export class PartitionOwnership {
     const advice =
       first.owner === LOCK_OWNER
         ? 'The group has moved to the coordinator, or is moving: see "zkconsumer migrate status". Only members with group.membership=migrating follow it, and "migrate back" undoes it'
-        : 'That member may still be finishing its work. If it has crashed, its partitions become free when its session ends';
+        : 'That member may still be finishing its work. If it has crashed, its partitions become free when its session ends. ' +
+          'If this goes on, check that all members have the same partition.assignment.strategy';
     return new ConnectorError(
       'REBALANCE_FAILED',
       `${this.#conflicts.length} of the ${partitions.length} partitions assigned to this member still have another owner, for ` +

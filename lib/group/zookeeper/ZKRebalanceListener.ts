@@ -5,6 +5,7 @@ import { keyOf, without } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import { isCooperative } from '../../config/configTable';
 import type { Context } from '../../config/Context';
+import type { Claim } from '../../consumption/Claim';
 import type { OffsetStore } from '../../offsets/OffsetStore';
 import type { SessionOffsets } from '../../offsets/sessionOffsets';
 import { isUnsupportedFilter } from '../../topicFilter/topicPattern';
@@ -25,6 +26,8 @@ export interface ZookeeperHooks {
   readonly beforeRegistering: (session: ZookeeperSession) => Promise<void>;
   /** Returns the offset store to use for the partitions that were just claimed. Rejects if they must not be started. */
   storeAfterClaim(session: ZookeeperSession, offsets: SessionOffsets): Promise<OffsetStore>;
+  /** Called with the committed offsets of the member's first partitions, before they start. Must not reject. */
+  checkFirstOffsets?(session: ZookeeperSession, claim: Pick<Claim, 'partitions' | 'offsets'>): Promise<void>;
 }
 
 /** The state that the steps of one rebalance attempt share. */
@@ -239,6 +242,8 @@ export class ZKRebalanceListener implements Driver {
         lease: member.session.lease,
         signal,
         findEvidence: (missing) => this.#ages.evidenceFor(missing, plan, member),
+        checkFirstOffsets: (offsets) =>
+          this.#hooks.checkFirstOffsets?.(member.session, { partitions, offsets }),
       })
       .catch(async (error: unknown) => {
         await runs.try('release', () => this.#deleteUnusedNodes(attempt));

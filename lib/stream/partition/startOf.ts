@@ -26,6 +26,8 @@ export interface StartEvidence {
   readonly endAtClaim?: number | undefined;
   /** True if the group is known to have committed an offset for any partition. */
   readonly hasCommitted: boolean;
+  /** Called if the group is new, and the partition starts after existing messages. */
+  readonly onSkipping?: ((topic: string) => void) | undefined;
 }
 
 export const NO_EVIDENCE: StartEvidence = { isAdded: false, hasCommitted: false };

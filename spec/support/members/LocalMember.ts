@@ -5,6 +5,7 @@ import {
   type Codecs,
   type ConnectorConfig,
   type ConnectorEvents,
+  type ConnectorSettings,
   type KafkaStream,
   type Logger,
   type SaslLogin,
@@ -96,11 +97,14 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.connector = new ZookeeperConsumerConnector(
       {
         ...DEFAULTS,
-        'zookeeper.connect': options.zookeeperConnect,
+        // A new coordinator group warns about this setting.
+        ...(options.properties?.['group.membership'] !== 'coordinator' && {
+          'zookeeper.connect': options.zookeeperConnect,
+        }),
         'group.id': options.group,
         'consumer.id': `local-${process.pid}-${++made}`,
         ...options.properties,
-      },
+      } as ConnectorSettings,
       {
         logger: options.logger ?? {
           ...silentLogger,

@@ -67,7 +67,7 @@ describe('the brokers', () => {
       code: 'BROKER_UNREACHABLE',
       context: { path: '/brokers/ids' },
     });
-    await expect(none).rejects.toThrow(/chroot.*KRaft; then set bootstrap\.servers/);
+    await expect(none).rejects.toThrow(/chroot.*KRaft\. Only in the last case, set bootstrap\.servers/);
   });
 
   it('are only those of bootstrap.servers while none is registered, and then all of them', async () => {

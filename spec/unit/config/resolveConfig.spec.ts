@@ -17,6 +17,7 @@ describe('resolveConfig', () => {
     expect(resolveConfig(REQUIRED)).toEqual({
       config: {
         given: new Set(Object.keys(REQUIRED)),
+        ignored: new Set(),
         'group.id': 'g',
         'group.membership': 'zookeeper',
         'group.protocol': 'classic',

@@ -41,6 +41,8 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
     // Show the instance id or client id only if the member id does not already start with it.
     const origin = [name === null || consumerId.startsWith(name) ? null : name, host?.replace(/^\//, '')];
     const isStillClassic = protocol === 'classic' && view.summary.protocol === 'consumer';
+    // A partition that members of both kinds read is listed with its owner at the coordinator.
+    const isHidden = view.summary.kind === 'both' && host === null && !byMember.has(consumerId);
     const href = urlOf(withSearch(route, consumerId), 'partitions');
     return h(
       'li.member',
@@ -51,7 +53,9 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
       isAway
         ? badge('away', 'warning', 'It has shut down. Its partitions wait for it until its session ends.')
         : null,
-      ...content(consumerId),
+      ...(isHidden
+        ? [h('p.detail', {}, 'Reads through ZooKeeper. Its partitions are not shown.')]
+        : content(consumerId)),
     );
   };
   const nobody = byMember.has(null)

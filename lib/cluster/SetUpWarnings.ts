@@ -1,0 +1,26 @@
+import type { Logger } from '../common/logger';
+
+/** A setting that the user may have forgotten or changed, which would explain why a group's offsets are not found. */
+type Suspect = 'chroot' | 'group.membership' | 'offsets.storage' | 'auto.offset.reset';
+
+/** Logs at most one warning about each setting, however many sessions and rebalances a member goes through. */
+export class SetUpWarnings {
+  readonly #logger: Logger;
+  readonly #logged = new Set<Suspect>();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** Returns true if `warn` would log a warning about this setting. */
+  isDue(suspect: Suspect): boolean {
+    // The advice for a new group would overwrite the offsets that the other warnings help to recover.
+    return suspect === 'auto.offset.reset' ? this.#logged.size === 0 : !this.#logged.has(suspect);
+  }
+
+  warn(suspect: Suspect, text: string): void {
+    if (!this.isDue(suspect)) return;
+    this.#logged.add(suspect);
+    this.#logger.warn(text);
+  }
+}

@@ -1,0 +1,92 @@
+import type { Cluster } from '../../cluster/Cluster';
+import { inParallel } from '../../common/inParallel';
+import { keyOf, namesOf } from '../../common/partitionNames';
+import type { TopicPartition } from '../../common/types';
+import type { Context } from '../../config/Context';
+import { isPosition, type StoredPositions } from '../../offsets/OffsetStore';
+import { GroupPaths } from '../../zookeeper/paths';
+import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
+import type { KafkaGroup } from './KafkaGroup';
+import { missingOffsets } from './missingOffsets';
+
+/*
+ * Warnings about offsets in the store that a ZooKeeper group does not read. Neither advises dual commit as the way back:
+ * the member may have committed the end of the log by then, and the larger offset would win.
+ */
+
+interface OwnOffsets {
+  readonly partitions: readonly TopicPartition[];
+  readonly offsets: StoredPositions;
+}
+
+/** Makes both checks for a migrating member. It does not wait for the coordinator, and never rejects. */
+export async function warnOfOtherStore(
+  context: Context,
+  cluster: Cluster,
+  { session, kafka }: { readonly session: ZookeeperSession; readonly kafka: KafkaGroup },
+  own: OwnOffsets,
+): Promise<void> {
+  const { config, logger } = context;
+  if (config['offsets.storage'] === 'kafka')
+    return warnOfOffsetsInZookeeper(
+      context,
+      cluster,
+      session,
+      missingOffsets(own.partitions, own.offsets, cluster),
+    );
+  void kafka
+    .offsets()
+    .then((all) =>
+      warnOfOffsetsInKafka(context, cluster, own, new Map(all.map((at) => [keyOf(at), at.offset]))),
+    )
+    .catch((error: unknown) =>
+      logger.debug('it is unknown whether the group has offsets in Kafka', { error }),
+    );
+}
+
+/** Warns if Kafka has an offset for a partition that has a lower one or none in ZooKeeper. */
+export function warnOfOffsetsInKafka(
+  { config }: Context,
+  cluster: Cluster,
+  { partitions, offsets }: OwnOffsets,
+  inKafka: ReadonlyMap<string, number>,
+): void {
+  const missing = new Set(missingOffsets(partitions, offsets, cluster));
+  const ahead = partitions.filter((at) => {
+    const [own, other = -1] = [offsets.get(keyOf(at)), inKafka.get(keyOf(at))];
+    return isPosition(own) ? own.nextOffset < other : missing.has(at) && other >= 0;
+  });
+  if (ahead.length === 0 || config['offsets.storage'] === 'kafka') return;
+  cluster.setUpWarnings.warn(
+    'offsets.storage',
+    `the group's highest offsets for ${namesOf(ahead)} are only in Kafka, and this member starts without them, so it may skip or ` +
+      'repeat messages. To continue at them, restart with offsets.storage=kafka and dual.commit.enabled=false. If this was a ' +
+      'coordinator group, set group.membership=coordinator instead, or see "Going back after finish" in docs/reference/migrating.md',
+  );
+}
+
+/**
+ * Warns if ZooKeeper has an offset for a partition that has none in Kafka. Never rejects.
+ *
+ * @param missing - the partitions that have no offset in the member's store
+ */
+export async function warnOfOffsetsInZookeeper(
+  { config }: Context,
+  { setUpWarnings }: Cluster,
+  session: ZookeeperSession,
+  missing: readonly TopicPartition[],
+): Promise<void> {
+  if (config['offsets.storage'] === 'zookeeper' || config['dual.commit.enabled']) return;
+  const paths = new GroupPaths(config['group.id']);
+  const nodes = await inParallel(missing, ({ topic, partition }) =>
+    session.exists(paths.offset(topic, partition)).catch(() => null),
+  );
+  const ignored = missing.filter((_, index) => nodes[index] !== null);
+  if (ignored.length === 0) return;
+  setUpWarnings.warn(
+    'offsets.storage',
+    `the group's offsets for ${namesOf(ignored)} are only in ZooKeeper, and with dual.commit.enabled=false this member starts ` +
+      'without them, so it may skip or repeat messages. To continue at them, stop the group, and run ' +
+      '"zkconsumer export-offsets --offsets-storage zookeeper" and "import-offsets --offsets-storage kafka"',
+  );
+}
