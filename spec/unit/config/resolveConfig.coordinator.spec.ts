@@ -72,7 +72,9 @@ describe('A coordinator group', () => {
       'dual.commit.enabled': 'false',
       'roundrobin.text.order': '0.8',
     };
-    expect(resolveConfig({ ...COORDINATOR, ...leftover })).toEqual(resolveConfig(COORDINATOR));
+    const plain = resolveConfig(COORDINATOR);
+    const config = { ...plain.config, ignored: new Set(Object.keys(leftover)) };
+    expect(resolveConfig({ ...COORDINATOR, ...leftover })).toEqual({ ...plain, config });
   });
 
   it.each([

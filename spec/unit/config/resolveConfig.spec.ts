@@ -102,7 +102,9 @@ describe('resolveConfig', () => {
   });
 
   it('returns every setting of the table', () => {
-    expect(Object.keys(resolve({})).sort()).toEqual([...Object.keys(CONFIG_TABLE), 'given'].sort());
+    expect(Object.keys(resolve({})).sort()).toEqual(
+      [...Object.keys(CONFIG_TABLE), 'given', 'ignored'].sort(),
+    );
     expect(CONFIG_SUBJECTS.flatMap(({ settings }) => Object.keys(settings))).toEqual(
       Object.keys(CONFIG_TABLE),
     );
