@@ -45,7 +45,11 @@ describe('a connector that stores offsets in Kafka without being a member there'
   it.each([WITHOUT_GROUP, IN_KAFKA])('warns only if its id once had members: %j', async (settings) => {
     await using cluster = await startCluster();
     await using group = await formerGroup(cluster);
-    await using fresh = await start(group, { ...settings, 'group.id': 'fresh' });
+    await using fresh = await start(group, {
+      ...settings,
+      'group.id': 'fresh',
+      'auto.offset.reset': 'largest',
+    });
     await using former = await start(group, settings);
     await waitFor(() => former.warnings.length > 0, { description: 'the warning' });
     expect(former.warnings).toEqual([withKeywords(`group "g" once had members … ${EXPIRY} … delete-group`)]);
