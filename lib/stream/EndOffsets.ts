@@ -1,8 +1,9 @@
 import { setMaxListeners } from 'node:events';
 
 import type { Cluster } from '../cluster/Cluster';
+import type { OffsetLookUp } from '../cluster/lookUpOffsets';
 import { backoff } from '../common/backoff';
-import { delay } from '../common/delay';
+import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Logger } from '../common/logger';
 import { keyOf, namesOf } from '../common/partitionNames';
@@ -17,8 +18,8 @@ import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from './partition/Partit
 const REVIEW_MS = 1_000;
 const BACKOFF = { firstMs: 100, maxMs: 2_000 };
 /**
- * A warning is logged if the end offsets are still unknown after this time. It is longer than a leader election or a
- * broker restart usually takes.
+ * A warning is logged if the end offsets are still unknown after this time, or if a transaction is still open. It is
+ * longer than a leader election or a broker restart usually takes.
  */
 const WARN_AFTER_MS = 5_000;
 
@@ -109,7 +110,8 @@ export class EndOffsets {
    * shorter if its topic is recreated, or after an unclean leader election.
    */
   async #keepEnds(cluster: Leaders, signal: AbortSignal): Promise<void> {
-    const { logger, isolationLevel } = this.#settings;
+    const { logger } = this.#settings;
+    const warningsDueMs = new Map<PartitionTopicInfo, MonotonicMs>();
     let error: unknown;
     let warning: NodeJS.Timeout | undefined;
     const unanswered = new Set<PartitionTopicInfo>();
@@ -118,9 +120,8 @@ export class EndOffsets {
       logger.warn(`a loop with until: 'end' is waiting for the end offsets of ${names}`, { error });
     };
     const onOffset = (partition: PartitionTopicInfo, offset: number): void => {
-      const { endOffset } = partition;
       unanswered.delete(partition);
-      const limit = endOffset === END_UNKNOWN ? (this.#limits.get(keyOf(partition)) ?? NO_END) : endOffset;
+      const limit = this.#limitOf(partition);
       if (!signal.aborted) partition.setEnd(Math.min(offset, limit));
     };
     const onError = (partition: PartitionTopicInfo, cause: unknown): void => {
@@ -131,16 +132,11 @@ export class EndOffsets {
       if (ConnectorError.is(cause) && cause.code === 'OFFSET_INVALID') onOffset(partition, NO_END);
     };
     for (let failures = 0; !signal.aborted;) {
+      this.#warnOfTransactions(warningsDueMs);
       unanswered.clear();
       for (const partition of this.#partitions) if (isUncertain(partition)) unanswered.add(partition);
       warning ??= setTimeout(warn, WARN_AFTER_MS);
-      await cluster.lookUpOffsets([...unanswered], {
-        time: 'largest',
-        isolationLevel,
-        signal,
-        onOffset,
-        onError,
-      });
+      await this.#lookUpEnds(cluster, [...unanswered], { signal, onOffset, onError });
       if (unanswered.size === 0) {
         clearTimeout(warning);
         [warning, failures] = [undefined, 0];
@@ -149,6 +145,74 @@ export class EndOffsets {
     }
     clearTimeout(warning);
   }
+
+  #limitOf(partition: PartitionTopicInfo): number {
+    const { endOffset } = partition;
+    return endOffset === END_UNKNOWN ? (this.#limits.get(keyOf(partition)) ?? NO_END) : endOffset;
+  }
+
+  /**
+   * Looks up how far each partition can be read. With `read_committed`, that is up to its first open transaction. But if
+   * a listed offset exists in the log, the result is the high watermark, so that the loop waits for the transaction.
+   * Otherwise a later loop that starts at the listed offset would leave a gap.
+   */
+  async #lookUpEnds(
+    cluster: Leaders,
+    partitions: readonly PartitionTopicInfo[],
+    lookUp: Pick<OffsetLookUp<PartitionTopicInfo>, 'signal' | 'onOffset' | 'onError'>,
+  ): Promise<void> {
+    const { isolationLevel } = this.#settings;
+    const isCommitted = isolationLevel === 'read_committed';
+    const listed = new Set(partitions.filter((one) => isCommitted && this.#limits.has(keyOf(one))));
+    const readableEnds = new Map<PartitionTopicInfo, number>();
+    const highWatermarks = new Map<PartitionTopicInfo, number>();
+    const ask = (
+      some: readonly PartitionTopicInfo[],
+      level: IsolationLevel,
+      found: typeof readableEnds,
+    ): Promise<void> =>
+      cluster.lookUpOffsets(some, {
+        ...lookUp,
+        time: 'largest',
+        isolationLevel: level,
+        onOffset: (partition, offset, timestampMs) => {
+          found.set(partition, offset);
+          const readable = readableEnds.get(partition);
+          const highest = listed.has(partition) ? highWatermarks.get(partition) : readable;
+          if (readable === undefined || highest === undefined) return;
+          lookUp.onOffset(partition, this.#limitOf(partition) <= highest ? highest : readable, timestampMs);
+        },
+      });
+    // In parallel, so that a slow broker does not delay the second request to the others.
+    await Promise.all([
+      ask(partitions, isolationLevel, readableEnds),
+      ask([...listed], 'read_uncommitted', highWatermarks),
+    ]);
+  }
+
+  /** Warns once of each long wait for a transaction. `dueMs` has the time of the warning for each waiting partition. */
+  #warnOfTransactions(dueMs: Map<PartitionTopicInfo, MonotonicMs>): void {
+    const nowMs = performance.now();
+    for (const partition of this.#partitions) {
+      if (!waitsForTransaction(partition)) dueMs.delete(partition);
+      else if (!dueMs.has(partition)) dueMs.set(partition, nowMs + WARN_AFTER_MS);
+    }
+    const overdue = [...dueMs].flatMap(([partition, atMs]) => (atMs <= nowMs ? partition : []));
+    if (overdue.length === 0) return;
+    for (const partition of overdue) dueMs.set(partition, Infinity);
+    this.#settings.logger.warn(
+      `a loop with until is waiting for an open transaction in ${namesOf(overdue)}. It continues when the producer ` +
+        "commits or aborts, or after the producer's transaction.timeout.ms",
+    );
+  }
+}
+
+function waitsForTransaction(partition: PartitionTopicInfo): boolean {
+  const { isDeliveryPaused, endOffset, highWatermark, fetch, reader } = partition;
+  const position = reader.deliveredOffset;
+  return (
+    !isDeliveryPaused && position !== null && position >= fetch.readableEnd && endOffset <= highWatermark
+  );
 }
 
 function isUncertain({ isRunning, endOffset, fetch, highWatermark }: PartitionTopicInfo): boolean {
