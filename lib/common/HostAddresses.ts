@@ -15,6 +15,8 @@ const BRIEF_WAIT_MS = 200;
  * the last successful lookup may be very old.
  */
 const EXPIRY_MS = 10 * 60_000;
+/** Doubts about a server count as one series if they are less than this far apart. */
+const DOUBT_MS = 30_000;
 
 export interface Server {
   /** The configured or advertised host name, which TLS and Kerberos verify. It may also be an IP address. */
@@ -22,6 +24,13 @@ export interface Server {
   readonly port: number;
   /** One of the IP addresses that `host` resolves to. Undefined if no DNS lookup was made. */
   readonly address?: string | undefined;
+}
+
+/** A suspicion that a server's name has led to another server. */
+export interface Doubt {
+  /** The number of doubts in this series, and when the series ends unless another follows. */
+  readonly count: number;
+  readonly untilMs: MonotonicMs;
 }
 
 interface LookUp {
@@ -52,6 +61,8 @@ export class HostAddresses {
   readonly #running = new Map<string, LookUp>();
   /** The result of the most recent successful DNS lookup for each host name. */
   readonly #known = new Map<string, Known>();
+  /** The most recent doubt about each server, by `host:port`. */
+  readonly #doubts = new Map<string, Doubt>();
 
   constructor(logger: Logger = silentLogger) {
     this.#logger = logger;
@@ -94,6 +105,24 @@ export class HostAddresses {
 
   responded(server: Server): void {
     this.#record(server, false);
+  }
+
+  /** Records that the wrong server seems to respond at this address. The host's other addresses are then tried first. */
+  doubt(server: Server): void {
+    const name = `${server.host}:${server.port}`;
+    const nowMs = performance.now();
+    const last = this.#doubts.get(name);
+    const count = last !== undefined && nowMs < last.untilMs ? last.count + 1 : 1;
+    this.#doubts.set(name, { count, untilMs: nowMs + DOUBT_MS });
+    this.failed(server);
+    if (count > 1) return;
+    this.#logger.info(
+      `${name}${atAddress(server)} keeps denying its role: reconnecting, in case another server has taken that address`,
+    );
+  }
+
+  lastDoubt({ host, port }: Server): Doubt | undefined {
+    return this.#doubts.get(`${host}:${port}`);
   }
 
   #record({ host, port, address }: Server, hasFailed: boolean): void {

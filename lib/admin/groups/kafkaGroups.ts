@@ -22,8 +22,11 @@ import { groupError, type Coordinators } from './Coordinators';
 import type { Scope, StoredOffset } from './zookeeperGroup';
 
 const GROUPS_PER_REQUEST = 200;
-/** How many times to retry a request while a newly elected coordinator is not ready yet. */
-const RETRIES = 4;
+/**
+ * How many times to retry a request while a newly elected coordinator is not ready yet. The last retry comes late enough
+ * to get a new connection if the old one leads to the wrong broker (see `RoleDenials`).
+ */
+const RETRIES = 5;
 const BACKOFF = { firstMs: 100, maxMs: 800 };
 const NO_MEMBERS: CoordinatedMembers = { state: 'Empty', assignor: '', members: [], isManaged: false };
 

@@ -19,6 +19,7 @@ import {
 import type { BrokerVersionsMemory } from './BrokerVersionsMemory';
 import { ExpiringLogin } from './ExpiringLogin';
 import { logIn } from './logIn';
+import { RoleDenials } from './RoleDenials';
 import { throughAnyAddress, type Route } from './throughAnyAddress';
 
 export type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
@@ -52,7 +53,8 @@ const VERSIONS_TIMEOUT_MS = 2000;
 
 /**
  * An authenticated connection to one broker, together with the request versions that the broker supports. The first
- * error closes the connection. This class never retries or reconnects; the caller must open a new connection.
+ * error closes the connection, and so does a broker that keeps denying its role. This class never retries or
+ * reconnects; the caller must open a new connection.
  */
 export class BrokerConnection {
   readonly broker: BrokerEndpoint;
@@ -61,6 +63,10 @@ export class BrokerConnection {
   readonly #requests: BrokerRequests;
   /** Renews the SASL login before it expires. Null if the broker does not limit the lifetime of the login. */
   #login: ExpiringLogin | null = null;
+  /** Null until the connection is established. */
+  #denials: RoleDenials | null = null;
+  /** The number of unanswered requests, including those that `#login` has queued. */
+  #unanswered = 0;
 
   private constructor(broker: BrokerEndpoint, versions: BrokerVersions, requests: BrokerRequests) {
     this.broker = broker;
@@ -82,6 +88,8 @@ export class BrokerConnection {
     );
     try {
       if (connection.versions.legacy === null) await connection.#logInIfRequired(options);
+      const server = { host: broker.host, port: broker.port, address: connection.ipAddress };
+      connection.#denials = new RoleDenials(server, options.addresses);
       return connection;
     } catch (error) {
       connection.close();
@@ -206,8 +214,17 @@ export class BrokerConnection {
    * an abort, or if the connection is closed. Rejects with BROKER_ERROR if the response is malformed, or if client and
    * broker have no common version of the request. A missing common version does not close the connection.
    */
-  request<T>(request: KafkaRequest<T>, options?: RequestOptions): Promise<T> {
-    return (this.#login ?? this.#requests).request(request, options);
+  async request<T>(request: KafkaRequest<T>, options?: RequestOptions): Promise<T> {
+    this.#unanswered += 1;
+    try {
+      const response = await (this.#login ?? this.#requests).request(request, options);
+      this.#denials?.note(request.api, response);
+      return response;
+    } finally {
+      this.#unanswered -= 1;
+      // Wait for the other requests, because the broker may be the right one after all.
+      if (this.#unanswered === 0 && this.#denials?.arePersistent === true) this.close();
+    }
   }
 
   /** Closes the connection immediately, and rejects all pending requests. */

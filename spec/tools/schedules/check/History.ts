@@ -237,6 +237,7 @@ type SceneFact =
   | { readonly type: 'committed elsewhere'; readonly partition: string; readonly offset: number }
   | { readonly type: 'ZooKeeper emptied' }
   | { readonly type: 'cluster replaced' }
+  | { readonly type: 'addresses swapped' }
   /** The scene has been given up. */
   | { readonly type: 'stuck'; readonly goal: string };
 

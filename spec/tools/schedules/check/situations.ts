@@ -42,6 +42,7 @@ export function situationsOf(history: History): Record<string, number> {
     'a ZooKeeper that has lost its data': claimsAfter(scene, scene.all('ZooKeeper emptied')),
     'a long delay': readAfter(scene, scene.all('delayed')),
     'a loop that rejects': readAfter(scene, scene.all('loop rejected')),
+    'brokers that swap addresses': readAfter(scene, scene.all('addresses swapped')),
     'a replaced cluster': claimsAfter(scene, scene.all('cluster replaced')),
   };
 }

@@ -542,6 +542,14 @@ export const DEFECTS: readonly Defect[] = [
     edits: [{ file: ADDRESSES, find: 'return [...addresses]', replace: 'return addresses.slice(0, 1)' }],
   },
   {
+    name: 'a connection to the wrong broker is kept',
+    searchFrom: 4,
+    rule: 'settles',
+    edits: [
+      { file: 'lib/kafka/connection/RoleDenials.ts', find: 'this.#arePersistent = true;', replace: '' },
+    ],
+  },
+  {
     name: 'each connection has its own look-up',
     searchFrom: 7,
     rule: 'look-ups are shared',

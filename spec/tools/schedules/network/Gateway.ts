@@ -36,6 +36,10 @@ export class Gateway {
     for (const [index, proxy] of this.#proxies.entries()) proxy.target = servers[index] ?? proxy.target;
   }
 
+  cutBrokers(): void {
+    for (const proxy of this.#proxies) if ('id' in proxy.target) proxy.cut();
+  }
+
   /** The ZooKeeper sessions or member ids of the open connections. */
   sessions(side: Side): string[] {
     const protocol = side === 'zookeeper' ? zookeeperProtocol : kafkaProtocol;

@@ -232,6 +232,8 @@ export interface Scene {
   readonly size: number;
   /** Whether it has a long quiet spell, and the slow timings that make that cheap. */
   readonly isQuiet: boolean;
+  /** Whether the brokers exchange their addresses afterwards. */
+  readonly swapsAddresses: boolean;
 }
 
 export const SCENE_TOPICS: readonly string[] = ['x', 'y'];

@@ -61,6 +61,9 @@ const LOOP_CYCLE = 13;
 /** The other seeds get these in turn. Their number has no factor in common with the steps of the series. */
 const KINDS = (Object.keys(CASTS) as Scene['kind'][]).filter((kind) => !LOOP_KINDS.includes(kind));
 
+/** These scenes leave an ordinary group behind, and together they have all kinds of group and all releases. */
+const BEFORE_SWAP: readonly Scene['kind'][] = ['offsets reset', 'retention'];
+
 const NO_HABITS: Habits = {
   calls: [],
   seeksByTime: false,
@@ -139,7 +142,8 @@ export function drawScene(draw: Draw, seed: number): Scene {
   const mayBeTwo =
     !isManual && name !== 'alone' && kind !== 'empty ZooKeeper' && kind !== 'replay' && !isQuiet;
   const size = mayBeTwo ? draw.between(1, 2) : 1;
-  const scene = { kind, seed: draw.number(2 ** 31), kafka, group, member, size, isQuiet };
+  const swapsAddresses = BEFORE_SWAP.includes(kind);
+  const scene = { kind, seed: draw.number(2 ** 31), kafka, group, member, size, isQuiet, swapsAddresses };
   return LOOP_KINDS.includes(kind) ? withWorkLoop(draw, scene) : scene;
 }
 

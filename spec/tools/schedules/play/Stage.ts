@@ -182,10 +182,11 @@ export class Stage {
     this.#load = new Load(next, this.draw, this.record);
   }
 
-  /** Lets the members' addresses lead to the servers that are in use now. */
-  reroute(): void {
+  /** Lets the members' addresses lead to the servers that are in use now. With a `shift`, each leads to another broker. */
+  reroute(shift = 0): void {
     const { zookeeperServers, brokers } = this.#addresses;
-    for (const { gateway } of this.live) gateway.leadTo([...zookeeperServers, ...brokers]);
+    const shifted = [...brokers.slice(shift), ...brokers.slice(0, shift)];
+    for (const { gateway } of this.live) gateway.leadTo([...zookeeperServers, ...shifted]);
   }
 
   async close(): Promise<void> {

@@ -8,6 +8,7 @@ import type { ResetTarget } from '../../../../lib/admin';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import { nowMs } from '../check/History';
 import {
+  BROKERS,
   GROUP,
   HOUR_MS,
   LATE_KEY,
@@ -50,15 +51,23 @@ export async function playScene(scene: Scene, world: World, journal: Journal): P
   const stage = new Stage(scene, await startAnother(scene), world, journal);
   try {
     await SCRIPTS[scene.kind](stage);
-    await stage.stop();
-    await stage.write(SCENE_TOPICS);
-    await stage.start();
-    await stage.stop();
+    await restart(stage);
+    if (scene.swapsAddresses) {
+      await addressesSwapped(stage);
+      await restart(stage);
+    }
   } catch (error) {
     if (!(error instanceof Stuck)) throw error;
   } finally {
     await stage.close();
   }
+}
+
+async function restart(stage: Stage): Promise<void> {
+  await stage.stop();
+  await stage.write(SCENE_TOPICS);
+  await stage.start();
+  await stage.stop();
 }
 
 /** The group reads new messages of topics that have older ones, or that it has read from the beginning. */
@@ -243,6 +252,21 @@ async function clusterReplaced(stage: Stage): Promise<void> {
   await sleep(1_000 + stage.draw.number(stage.scene.group.sessionMs));
   stage.reroute();
   await stage.catchUp();
+  await stage.pass();
+}
+
+/** All connections to the brokers break. Those that are opened in the next seconds lead to the wrong broker, and stay open. */
+async function addressesSwapped(stage: Stage): Promise<void> {
+  await stage.start();
+  stage.record({ type: 'addresses swapped' });
+  stage.reroute(stage.draw.between(1, BROKERS.length - 1));
+  for (const { gateway } of stage.live) gateway.cutBrokers();
+  await stage.write(SCENE_TOPICS);
+  // Any longer, and a session could expire, after which messages may repeat.
+  await sleep(stage.draw.between(1_000, 3_500));
+  stage.reroute();
+  await stage.pass();
+  await sleep(stage.scene.group.sessionMs);
   await stage.pass();
 }
 

@@ -1,0 +1,87 @@
+import { HostAddresses } from '../../../../lib/common/HostAddresses';
+import { RoleDenials } from '../../../../lib/kafka/connection/RoleDenials';
+import * as codes from '../../../../lib/kafka/protocol/errorCodes';
+import { FETCH } from '../../../../lib/kafka/protocol/fetch';
+import { LIST_OFFSETS } from '../../../../lib/kafka/protocol/listOffsets';
+import { OFFSET_FETCH } from '../../../../lib/kafka/protocol/offsetFetch';
+import type { Api } from '../../../../lib/kafka/protocol/wire';
+import { StandInResolver } from '../../../support/names/StandInResolver';
+
+const SERVER = { host: 'kafka.test', port: 9092, address: '127.0.0.2' };
+
+let nowMs = 0;
+let addresses: HostAddresses;
+
+beforeEach(() => {
+  addresses = new HostAddresses();
+  jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
+});
+afterEach(() => jest.restoreAllMocks());
+
+const connect = (): RoleDenials => new RoleDenials(SERVER, addresses);
+const answer = (errorCode: number, partition = 0): object[] => [{ topic: 't', partition, errorCode }];
+const DENIAL = answer(codes.NOT_LEADER_OR_FOLLOWER);
+
+/** How long the same response can be repeated before the connection is given up. */
+function patienceMs(api: Api, response: unknown, denials = connect()): number {
+  for (const startMs = nowMs; nowMs < startMs + 10_000; nowMs += 100) {
+    denials.note(api, response);
+    if (denials.arePersistent) return nowMs - startMs;
+  }
+  return Infinity;
+}
+
+it.each([
+  ['NOT_LEADER_OR_FOLLOWER', 1_000, FETCH],
+  ['UNKNOWN_TOPIC_OR_PARTITION', 1_000, FETCH],
+  ['UNKNOWN_TOPIC_ID', 1_000, FETCH],
+  ['NOT_COORDINATOR', 1_000, OFFSET_FETCH],
+  ['FENCED_LEADER_EPOCH', Infinity, FETCH],
+  ['OFFSET_NOT_AVAILABLE', Infinity, LIST_OFFSETS],
+  ['COORDINATOR_LOAD_IN_PROGRESS', Infinity, OFFSET_FETCH],
+  // Kafka 0.8.2 says this of a partition without a committed offset.
+  ['UNKNOWN_TOPIC_OR_PARTITION', Infinity, OFFSET_FETCH],
+] as const)('%s is tolerated for %d ms', (name, ms, api) => {
+  expect(patienceMs(api, { errorCode: codes.NONE, partitions: answer(codes[name]) })).toBe(ms);
+});
+
+it('elections do not add up', () => {
+  const denials = connect();
+  for (const response of [DENIAL, answer(codes.NOT_LEADER_OR_FOLLOWER, 1), answer(codes.NONE)]) {
+    denials.note(FETCH, response);
+    nowMs += 5_000;
+  }
+  expect(patienceMs(FETCH, DENIAL, denials)).toBe(1_000);
+});
+
+it('a follower that serves fetches does not hide its denials', () => {
+  const denials = connect();
+  denials.note(LIST_OFFSETS, DENIAL);
+  nowMs += 600;
+  denials.note(FETCH, answer(codes.NONE));
+  expect(patienceMs(LIST_OFFSETS, DENIAL, denials)).toBe(400);
+});
+
+it('reconnects to a leader back off while they do not help', () => {
+  expect([1, 2, 3, 4].map(() => patienceMs(FETCH, DENIAL))).toEqual([1_000, 2_000, 4_000, 4_000]);
+  expect(patienceMs(OFFSET_FETCH, { errorCode: codes.NOT_COORDINATOR })).toBe(1_000);
+  nowMs += 30_000;
+  expect([1, 2].map(() => patienceMs(FETCH, DENIAL))).toEqual([1_000, 2_000]);
+});
+
+it('after one connection, the older ones to that broker go at their first denial', () => {
+  const older = connect();
+  const elsewhere = new RoleDenials({ ...SERVER, port: 9093 }, addresses);
+  patienceMs(FETCH, DENIAL);
+  const newer = connect();
+  expect([older, elsewhere, newer].map((one) => patienceMs(FETCH, DENIAL, one))).toEqual([0, 1_000, 2_000]);
+});
+
+it("the host's other addresses are tried first afterwards", async () => {
+  using resolver = new StandInResolver();
+  resolver.add(SERVER.host, [SERVER.address, '127.0.0.3']);
+  const { signal } = new AbortController();
+  await addresses.of(SERVER, signal);
+  patienceMs(FETCH, DENIAL);
+  expect(await addresses.of(SERVER, signal)).toMatchObject([{ address: '127.0.0.3' }, SERVER]);
+});
