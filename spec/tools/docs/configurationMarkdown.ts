@@ -51,7 +51,7 @@ lists every invalid value and every conflict between settings.
   the unused ones empty.
 - A ZooKeeper group ignores the settings marked "Only for coordinator groups", and a coordinator group ignores those
   marked "Only for ZooKeeper groups". Their values are not checked.
-- A coordinator group ignores the settings for the ZooKeeper connection, such as \`zookeeper.connect\`, without a warning.
+- A coordinator group ignores the settings for the ZooKeeper connection, such as \`zookeeper.connect\`. It warns only if it has \`zookeeper.connect\` and finds no committed offsets.
 - A properties file may be up to 1 MiB in size, and must not be UTF-16.
 - As in Java, a properties file is read as ISO-8859-1. Write other characters as escapes such as \`\\u8ba2\`, or save the file as
   UTF-8 with a byte order mark (which Java cannot read).
