@@ -31,9 +31,9 @@ function swapUntil(
 }
 
 describe('after brokers have swapped their addresses', () => {
-  it.each(['1.1', '4'] as const)('a member reads on from Kafka %s', async (kafka) => {
+  it.each(['1.1', '3.9'] as const)('a member reads on from Kafka %s', async (kafka) => {
     await using cluster = await startCluster({ ...TWO_BROKERS, kafka });
-    await using group = await TestGroup.on(cluster, GROUP);
+    await using group = await TestGroup.on(cluster, { ...GROUP, membership: 'zookeeper' });
     const member = await group.join();
     cluster.produce('t', ONE_EACH);
     await member.untilReceived(2);
