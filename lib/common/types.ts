@@ -119,8 +119,8 @@ export interface LoopOptions {
    * assigned. With `read_committed`, the end offset is the last stable offset.
    *
    * You can also pass a list of offsets, such as the result of `GroupAdmin.listOffsets`. Each listed partition is then
-   * read up to, but not including, the given offset. If the partition's end offset is lower, reading stops there.
-   * Partitions that are not listed are read as with `'end'`.
+   * read up to, but not including, the given offset. With `read_committed`, the loop waits for open transactions below that offset.
+   * Partitions that are not listed, or whose log ends before the given offset, are read as with `'end'`.
    */
   until?: 'end' | readonly NextOffset[] | undefined;
 }
