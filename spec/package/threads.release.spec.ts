@@ -54,10 +54,12 @@ describe.each(NODES)('forEachInThread on Node %s', (version) => {
     expect(await runThreadProgram(node(), args, project)).toEqual(BOTH_READ);
   });
 
-  it('runs the --import preloads in the thread', async () => {
+  it('runs the --import preloads in the thread, also one that listens to its port', async () => {
     const project = await projectWith({
       'main.mjs': threadProgram('esm', 'work.mjs'),
-      'setup.mjs': "globalThis.verb = 'got';",
+      'setup.mjs': `import { parentPort } from 'node:worker_threads';
+        parentPort?.on('message', () => {});
+        globalThis.verb = await new Promise((resolve) => setTimeout(resolve, 50, 'got'));`,
       'work.mjs': PRINT_VERB,
     });
     const args = ['--import', './setup.mjs', 'main.mjs'];

@@ -41,7 +41,7 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
 
   constructor(source: LoopSource<Buffer, Buffer>, url: string, options: ForEachInThreadOptions) {
     const plan = threadPlan(
-      (_messages, _context, task, work) => this.#runBatch(task, work),
+      (_messages, _context, task, work) => this.#process(task, work),
       options,
       () => this.#batchSize,
     );
@@ -104,7 +104,7 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
       output.write('', written.wake);
       await written.wait(task.draining);
     }
-    if (this.#loader.thread === null && !task.isStopped) {
+    while (this.#loader.thread === null && !task.isStopped && !this.isFailing) {
       const loaded = new Wakeup();
       void this.#load().then(loaded.wake);
       await loaded.wait(task.draining);
@@ -112,9 +112,20 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
     return task.isStopped ? null : this.#loader.thread;
   }
 
-  async #runBatch(task: Task, work: PartitionWork): Promise<void> {
-    const thread = await this.#threadFor(task);
-    if (thread === null) return;
+  /**
+   * The task keeps running while threads die before they start its first message. If it ended each time, that would look
+   * like progress to the health check and to `max.poll.interval.ms`.
+   */
+  async #process(task: Task, work: PartitionWork): Promise<void> {
+    for (;;) {
+      const thread = await this.#threadFor(task);
+      if (thread === null) return;
+      await this.#runBatch(thread, task, work);
+      if (thread.isReady || thread.progress.hasStarted) return;
+    }
+  }
+
+  async #runBatch(thread: WorkThread, task: Task, work: PartitionWork): Promise<void> {
     this.#batch = { thread, task, work };
     this.#updatePermission();
     const { messages, attempt } = task;

@@ -1,4 +1,4 @@
-import { Worker } from 'node:worker_threads';
+import { setEnvironmentData, Worker } from 'node:worker_threads';
 
 import { ConnectorError } from '../../common/errors';
 import { errorText } from '../../common/errorText';
@@ -6,7 +6,7 @@ import type { Logger } from '../../common/logger';
 import { packError, unpackError } from './packedError';
 import type { PackedMessages } from './packedMessages';
 import { SharedProgress } from './SharedProgress';
-import { FLUSH_MS, type Command, type Report } from './threadMessages';
+import { FLUSH_MS, SETUP_KEY, type Command, type Report, type ThreadSetup } from './threadMessages';
 import { threadScript } from './threadScript';
 
 const SLOW_LOAD_MS = 10_000;
@@ -58,13 +58,13 @@ export class WorkThread {
 
   constructor(settings: WorkThreadSettings) {
     const { url, workerData, logger } = (this.#settings = settings);
-    const script = threadScript();
+    const { entry, options, loaders } = threadScript();
     this.loaded = new Promise((resolve) => (this.#endLoad = resolve));
-    this.#worker = new Worker(script.url, { ...script.options, workerData });
+    setEnvironmentData(SETUP_KEY, { url, loaders, memory: this.progress.memory } satisfies ThreadSetup);
+    this.#worker = new Worker(entry, { ...options, workerData });
     this.#worker.on('message', (report: Report | null | undefined) => this.#onReport(report));
     this.#worker.on('error', (error) => (this.#crash ??= { error }));
     this.#worker.on('exit', (code) => this.#onExit(code));
-    this.#post({ command: 'load', url, memory: this.progress.memory });
     this.#loadWarning = setTimeout(() => {
       logger.warn(
         `forEachInThread has been loading ${url} for ${SLOW_LOAD_MS / 1000} s, and messages wait for that`,

@@ -2,13 +2,20 @@
  * The entry point of a worker thread. It loads the application's module, and calls its function for each message that
  * `WorkThread` posts.
  */
-import { parentPort, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
+import { getEnvironmentData, parentPort, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 
 import type { AttemptContext, Message, Work } from '../../common/types';
 import { packError, unpackError, type PackedError } from './packedError';
 import { unpack } from './packedMessages';
 import { SharedProgress } from './SharedProgress';
-import { FLUSH_MS, MAX_BATCH_MS, type Command, type Report } from './threadMessages';
+import {
+  FLUSH_MS,
+  MAX_BATCH_MS,
+  SETUP_KEY,
+  type Command,
+  type Report,
+  type ThreadSetup,
+} from './threadMessages';
 
 type ThreadWork = Work<Message, AttemptContext>;
 
@@ -27,9 +34,10 @@ const context = {
   },
 };
 
-async function main({ url, memory }: Command & { command: 'load' }): Promise<void> {
+async function main({ url, loaders, memory }: ThreadSetup): Promise<void> {
   let work: ThreadWork;
   try {
+    for (const loader of loaders) ((await import(loader)) as { register: () => void }).register();
     work = await load(url);
   } catch (error) {
     post({ report: 'loaded', error: packError(error) });
@@ -132,5 +140,4 @@ function pollingController(): AbortController {
 
 postOutputAtOnce('stdout');
 postOutputAtOnce('stderr');
-// Only `load` is handled here. Later commands are buffered in the port until `main` adds its listener.
-port.once('message', (command: Command & { command: 'load' }) => void main(command));
+void main(getEnvironmentData(SETUP_KEY) as ThreadSetup);

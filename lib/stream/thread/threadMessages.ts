@@ -2,11 +2,24 @@ import type { PackedError } from './packedError';
 import type { PackedMessages } from './packedMessages';
 
 /**
- * The messages that the main thread posts to the worker thread. `load` comes first, and `run` is posted only after the
+ * The key of the `ThreadSetup` in a thread's environment data. `workerData` belongs to the application, and a message
+ * could go to a preload's listener instead of ours.
+ */
+export const SETUP_KEY = 'zookeeper-consumer-connector:thread';
+
+export interface ThreadSetup {
+  /** The application's module. */
+  readonly url: string;
+  /** The modules whose `register` function must be called first. */
+  readonly loaders: readonly string[];
+  readonly memory: SharedArrayBuffer;
+}
+
+/**
+ * The messages that the main thread posts to the worker thread, once it has loaded. `run` is posted only after the
  * previous batch is reported as `done`.
  */
 export type Command =
-  | { readonly command: 'load'; readonly url: string; readonly memory: SharedArrayBuffer }
   | { readonly command: 'run'; readonly messages: PackedMessages; readonly attempt: number }
   | { readonly command: 'abort'; readonly reason: PackedError }
   | { readonly command: 'end' };

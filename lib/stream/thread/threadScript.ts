@@ -7,26 +7,36 @@ import threads, { type WorkerOptions } from 'node:worker_threads';
 /** Matches "tsx", or the path of one of the files of tsx, in a Node option such as `--import`. */
 const TSX_OPTION = /(?:^|=)(tsx(?:\/esm|\/cjs)?$|[^=]*[/\\]tsx[/\\]dist[/\\].*)/;
 
+interface ThreadScript {
+  readonly entry: string | URL;
+  readonly options: WorkerOptions;
+  /** The modules that the thread must register itself, before it loads the application's module. */
+  readonly loaders: readonly string[];
+}
+
 /**
- * Returns what a worker thread is started with. The script is a `data:` URL. With `eval`, Node would skip the `--import`
- * preloads and define `require` for all modules, and it refuses a file if the process has the option --input-type.
+ * Returns what a worker thread is started with. Its entry is a file, as that of a plain Worker is. With `eval`, Node
+ * would skip the `--import` preloads, and some module hooks, such as OpenTelemetry's, cannot load a `data:` URL.
  */
-export function threadScript(): { readonly url: URL; readonly options: WorkerOptions } {
-  const main = JSON.stringify(mainFile());
-  const start = `(await import('node:module')).createRequire(${main})(${main});`;
+export function threadScript(): ThreadScript {
+  const main = mainFile();
   const given = process.env['NODE_OPTIONS'] ?? '';
   const nodeOptions = [...process.execArgv, ...given.split(' ')];
-  const tsx = tsxModules(nodeOptions)
-    .map((url) => `(await import(${JSON.stringify(url)})).register();`)
-    .join('');
-  const hasOtherPreloads = nodeOptions.filter((option) => option.startsWith('--import')).length > 1;
-  const registersItself = 'isInternalThread' in threads;
-  if (tsx === '' || !hasOtherPreloads || registersItself) return { url: urlOf(tsx + start), options: {} };
-  // A preload may be TypeScript, so tsx must be registered before it. Only NODE_OPTIONS can add a preload, because
-  // `execArgv` would not accept the process's V8 options. The module and its child processes see the original value.
-  const preload = urlOf(`${tsx} process.env.NODE_OPTIONS = ${JSON.stringify(given)};`);
+  const countOf = (name: string): number => nodeOptions.filter((option) => option.startsWith(name)).length;
+  // With --input-type, Node refuses a file as the entry.
+  const entry =
+    countOf('--input-type') === 0 ? main : urlOf(`import ${JSON.stringify(pathToFileURL(main).href)};`);
+  const loaders = tsxModules(nodeOptions);
+  // From Node 22.14 on, which has `isInternalThread`, tsx registers itself before the preloads that follow it.
+  const preloadsNeedTsx = countOf('--import') > 1 && !('isInternalThread' in threads);
+  if (loaders.length === 0 || !(preloadsNeedTsx || main.endsWith('.ts')))
+    return { entry, options: {}, loaders };
+  // Register tsx in a first preload. Only NODE_OPTIONS can add one, because `execArgv` would not accept the process's V8
+  // options. The module and its child processes see the original value.
+  const register = loaders.map((url) => `(await import(${JSON.stringify(url)})).register();`).join('');
+  const preload = urlOf(`${register} process.env.NODE_OPTIONS = ${JSON.stringify(given)};`);
   const env = { ...process.env, NODE_OPTIONS: `--import=${preload.href} ${given}` };
-  return { url: urlOf(start), options: { env } };
+  return { entry, options: { env }, loaders: [] };
 }
 
 function urlOf(source: string): URL {

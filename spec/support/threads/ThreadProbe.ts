@@ -24,7 +24,12 @@ const sharedNumber = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
 export class ThreadProbe implements Disposable {
   readonly #channel = new BroadcastChannel(randomUUID());
   readonly #gate = sharedNumber();
-  readonly #loading = { count: sharedNumber(), failsUpTo: sharedNumber(), isBlocked: sharedNumber() };
+  readonly #loading = {
+    count: sharedNumber(),
+    failsUpTo: sharedNumber(),
+    failsLate: sharedNumber(),
+    isBlocked: sharedNumber(),
+  };
   readonly #reports: Report[] = [];
 
   constructor() {
@@ -69,8 +74,9 @@ export class ThreadProbe implements Disposable {
     await waitFor(() => this.loads >= count, { description: `${count} loads of the module` });
   }
 
-  /** Makes the module throw in the next `count` threads. */
-  failLoads(count: number): void {
+  /** Makes the module throw in the next `count` threads. If `isLate`, it loads, and crashes right afterwards. */
+  failLoads(count: number, isLate = false): void {
+    Atomics.store(this.#loading.failsLate, 0, Number(isLate));
     Atomics.store(this.#loading.failsUpTo, 0, this.loads + count);
   }
 

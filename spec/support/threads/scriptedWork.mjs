@@ -14,7 +14,10 @@ function waitAtGate(isOver = () => false) {
 }
 
 const load = Atomics.add(loading.count, 0, 1) + 1;
-if (load <= Atomics.load(loading.failsUpTo, 0)) throw new Error('the database is down');
+if (load <= Atomics.load(loading.failsUpTo, 0)) {
+  const connecting = Promise.reject(new Error('the database is down'));
+  if (Atomics.load(loading.failsLate, 0) === 0) await connecting;
+}
 if (Atomics.load(loading.isBlocked, 0) === 1) waitAtGate();
 
 const ACTIONS = {

@@ -322,12 +322,13 @@ describe('the module of forEachInThread', () => {
     ]);
   });
 
-  it('sees no variables of CommonJS if it is an ES module', async () => {
+  it('sees an entry file, and no variables of CommonJS if it is an ES module', async () => {
     const { stream, a } = recordingParts();
     feedActions(a, 'ok');
-    const text = 'export default () => { throw new Error(`${typeof __dirname} ${typeof require}`); };';
+    const text =
+      'export default () => { throw new Error(`${typeof process.argv[1]} ${typeof __dirname} ${typeof require}`); };';
     await expect(forEachInThread(stream, await moduleOf('pure.mjs', text))).rejects.toThrow(
-      'undefined undefined',
+      'string undefined undefined',
     );
   });
 

@@ -79,6 +79,20 @@ describe('a replacement thread', () => {
     expect(a.reader.processedOffset).toBe(1);
   });
 
+  it('shows no progress while it keeps crashing right after the load', async () => {
+    await using running = await runningLoop({ retries: Infinity });
+    const { a, probe, stream } = running;
+    probe.failLoads(1000, true);
+    feedActions(a, 'exit 1');
+    await probe.untilLoads(2);
+    const { pollCount } = stream;
+    await probe.untilLoads(probe.loads + 1);
+    expect(stream.pollCount).toBe(pollCount);
+    probe.failLoads(0);
+    await untilProcessed(a, 2);
+    expect(probe.attempts).toBe('0#1 1#1 1#2');
+  });
+
   it('does not keep the signal from ending the loop if it hangs', async () => {
     const ending = new AbortController();
     await using running = await runningLoop({ retries: 1, signal: ending.signal });
