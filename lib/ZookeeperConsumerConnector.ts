@@ -429,6 +429,8 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
     this.#consumption.streams.close(error);
     this.#phase = 'closed';
     this.#context.events.emit('connector:closed', { error });
+    // Many programs exit as soon as the shutdown resolves, which would drop the pending writes of worker threads.
+    await this.#consumption.streams.threadsEnded();
     this.#resolveClosed();
   }
 

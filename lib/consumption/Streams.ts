@@ -96,6 +96,11 @@ export class Streams implements Iterable<ConnectorStream> {
     for (const stream of this) stream.close(failure);
   }
 
+  /** Resolves when the worker threads of the closed streams have exited, or have been abandoned. */
+  async threadsEnded(): Promise<void> {
+    await Promise.allSettled([...this].flatMap(({ threadCalls }) => [...threadCalls]));
+  }
+
   /**
    * Waits up to `rebalance.drain.timeout.ms` for the application to finish the messages that it is processing from the
    * selected partitions. Then aborts any `forEach` work that is still running on those partitions.

@@ -65,6 +65,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   readonly queue: BlockingQueue;
   readonly decoder: MessageDecoder<K, V>;
   readonly ends: EndOffsets;
+  /** The unfinished calls of `forEachInThread`. Each outlasts its loop, until its thread has exited. */
+  readonly threadCalls = new Set<Promise<void>>();
   readonly interrupted = new InterruptedWork(() => this.queue.lineUpAll());
 
   #loop: Loop<K, V> | null = null;

@@ -32,7 +32,9 @@ export async function forEachInThread(
   assertPlainStream(stream);
   const url = urlOf(module);
   assertLoopOptions('forEachInThread', options);
-  await new ThreadLoop(stream, url, options).run();
+  const call = new ThreadLoop(stream, url, options).run();
+  stream.threadCalls.add(call);
+  await call.finally(() => stream.threadCalls.delete(call));
 }
 
 function assertPlainStream(given: unknown): asserts given is MessageStream<Buffer, Buffer> {

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { cluster, useCluster } from '../../support/cluster/useCluster';
 import { joinAs } from '../../support/group/everyKind';
@@ -51,6 +52,18 @@ describe('forEachInThread', () => {
       probe.calls.filter(({ partition }) => partition === n).map(({ offset }) => offset),
     );
     expect(offsets).toEqual([range(0, 84), range(0, 84)]);
+  });
+
+  it('ends before shutdown() resolves, so that the program may exit then', async () => {
+    await using group = await TestGroup.on(cluster, { partitions: 1 });
+    using probe = new ThreadProbe();
+    await produceValues(cluster, group.topic, ['ok']);
+    const member = await group.join({ consume: false });
+    const loop = probe.read(member.stream()).then(() => 'the thread');
+    await probe.untilCalls(1);
+    const shutdown = member.connector.shutdown().then(() => nextTurn('the shutdown'));
+    expect(await Promise.race([loop, shutdown])).toBe('the thread');
+    await shutdown;
   });
 
   it('does not let a thread in a native call hold up a shutdown, which commits the messages before it', async () => {
