@@ -2,7 +2,7 @@ import { excerpt } from '../common/excerpt';
 import { inParallel } from '../common/inParallel';
 import { shortList } from '../common/partitionNames';
 import type { Context } from '../config/Context';
-import { BROKER_IDS_PATH, CLUSTER_ID_PATH, CONSUMERS_PATH, GroupPaths } from '../zookeeper/paths';
+import { BROKER_IDS_PATH, CLUSTER_ID_PATH, CONSUMERS_PATH } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import type { Cluster } from './Cluster';
 import { clusterIdAt, nullIfDenied } from './ZookeeperRegistry';
@@ -54,16 +54,15 @@ async function secondGroupText(
   if (await isOurs('')) return null;
   const [chroot] = await findChroots(session, isOurs);
   if (chroot === undefined) return null;
-  // The offsets at the present path are not checked: if there are none yet, this member is about to commit some.
-  const mustCopy =
-    config['offsets.storage'] === 'zookeeper' &&
-    !(await hasChildren(session, chroot + new GroupPaths(config['group.id']).offsets));
-  const advice = mustCopy
-    ? 'The group has no offsets there, so stop it, run "zkconsumer export-offsets" without the chroot and "import-offsets" with it, and only then add'
-    : 'Add';
+  // Only the user knows which path has the right offsets, because one mistaken start leaves offsets at both.
+  const advice =
+    config['offsets.storage'] === 'zookeeper'
+      ? "If this member's topics are normally read with the chroot, add it. If they are normally read without it, stop the " +
+        'group and copy its offsets before you add it, or the group may skip messages'
+      : 'Add the chroot';
   return (
     `zookeeper.connect lacks the brokers' chroot ${excerpt(chroot)}. Members that have it form a separate group, and receive ` +
-    `the same messages. ${advice} the chroot to zookeeper.connect`
+    `the same messages. ${advice}. See "A forgotten chroot" in docs/reference/delivery.md`
   );
 }
 

@@ -1,10 +1,14 @@
 import type { Cluster } from '../cluster/Cluster';
 import { excerpt } from '../common/excerpt';
-import { without } from '../common/partitionNames';
+import { shortList, without } from '../common/partitionNames';
 import type { Context } from '../config/Context';
 import type { Claim } from '../consumption/Claim';
 import type { StoredPositions } from '../offsets/OffsetStore';
 import type { StartEvidence } from '../stream/partition/startOf';
+
+export const COPY_TO_KAFKA =
+  'stop the group, and copy the offsets with "zkconsumer export-offsets --offsets-storage zookeeper" and "import-offsets ' +
+  '--offsets-storage kafka" (the full commands are under "A stopped group" in docs/reference/migrating.md)';
 
 /**
  * Warns if a member of a coordinator group still has `zookeeper.connect`, and finds no offsets for its topics. Call it
@@ -23,10 +27,10 @@ export async function warnOfChangedMembership(
     return;
   cluster.setUpWarnings.warn(
     'group.membership',
-    `group ${excerpt(config['group.id'])} has no offsets in Kafka, and group.membership=coordinator ignores zookeeper.connect. ` +
-      'If this was a ZooKeeper group, it now skips or repeats messages: stop it, and run "zkconsumer export-offsets ' +
-      '--offsets-storage zookeeper" and "import-offsets --offsets-storage kafka" (see docs/reference/migrating.md). ' +
-      'If the group is new, remove zookeeper.connect',
+    `group ${excerpt(config['group.id'])} has no offsets in Kafka for ${shortList(topics.map((topic) => `"${topic}"`))}, and ` +
+      'group.membership=coordinator ignores zookeeper.connect. If the group is new, or its offsets have already been moved to ' +
+      'Kafka, just remove zookeeper.connect. If this was a ZooKeeper group and they were never moved, it may skip or repeat ' +
+      `messages: ${COPY_TO_KAFKA}`,
   );
 }
 
@@ -41,10 +45,11 @@ export function skippedBacklogWarning(
   return (topic) =>
     setUpWarnings.warn(
       'auto.offset.reset',
-      `group ${excerpt(group)} has no offsets, and auto.offset.reset is not set, so it starts after the existing messages of ` +
-        `topic "${topic}". If you want them, stop the group and run "zkconsumer reset-offsets --topic ${topic} --to-earliest --execute", ` +
-        'or use a new group.id with auto.offset.reset=earliest. That setting alone is not enough once this start is committed. ' +
-        'If the group has run before, first see "Changed settings" in docs/reference/delivery.md',
+      `auto.offset.reset is not set, so unless you seek, group ${excerpt(group)} starts after the existing messages wherever it has ` +
+        `no offset, as in topic "${topic}". If that is fine, set auto.offset.reset=latest to silence this warning. ` +
+        'If the group has read the topic before, see "Changed settings" in docs/reference/delivery.md. Otherwise, to read ' +
+        'those messages, stop the group and run "zkconsumer reset-offsets --to-earliest --execute", adding the address of your cluster, ' +
+        '--group, and a --topic for each new topic. Restarting with auto.offset.reset=earliest has no effect once the group has committed offsets',
     );
 }
 

@@ -6,12 +6,14 @@ import type { Context } from '../../config/Context';
 import { isPosition, type StoredPositions } from '../../offsets/OffsetStore';
 import { GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
+import { COPY_TO_KAFKA } from '../newGroupWarnings';
 import type { KafkaGroup } from './KafkaGroup';
 import { missingOffsets } from './missingOffsets';
 
 /*
  * Warnings about offsets in the store that a ZooKeeper group does not read. Neither advises dual commit as the way back:
- * the member may have committed the end of the log by then, and the larger offset would win.
+ * the member may have committed the end of the log by then, and the larger offset would win. The advice is conditional,
+ * because a member cannot tell a forgotten setting from stale offsets in the other store.
  */
 
 interface OwnOffsets {
@@ -59,9 +61,10 @@ export function warnOfOffsetsInKafka(
   if (ahead.length === 0 || config['offsets.storage'] === 'kafka') return;
   cluster.setUpWarnings.warn(
     'offsets.storage',
-    `the group's highest offsets for ${namesOf(ahead)} are only in Kafka, and this member starts without them, so it may skip or ` +
-      'repeat messages. To continue at them, restart with offsets.storage=kafka and dual.commit.enabled=false. If this was a ' +
-      'coordinator group, set group.membership=coordinator instead, or see "Going back after finish" in docs/reference/migrating.md',
+    `the group's highest offsets for ${namesOf(ahead)} are only in Kafka, and this member starts without them. If they are ` +
+      'stale, as after a rewind or an earlier run with the wrong settings, ignore this warning. Otherwise it may skip or repeat messages. ' +
+      'If the group normally has offsets.storage=kafka, restart with offsets.storage=kafka and dual.commit.enabled=false. If it is normally a ' +
+      'coordinator group, set group.membership=coordinator, or see "Going back after finish" in docs/reference/migrating.md',
   );
 }
 
@@ -86,7 +89,7 @@ export async function warnOfOffsetsInZookeeper(
   setUpWarnings.warn(
     'offsets.storage',
     `the group's offsets for ${namesOf(ignored)} are only in ZooKeeper, and with dual.commit.enabled=false this member starts ` +
-      'without them, so it may skip or repeat messages. To continue at them, stop the group, and run ' +
-      '"zkconsumer export-offsets --offsets-storage zookeeper" and "import-offsets --offsets-storage kafka"',
+      'without them, so it may skip or repeat messages. If no offsets of the group were ever moved to Kafka, do not seek or run reset-offsets, ' +
+      `even if another warning suggests it. Instead, ${COPY_TO_KAFKA}`,
   );
 }

@@ -34,8 +34,18 @@ describe('a coordinator member with zookeeper.connect', () => {
     await using trial = await SettingsTrial.on(cluster);
     const sessions = cluster.sessions().length;
     const { log } = await trial.start(LEFTOVER);
-    expect(log).toEqual([expect.stringContaining('If the group is new, remove zookeeper.connect')]);
+    expect(log).toEqual([expect.stringContaining('just remove zookeeper.connect')]);
     expect(cluster.sessions()).toHaveLength(sessions);
+  });
+
+  it('names its new topic, and tells a group that has moved not to copy again', async () => {
+    await using cluster = await startCluster();
+    await using moved = await SettingsTrial.on(cluster);
+    await using added = await SettingsTrial.on(cluster);
+    await moved.leaveBacklog(COORDINATOR);
+    const { log } = await added.start({ ...LEFTOVER, 'group.id': moved.name });
+    expect(log).toEqual([expect.stringContaining(`no offsets in Kafka for "${added.name}"`)]);
+    expect(log[0]).toMatch(/already been moved to Kafka, just remove.*never moved.*export-offsets/);
   });
 
   it('is silent if only its own partitions have no offsets', async () => {

@@ -21,11 +21,13 @@ const NO_CHROOT = {
   },
 };
 
-const ADD_CHROOT = /lacks the brokers' chroot "\/kafka".* Add the chroot/;
+const ADD_CHROOT = /lacks the brokers' chroot "\/kafka".*normally read with the chroot, add it/;
 const COPY_TO_KAFKA = /If this was a ZooKeeper group/;
 const SET_STORAGE = /restart with offsets\.storage=kafka and dual\.commit\.enabled=false/;
 const SET_MEMBERSHIP = /set group\.membership=coordinator/;
-const NEW_GROUP = /starts after the existing messages.*If you want them/;
+const NEW_GROUP =
+  /starts after the existing messages.*latest to silence.*read the topic before.*reset-offsets.*--group, and a --topic for each/;
+const COPY_NOT_RESET = /only in ZooKeeper.*do not seek or run reset-offsets/;
 const CONTINUES = { values: ['backlog'], log: [] };
 
 describe('a group with a backlog that restarts', () => {
@@ -61,7 +63,7 @@ describe('a group with a backlog that restarts', () => {
     ['without group.membership', COORDINATOR, ZOOKEEPER, SET_MEMBERSHIP, LEFTOVER],
     ['without offsets.storage', KAFKA, ZOOKEEPER, SET_STORAGE, KAFKA],
     ['without offsets.storage, with earliest', KAFKA, EARLIEST, SET_STORAGE, KAFKA],
-    ['with offsets in Kafka, but no dual commit', ZOOKEEPER, KAFKA, /only in ZooKeeper/, KAFKA],
+    ['with offsets in Kafka, but no dual commit', ZOOKEEPER, KAFKA, COPY_NOT_RESET, KAFKA],
     ['with the same and earliest', ZOOKEEPER, { ...KAFKA, ...EARLIEST }, /only in ZooKeeper/, KAFKA],
     [
       'migrating, without offsets.storage',
@@ -99,20 +101,39 @@ describe('a group with a backlog that restarts', () => {
     expect(await trial.read(KAFKA)).toEqual(CONTINUES);
   });
 
+  it('correctly after a mistaken run is told to ignore the offsets in Kafka', async () => {
+    await using trial = await SettingsTrial.on(cluster);
+    await trial.leaveBacklog(ZOOKEEPER);
+    await trial.read(KAFKA);
+    const run = await trial.start(ZOOKEEPER);
+    expect(await trial.untilLogged(run, SET_STORAGE)).toMatch(
+      /wrong settings, ignore this.*If the group normally has/,
+    );
+    expect((await trial.finish(run)).values).toEqual(['backlog']);
+  });
+
   it('as a coordinator group without zookeeper.connect is sent to the manual', async () => {
     await using trial = await SettingsTrial.on(cluster);
     await trial.leaveBacklog(ZOOKEEPER);
     expect((await trial.read(COORDINATOR)).log).toEqual([expect.stringContaining('"Changed settings"')]);
   });
 
-  it('and never had the chroot is told to take its offsets along', async () => {
+  it.each<[string, Settings]>([
+    ['no offsets', NO_CHROOT],
+    ['stale offsets', ZOOKEEPER],
+  ])('and has %s under the chroot is told to take its offsets along', async (_, earlier) => {
     await using trial = await SettingsTrial.on(cluster);
-    await trial.read(NO_CHROOT);
+    await trial.read(earlier);
     const run = await trial.start(NO_CHROOT);
-    const warning = await trial.untilLogged(run, /chroot "\/kafka".*export-offsets.*only then add/);
+    await trial.untilLogged(run, /normally read without it.*copy its offsets before.*"A forgotten chroot"/);
+    await trial.produce('old');
     await trial.finish(run);
     await trial.produce('backlog');
-    await trial.follow(warning, NO_CHROOT['zookeeper.connect']);
+    const { stdout } = await trial.command(
+      'export-offsets --offsets-storage zookeeper',
+      NO_CHROOT['zookeeper.connect'],
+    );
+    await trial.command('import-offsets --offsets-storage zookeeper --from-file -', undefined, stdout);
     expect(await trial.read(ZOOKEEPER)).toEqual(CONTINUES);
   });
 

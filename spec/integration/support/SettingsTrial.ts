@@ -107,12 +107,13 @@ export class SettingsTrial implements AsyncDisposable {
     return result;
   }
 
-  /** Runs the commands that a warning quotes. An export is read at `from`, and goes into the import. */
-  async follow(warning: string, from?: string): Promise<void> {
+  /** Runs the commands that a warning quotes. An export goes into the import. */
+  async follow(warning: string): Promise<void> {
     let exported = '';
     for (const [, line = ''] of warning.matchAll(/"(?:zkconsumer )?(\w+-offsets[^"]*)"/g)) {
       if (line.startsWith('import')) await this.command(`${line} --from-file -`, undefined, exported);
-      else exported = (await this.command(line, from)).stdout;
+      else if (line.startsWith('reset')) await this.command(`${line} --topic ${this.name}`);
+      else exported = (await this.command(line)).stdout;
     }
   }
 
