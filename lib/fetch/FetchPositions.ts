@@ -112,7 +112,8 @@ export class FetchPositions {
     if (skipping.length === 0) return;
     this.#context.logger.warn(
       `the group has committed before, but has no offset for ${namesOf(skipping)}, so auto.offset.reset skips the older messages ` +
-        'there. To read them, seek, or stop the group and run zkconsumer reset-offsets',
+        'there. If its settings have changed, see "Changed settings" in docs/reference/delivery.md. Otherwise, to read them, ' +
+        'seek, or stop the group and run zkconsumer reset-offsets',
     );
   }
 

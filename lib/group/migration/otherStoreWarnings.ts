@@ -89,7 +89,7 @@ export async function warnOfOffsetsInZookeeper(
   setUpWarnings.warn(
     'offsets.storage',
     `the group's offsets for ${namesOf(ignored)} are only in ZooKeeper, and with dual.commit.enabled=false this member starts ` +
-      'without them, so it may skip or repeat messages. If no offsets of the group were ever moved to Kafka, do not seek or run reset-offsets, ' +
-      `even if another warning suggests it. Instead, ${COPY_TO_KAFKA}`,
+      'without them, so it may skip or repeat messages. If no offsets of the group were ever moved to Kafka, ' +
+      COPY_TO_KAFKA,
   );
 }

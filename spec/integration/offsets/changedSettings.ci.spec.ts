@@ -27,7 +27,7 @@ const SET_STORAGE = /restart with offsets\.storage=kafka and dual\.commit\.enabl
 const SET_MEMBERSHIP = /set group\.membership=coordinator/;
 const NEW_GROUP =
   /starts after the existing messages.*latest to silence.*read the topic before.*reset-offsets.*--group, and a --topic for each/;
-const COPY_NOT_RESET = /only in ZooKeeper.*do not seek or run reset-offsets/;
+const COPY_ADVICE = /only in ZooKeeper.*stop the group, and copy the offsets/;
 const CONTINUES = { values: ['backlog'], log: [] };
 
 describe('a group with a backlog that restarts', () => {
@@ -63,7 +63,7 @@ describe('a group with a backlog that restarts', () => {
     ['without group.membership', COORDINATOR, ZOOKEEPER, SET_MEMBERSHIP, LEFTOVER],
     ['without offsets.storage', KAFKA, ZOOKEEPER, SET_STORAGE, KAFKA],
     ['without offsets.storage, with earliest', KAFKA, EARLIEST, SET_STORAGE, KAFKA],
-    ['with offsets in Kafka, but no dual commit', ZOOKEEPER, KAFKA, COPY_NOT_RESET, KAFKA],
+    ['with offsets in Kafka, but no dual commit', ZOOKEEPER, KAFKA, COPY_ADVICE, KAFKA],
     ['with the same and earliest', ZOOKEEPER, { ...KAFKA, ...EARLIEST }, /only in ZooKeeper/, KAFKA],
     [
       'migrating, without offsets.storage',
