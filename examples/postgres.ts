@@ -91,9 +91,29 @@ async function storeByHalves(
   ];
 }
 
-/** Halving separates messages that need each other. There are too many ways to combine them again, so these are the likely ones. */
+/**
+ * Halving separates messages that need each other. This stores them together, and returns the stored ones. An error names the key at
+ * fault, so after each failure it leaves out the messages that got the same error alone.
+ */
+async function storeTogether(
+  client: PoolClient,
+  refused: ReadonlyMap<Message, Refusal>,
+  deadline: number,
+): Promise<Message[]> {
+  let group = [...refused].filter(([, { isDeferred }]) => isDeferred);
+  while (performance.now() < deadline) {
+    const messages = group.map(([message]) => message);
+    const refusal = await tryToStore(client, messages);
+    if (refusal === null) return messages;
+    const { message, detail } = refusal.error;
+    group = group.filter(([, { error }]) => error.message !== message || error.detail !== detail);
+    if (group.length === messages.length) break;
+  }
+  return [];
+}
+
+/** For errors that do not identify a message. There are too many combinations to try, so these are the likely ones. */
 function* combinationsOf(messages: readonly Message[]): Generator<readonly Message[]> {
-  yield messages;
   for (const message of messages.toReversed()) yield [message];
   for (const at of messages.keys()) yield messages.slice(at, at + 2);
   for (const at of messages.keys()) yield messages.toSpliced(at, 1);
@@ -107,6 +127,7 @@ async function storeOrReject(client: PoolClient, messages: readonly Message[]): 
   let before: number;
   do {
     before = refused.size;
+    for (const message of await storeTogether(client, refused, deadline)) refused.delete(message);
     for (const combination of combinationsOf(messages.filter(isWaiting))) {
       if (performance.now() > deadline) break;
       if (!combination.every(isWaiting) || (await tryToStore(client, combination)) !== null) continue;

@@ -405,11 +405,23 @@ describe('constraints and triggers', () => {
     ['form a ring around invalid ones', [2, null, 4, null, 0], [1, 3]],
     ['form a ring around a bad one', [2, -1, 3, 0], [1]],
     ['come in pairs', [-1, 2, 1, 4, 3, 6, 5, -1], [0, 7]],
+    ['alternate with bad ones', [2, -1, 0, -2, 3], [1, 3, 4]],
+    ['are far from their partners', [...range(202, 402), -1, -2, ...range(0, 200)], [200, 201]],
     ['are outnumbered', [0, ...range(1, 500).map(() => -1)], range(1, 500)],
   ])('a deferred constraint rejects only the bad messages if the good ones %s', async (_, amounts, bad) => {
     await query(`ALTER TABLE orders ADD number numeric GENERATED ALWAYS AS (id::numeric) STORED UNIQUE,
       ADD FOREIGN KEY (amount) REFERENCES orders (number) DEFERRABLE INITIALLY DEFERRED`);
     expect(await rejectedOf(amounts)).toEqual(bad);
+  });
+
+  it('keep good messages together even if all errors are the same', async () => {
+    await query(`CREATE FUNCTION check_order() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        ASSERT EXISTS (SELECT FROM orders WHERE id::numeric = NEW.amount);
+        RETURN NEW;
+      END $$;
+      CREATE CONSTRAINT TRIGGER checked AFTER INSERT ON orders INITIALLY DEFERRED
+        FOR EACH ROW EXECUTE FUNCTION check_order()`);
+    expect(await rejectedOf([4, 2, 1, -1, 5, 0])).toEqual([3]);
   });
 
   it('stay deferred until the end of each call of store', async () => {
