@@ -4,6 +4,7 @@
  */
 import { EventEmitter } from 'node:events';
 
+import type { ArgumentsHost } from '@nestjs/common';
 import {
   BaseRpcExceptionFilter,
   KafkaContext,
@@ -17,7 +18,8 @@ import {
   type MsPattern,
 } from '@nestjs/microservices';
 import { RequestContextHost } from '@nestjs/microservices/context/request-context-host.js';
-import { lastValueFrom, throwError } from 'rxjs';
+import { RpcExceptionsHandler } from '@nestjs/microservices/exceptions/rpc-exceptions-handler.js';
+import { from, isObservable, lastValueFrom, mergeMap, throwError } from 'rxjs';
 import type { ForEachOptions, Message, ZookeeperConsumerConnector } from 'zookeeper-consumer-connector';
 
 /** The options of `forEach`, and two of Nest's own Kafka transport. */
@@ -180,13 +182,26 @@ class ConnectorContext extends KafkaContext {
   }
 }
 
+const isOurs = (host: ArgumentsHost): boolean =>
+  host.getArgs().some((argument) => argument instanceof ConnectorContext);
+
 // If no exception filter handles an error, Nest's default filter replaces it with "Internal server error". This keeps the error, for
 // this transport's messages only. A global filter would hide the application's own, and also get the errors of HTTP requests.
 // eslint-disable-next-line @typescript-eslint/unbound-method -- called with its `this` below
 const catchByDefault = BaseRpcExceptionFilter.prototype.catch;
 BaseRpcExceptionFilter.prototype.catch = function (error: unknown, host) {
-  const isOurs = host.getArgs().some((argument) => argument instanceof ConnectorContext);
-  return isOurs ? throwError(() => error) : catchByDefault.call(this, error, host);
+  return isOurs(host) ? throwError(() => error) : catchByDefault.call(this, error, host);
+};
+
+// Nest takes the promise of an async filter for the handler's result, so a filter that only logs would skip the message.
+// eslint-disable-next-line @typescript-eslint/unbound-method -- called with its `this` below
+const askFilters = RpcExceptionsHandler.prototype.handle;
+RpcExceptionsHandler.prototype.handle = function (error: Error, host) {
+  const result = askFilters.call(this, error, host);
+  if (!isOurs(host)) return result;
+  return from(Promise.resolve(result)).pipe(
+    mergeMap((reply) => (isObservable(reply) ? reply : throwError(() => error))),
+  );
 };
 
 /** Nest's parser and controllers expect numbers as text, and headers by name, with an array for a repeated name. */

@@ -70,6 +70,12 @@ async function createProject(type: string, otherPackages: readonly string[] = []
   return project;
 }
 
+/** The files that the program for NestJS imports. */
+async function addNestFiles(project: string): Promise<void> {
+  await copyFile(path.join(ROOT, 'examples/nestTransport.ts'), path.join(project, 'nestTransport.ts'));
+  await writeFile(path.join(project, 'app.module.ts'), 'export class AppModule {}');
+}
+
 describe.each(['commonjs', 'module'])("a project of the type %s, after the guide's steps,", (type) => {
   let project: string;
 
@@ -116,6 +122,7 @@ describe('with the options of tsc --init,', () => {
     const examples = path.join(project, 'node_modules/zookeeper-consumer-connector/examples');
     await cp(examples, path.join(project, 'examples'), { recursive: true });
     await writeFile(path.join(project, 'context.d.ts'), CONTEXT);
+    await addNestFiles(project);
     const guide = (await readdir(path.join(ROOT, 'docs/guide'))).map((name) => `docs/guide/${name}`);
     let compiled = '';
     for (const page of ['README.md', ...guide, 'docs/reference/errors.md']) {
@@ -134,6 +141,18 @@ describe('with the options of tsc --init,', () => {
       expect(compiled).toContain(sample);
     }
     expect(await tsc(project, '--noEmit', '--verbatimModuleSyntax', '--experimentalDecorators')).toBe('');
+  });
+
+  it('the program for NestJS compiles as CommonJS, also as a hybrid application', async () => {
+    const project = await createProject('commonjs', ['@nestjs', 'rxjs']);
+    await addNestFiles(project);
+    const blocks = await blocksOf('docs/guide/recipes.md', '[jt]s');
+    const [main = '', lines = ''] = blocks.filter((code) => code.includes('NestFactory'));
+    const hybrid = main.replace(/app = await.*app\.listen\(\);/s, lines);
+    expect(hybrid).toContain('connectMicroservice');
+    await writeFile(path.join(project, 'main.ts'), main);
+    await writeFile(path.join(project, 'hybrid.ts'), hybrid);
+    expect(await tsc(project, '--noEmit')).toBe('');
   });
 
   it('optional settings and options accept undefined', async () => {

@@ -231,6 +231,28 @@ it('gives onFailure the original error of a handler or guard, unless a filter ha
   expect(errors).toEqual([error, error, error]);
 });
 
+it.each([
+  ['returns nothing', () => undefined, 2],
+  ['resolves with nothing', () => Promise.resolve(), 2],
+  ['resolves with an observable that fails', (error: Error) => Promise.resolve(throwError(() => error)), 2],
+  ['resolves with an observable that completes', () => Promise.resolve(EMPTY), 0],
+])('takes only a completed observable as success, with a filter that %s', async (_, filter, failures) => {
+  cluster.produce('orders', ['promise', 'observable', 'last']);
+  const error = new Error('sold out');
+  const calls: unknown[] = [];
+  const work = (payload: unknown): unknown => {
+    if (payload === 'last') return calls.push(payload);
+    return payload === 'promise' ? Promise.reject(error) : throwError(() => error);
+  };
+  await listen(
+    [controller(EventPattern('orders'), work)],
+    { retries: 0, onFailure: (__, failure) => calls.push(failure) },
+    [globalFilter(Error, filter)],
+  );
+  await waitFor(() => calls.includes('last'), { description: 'the last message' });
+  expect(calls).toEqual([...Array.from({ length: failures }, () => error), 'last']);
+});
+
 it('does not reveal errors to the clients of other transports', async () => {
   const reply = new BaseRpcExceptionFilter().catch(
     new Error('secret'),

@@ -1,6 +1,8 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
+import { transformSync } from 'esbuild';
+
 import { bundleProgram } from '../../../real/support/bundleProgram';
 import { runCommand } from '../../../support/clients/runCommand';
 import { buildOnce } from '../../../support/cluster/buildOnce';
@@ -35,12 +37,15 @@ function microservice(options = ''): string {
   return code.replace('concurrency: 10', `$&, ${options}`);
 }
 
-function hybrid(options: string): string {
+function hybrid(options = ''): string {
   const [lines = ''] = blocksOf('guide/recipes.md', 'Hybrid applications');
   const code = microservice(options).replace(/app = await.*app\.listen\(\);/s, lines);
   expect(code).toContain('listen(3000)');
   return code.replace('3000', "0, '127.0.0.1'");
 }
+
+const inheritingHybrid = (options: string): string =>
+  hybrid(options).replace('connectMicroservice({ strategy }', '$&, { inheritAppConfig: true }');
 
 /** Tests the guide's program in a process of its own, on a release of Nest that it installs. */
 export function describeNestProgram(version: string): void {
@@ -68,12 +73,13 @@ export function describeNestProgram(version: string): void {
 
     function start(job: Omit<NestJob, 'settings'>, more: object = {}): LineProcess {
       const settings = {
-        'group.membership': 'coordinator',
         'bootstrap.servers': cluster.bootstrapServers,
         'auto.offset.reset': 'earliest',
         ...more,
       };
-      const args = [path.join(folder, 'main.js'), JSON.stringify({ ...job, settings })];
+      const source = job.code.replace(/^import .*/gm, '').replace(/'bootstrap\.servers': .*/, '...settings,');
+      const { code } = transformSync(source, { loader: 'ts' });
+      const args = [path.join(folder, 'main.js'), JSON.stringify({ ...job, code, settings })];
       const child = new LineProcess({
         command: process.execPath,
         args,
@@ -88,9 +94,9 @@ export function describeNestProgram(version: string): void {
     const committed = (): number | undefined =>
       cluster.committedOffsets('billing-server').get('orders')?.get(0)?.offset;
 
-    async function stopDuringHandler(child: LineProcess): Promise<string> {
+    async function stopWhileWaiting(child: LineProcess): Promise<string> {
       await waitFor(() => lines.includes('waiting'), {
-        description: 'a waiting handler',
+        description: 'a waiting handler or provider',
         details: () => child.logTail(),
         timeoutMs: 3 * WAIT_LIMIT_MS,
       });
@@ -111,12 +117,12 @@ export function describeNestProgram(version: string): void {
 
     it.each([
       ['a microservice', microservice],
-      ['a hybrid application', hybrid],
+      ['a hybrid application with inheritAppConfig', inheritingHybrid],
     ])(
       'asks the filters of %s, keeps other errors, and stops reading before the providers close',
       async (_, codeWith) => {
         cluster.produce('orders', ['good', 'invalid', 'throws', 'emits an error', 'slow', 'later']);
-        expect(await stopDuringHandler(start({ code: codeWith(ON_FAILURE) }))).toBe('exit code 0');
+        expect(await stopWhileWaiting(start({ code: codeWith(ON_FAILURE) }))).toBe('exit code 0');
         expect(lines).toEqual([
           'stored good',
           'filtered: out of range',
@@ -140,11 +146,27 @@ export function describeNestProgram(version: string): void {
       expect(child.logTail()).toMatch(/^Error: sold out/m);
     });
 
+    it('keeps the global filters of a hybrid application away from messages', async () => {
+      cluster.produce('orders', ['invalid', 'slow']);
+      expect(await stopWhileWaiting(start({ code: hybrid(ON_FAILURE) }))).toBe('exit code 0');
+      expect(lines).toEqual(['gave up: out of range', 'waiting', 'stored slow', 'the database closes']);
+    });
+
+    it.each([
+      ['a microservice', microservice],
+      ['a hybrid application', hybrid],
+    ])('stops cleanly while %s starts', async (_, codeWith) => {
+      const child = start({ code: codeWith(), flaw: 'a slow start' });
+      expect(await stopWhileWaiting(child)).toBe('exit code 0');
+      expect(lines).toEqual(['waiting', 'the database is open', 'the database closes']);
+      expect(child.logTail()).not.toContain('Error');
+    });
+
     it('exits on SIGTERM although a handler and a provider hang', async () => {
       cluster.produce('orders', ['good', 'hangs']);
       const code = microservice(ON_FAILURE).replace('10_000', '100');
       const child = start({ code, flaw: 'a provider that hangs' }, { 'rebalance.drain.timeout.ms': 100 });
-      expect([await stopDuringHandler(child), committed()]).toEqual(['exit code 1', 1]);
+      expect([await stopWhileWaiting(child), committed()]).toEqual(['exit code 1', 1]);
       expect(child.logTail()).toContain('the application has not closed');
     });
 

@@ -15,7 +15,7 @@ import { controller, globalFilter, Root } from './application';
 export interface NestJob {
   readonly code: string;
   readonly settings: ConnectorSettings;
-  readonly flaw?: 'a regex pattern' | 'a provider that hangs';
+  readonly flaw?: 'a regex pattern' | 'a provider that hangs' | 'a slow start';
 }
 
 const { code, settings, flaw } = JSON.parse(process.argv[2] ?? '') as NestJob;
@@ -26,20 +26,29 @@ process.on('unhandledRejection', console.error);
 process.stdin.on('end', () => process.exit(2)).resume();
 Logger.overrideLogger(false);
 
+async function outlastSignal(): Promise<void> {
+  console.log('waiting');
+  await once(process, 'SIGTERM');
+  await sleep(100); // gives the providers a chance to close too early
+}
+
 async function work(payload: unknown): Promise<unknown> {
   if (payload === 'invalid') throw new RangeError('out of range');
   if (payload === 'throws') throw new Error('sold out');
   if (payload === 'emits an error') return throwError(() => new Error('not in stock'));
-  if (payload === 'slow' || payload === 'hangs') {
-    console.log('waiting');
-    await (payload === 'slow' ? once(process, 'SIGTERM') : never);
-    await sleep(100); // gives the providers a chance to close too early
-  }
+  if (payload === 'slow' || payload === 'hangs') await outlastSignal();
+  if (payload === 'hangs') await never;
   console.log(`stored ${String(payload)}`);
   return undefined;
 }
 
 class Database {
+  async onModuleInit(): Promise<void> {
+    if (flaw !== 'a slow start') return;
+    await outlastSignal();
+    console.log('the database is open');
+  }
+
   async onModuleDestroy(): Promise<void> {
     console.log('the database closes');
     if (flaw === 'a provider that hangs') await never;
