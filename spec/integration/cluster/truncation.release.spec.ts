@@ -118,20 +118,22 @@ describe('a truncated log', () => {
     expect(await outcomesOf(members, 'new')).toEqual(alike(members, { values: ['new'] }));
   });
 
-  it.concurrent.each(EVERY_KIND)(
-    'is read again by the next owner if only the fetcher had noticed it (%s)',
-    async (kind) => {
+  // By default, the unfinished chunk and the truncation fill the partition's queue, so the new log is not fetched yet.
+  it.concurrent.each(EVERY_KIND.flatMap((kind) => [[kind, false] as const, [kind, true] as const]))(
+    'is read again by the next owner if only the fetcher had noticed it (%s, new log fetched: %s)',
+    async (kind, isFetched) => {
       await using cluster = await startCluster({ ...TAPPED, brokers: 2 });
       await using group = await TestGroup.on(cluster, { topics: REPLICATED });
       produceOld(cluster);
-      const slow = await joinAs(group, kind, 'g', { consume: false });
+      const properties = isFetched ? { 'queued.max.message.chunks': 3 } : {};
+      const slow = await joinAs(group, kind, 'g', { consume: false, properties });
       await readUpTo(slow, 'gone3');
       cluster.electUncleanLeader('t', 0, 2, KEPT.length);
       cluster.produce('t', numbered(8, 'new'));
-      await untilEach(
-        [slow],
-        'the new log',
-        ({ connector }) => connector.ownedPartitions()[0]?.highWatermark === 18,
+      await untilEach([slow], 'the new log', ({ connector }) =>
+        isFetched
+          ? connector.ownedPartitions()[0]?.highWatermark === 18
+          : slow.eventsOf('partition:truncated').length > 0,
       );
       await slow.stop();
       const next = [await joinAs(group, kind, 'g')];
