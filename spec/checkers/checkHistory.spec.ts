@@ -268,6 +268,16 @@ const LONG_JOIN: Lines = {
   endOfA: event(930, 'A', 'lost'),
 };
 const OUSTED: Entry = { atMs: 950, type: 'ousted', member: 'A', partition };
+/** C releases the partition at -100, and its deletion removes the owner node of A. */
+const lateRelease = (oustedMs: number): Lines => ({
+  ...COOPERATIVE,
+  ofC: [
+    event(-100, 'C', 'released'),
+    { ...OUSTED, atMs: oustedMs, member: 'C' },
+    { atMs: 925, type: 'owner node', member: 'C', partition, change: 'deleted' },
+  ],
+  endOfA: event(930, 'A', 'lost'),
+});
 /** A goes on long after its owner node was deleted, and before B starts. */
 const UNAWARE: Lines = {
   ousted: { ...OUSTED, atMs: -2000 },
@@ -653,6 +663,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
       { maxPollMs: 3000 },
     ],
     'a loss without a fault': [{ ...COOPERATIVE, endOfA: event(930, 'A', 'lost') }],
+    'a loss to a member that releases a node which it had lost before': [lateRelease(-200)],
     'a loss in a long rebalance': [LONG_JOIN, { ...COORDINATED, kafka: '3.9' }],
     'a loss after the owner node of another partition was deleted': [
       { ...COOPERATIVE, ousted: { ...OUSTED, atMs: 925, partition: 'a/1' }, endOfA: event(930, 'A', 'lost') },
@@ -888,6 +899,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
 };
 
 const ALLOWED: Cases = {
+  'a loss to a release that was in flight when its owner node was deleted': [lateRelease(-50)],
   'a last commit past a transaction marker': [{ MARKER, finalCommit: commit(20_010, 'B', 5) }],
   'a last commit before a transaction marker': [{ MARKER }],
   'a repeat of work whose retry a release has cancelled': [{ ...REPEATED, second: FAILED }],

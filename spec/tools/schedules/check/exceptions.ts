@@ -127,10 +127,36 @@ export function isLate(history: History, { tenures }: PartitionHistory, commit: 
   return (tenure !== undefined && tenure.toMs < atMs) || isStalled || wasEvicted(history, commit, atMs);
 }
 
+/**
+ * ZooKeeper cannot delete a node on condition that it belongs to the sender. So if the schedule deletes an owner node
+ * while its owner's own deletion is in flight, that request can remove the node of the next owner.
+ */
+function wasHitByLateRelease(history: History, { partition, toMs }: Tenure): boolean {
+  const isJustBefore = (atMs: number, laterMs: number): boolean =>
+    atMs <= laterMs && laterMs - atMs <= NOTICE_MS;
+  return history.all('owner node').some((late) => {
+    if (late.partition !== partition || late.change !== 'deleted' || !isJustBefore(late.atMs, toMs))
+      return false;
+    const ousted = oustedBefore(history, late, late.atMs);
+    return (
+      ousted !== undefined &&
+      history
+        .all('released')
+        .some(
+          (one) =>
+            one.member === late.member &&
+            one.partitions.includes(partition) &&
+            isJustBefore(one.atMs, ousted.atMs),
+        )
+    );
+  });
+}
+
 /** Whether a fault has left the owner no chance of a last commit. */
 export function isLostOwner(history: History, tenure: Tenure): boolean {
   const { member, side, end, stopMs, toMs, hasFailedCommit } = tenure;
   if (end === 'killed' || end === null || wasEvicted(history, tenure, toMs)) return true;
+  if (end === 'lost' && wasHitByLateRelease(history, tenure)) return true;
   if (end === 'lost' && (hasOutwaitedItsSession(history, tenure) || hasOutwaitedItsLeader(history, tenure)))
     return true;
   if ((end === 'lost' || hasFailedCommit) && wasLeftBehind(history, tenure)) return true;
