@@ -81,6 +81,8 @@ class Attempts<Item, Raw> {
     const task = this.#task;
     // The call was not allowed. Whatever forbids a retry does so for good.
     if (this.#item === undefined) return task.attempt === 1 ? 'rest' : 'interrupted';
+    // Let go of the batch now, or garbage collections would copy it while the next one is being read.
+    this.#item = undefined;
     task.call = null;
     const doneCount = this.#plan.afterReturn(task, this.#count);
     if (this.#timed !== undefined)
