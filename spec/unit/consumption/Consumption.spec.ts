@@ -88,7 +88,7 @@ describe('Consumption, between two claims', () => {
   });
 
   it('continues from memory after a restart of the broker', async () => {
-    const first = await brokerWith(5);
+    await using first = await brokerWith(5);
     await using second = await brokerWith(9);
     let running = first;
     const { pool } = clusterOf([first, second]);
