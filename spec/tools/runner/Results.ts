@@ -36,6 +36,12 @@ export class Results {
     appendFileSync(this.file, `${JSON.stringify(result)}\n`);
   }
 
+  /** The steps that have a result. */
+  ended<T extends Step>(steps: readonly T[]): T[] {
+    const all = this.#read();
+    return steps.filter((step) => lastOf(all, step) !== NOT_RUN);
+  }
+
   /** The steps that have not passed yet. */
   open<T extends Step>(steps: readonly T[]): T[] {
     const all = this.#read();

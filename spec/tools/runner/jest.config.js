@@ -18,7 +18,5 @@ module.exports = {
     on('real', { ...base.projects[0], displayName: 'real servers' }),
   ],
   reporters: ['default', require.resolve('./reporter.js')],
-  testSequencer: require.resolve('./sequencer.js'),
-  // Also makes jest use a worker for a single file, so that a leak cannot keep jest itself alive.
-  workerIdleMemoryLimit: '600MB',
+  testSequencer: require.resolve('./PlannedOrder.js'),
 };

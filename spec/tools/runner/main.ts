@@ -3,21 +3,22 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import path from 'node:path';
-import { parseArgs } from 'node:util';
 
-import { CLUSTER_KINDS } from '../../support/cluster/clusterKinds';
-import { allRuns, isInTier, onClusters, type Run } from './plan';
-import { codeHash, COMMANDS, type Command } from './release';
+import { HELP, readOptions, type Options } from './options';
+import type { Run } from './plan';
+import { codeHash, SLICES, type Command } from './release';
 import { usesJava, whatLacks } from './requirements';
 import { Results, type Step } from './Results';
-import { tierOf } from './tiers';
+import { belowSpec, selectCommands, selectRuns } from './select';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const MAX_WORKERS = 12;
 /** Only ends a command that hangs. */
 const COMMAND_LIMIT_MS = 4 * 3_600_000;
+const RUNS_NO_TESTS = ['listTests', 'collectTests', 'showConfig', 'clearCache'];
 
 const folder = mkdtempSync(path.join(tmpdir(), 'specs-'));
+const temporaryResults = path.join(folder, 'results.jsonl');
 
 /** Runs a program, and then sends `endSignal` to whatever it has left behind. Returns whether it succeeded. */
 async function runProgram(
@@ -46,30 +47,41 @@ async function runProgram(
   return child.exitCode === 0;
 }
 
-async function runJest(
-  runs: readonly Run[],
-  options: readonly string[],
-  isFull: boolean,
-  results: Results,
-): Promise<boolean> {
+const isWatching = ({ jest }: Options): boolean => jest.watch === true || jest.watchAll === true;
+
+async function runJest(runs: readonly Run[], options: Options, results: Results): Promise<boolean> {
+  const { tier, kinds, full, patterns, jest, jestArgs } = options;
   const planFile = path.join(folder, 'plan.json');
   writeFileSync(planFile, JSON.stringify(runs));
-  // Most specs wait more than they compute. JVMs and coverage need more processor time.
-  const perCore = runs.some(usesJava) || options.includes('--coverage') ? 2.5 : 4;
+  // JVMs and coverage need more processor time than other runs.
+  const perCore = runs.some(usesJava) || jest.coverage ? 2.5 : 4;
   const workers = Math.min(MAX_WORKERS, Math.ceil(perCore * availableParallelism()));
+  // The plan is fixed, so it would miss new files, and the patterns that are typed while watching.
+  const isPlanned = !isWatching(options) || tier !== undefined || kinds.includes('real');
   return runProgram(
     process.execPath,
     [
-      ...[require.resolve('jest/bin/jest'), '--config', path.join(__dirname, 'jest.config.js'), '--ci'],
-      ...[`--maxWorkers=${workers}`, ...options],
+      ...[
+        require.resolve('jest/bin/jest'),
+        '--ci',
+        '--config',
+        path.join(isPlanned ? __dirname : ROOT, 'jest.config.js'),
+      ],
+      ...(jest.runInBand || jest.maxWorkers !== undefined ? [] : [`--maxWorkers=${workers}`]),
+      // Jest must find all that is planned, and "spec/a" also selects spec/unit/a.
+      ...patterns.map(belowSpec).filter((pattern) => !patterns.includes(pattern)),
+      ...jestArgs,
+      // This option replaces the reporters of the configuration.
+      ...(jest.reporters && isPlanned ? ['--reporters', require.resolve('./reporter.js')] : []),
     ],
     'SIGKILL',
     {
+      ...(isWatching(options) && { stdio: 'inherit' }),
       env: {
         ...process.env,
         SPEC_PLAN: planFile,
         SPEC_RESULTS: results.file,
-        ...(isFull && { INTEROP: 'full' }),
+        ...((full || tier === 'release') && { INTEROP: 'full' }),
       },
     },
   );
@@ -89,39 +101,29 @@ function stepOf(run: Run): Run & Step {
   return { ...run, part, name: `${run.file} (${run.clusters})` };
 }
 
-/** The commands and their options are described in docs/internals/contributing.md. */
-async function main(): Promise<void> {
-  const { values, positionals } = parseArgs({
-    options: {
-      tier: { type: 'string' },
-      clusters: { type: 'string', default: 'embedded' },
-      full: { type: 'boolean', default: false },
-      coverage: { type: 'boolean', default: false },
-    },
-    allowPositionals: true,
-  });
-  const { tier, clusters, full, coverage } = values;
-  if (tier !== undefined && tier !== 'ci' && tier !== 'release') throw new Error(`Unknown tier "${tier}"`);
-  const kinds = CLUSTER_KINDS.filter((kind) => clusters === kind || clusters === 'both');
-  if (kinds.length === 0) throw new Error(`--clusters must be embedded, real or both, not "${clusters}"`);
-  const patterns = positionals.map((pattern) => pattern.replace(/^(\.\/)?spec\//, ''));
-  const matches = (name: string): boolean =>
-    patterns.length === 0 || patterns.some((one) => name.includes(one));
-
-  const matching = allRuns().filter(({ file }) => matches(file));
-  const runs = tier
-    ? matching.filter((run) => isInTier(run, tier))
-    : onClusters(matching, kinds).filter(({ file }) => patterns.length > 0 || tierOf(file) === 'test');
-  const isRelease = tier === 'release';
-  const commands = isRelease ? COMMANDS.filter(({ name }) => matches(name)) : [];
-  const specs = runs.map(stepOf);
+/** Runs what has not passed yet, and prints the totals at exit. Returns whether everything has passed. */
+async function runAndCount(options: Options): Promise<boolean> {
+  const isRelease = options.tier === 'release' && !options.isPartial;
+  if (options.tier === 'release' && !isRelease)
+    console.error('With these options of jest, only specs run, and their results are not recorded.');
+  const commands = isRelease ? selectCommands(options) : [];
+  const specs = selectRuns(options).map(stepOf);
   const steps = [...specs, ...commands];
-  if (steps.length === 0) throw new Error(`No spec file matches ${patterns.join(' or ')}`);
+  if (steps.length === 0 && !options.jest['passWithNoTests'])
+    throw new Error(`No spec file matches ${options.patterns.join(' or ')}`);
 
   const code = isRelease ? codeHash(ROOT) : null;
   const results = new Results(
-    code === null ? path.join(folder, 'results.jsonl') : path.join(ROOT, 'build', 'release', `${code}.jsonl`),
+    code === null ? temporaryResults : path.join(ROOT, 'build', 'release', `${code}.jsonl`),
   );
+  const open = results.open(specs);
+  const possible = open.filter((run) => whatLacks(run) === null);
+  // A file that jest was told to leave out is not a skipped one.
+  const counted = (): Step[] =>
+    options.isPartial
+      ? [...results.ended(possible), ...open.filter((run) => !possible.includes(run))]
+      : steps;
+  const print = options.jest.json ? console.error : console.log;
   const isSameCode = (): boolean => code === null || code === codeHash(ROOT);
   const checkCode = (): void => {
     const isSame = isSameCode();
@@ -133,17 +135,13 @@ async function main(): Promise<void> {
     results.settle(isSameCode());
     if (isRelease)
       console.log(`\nResults in ${path.relative(ROOT, results.file)}\n\n${results.table(steps)}`);
-    const { passed, failed, skipped } = results.total(steps);
+    const { passed, failed, skipped } = results.total(counted());
     const hasOtherFailure = status !== 0 && failed + skipped === 0;
     // Other programs read this line, which is the last one.
-    console.log(`${passed} passed, ${hasOtherFailure ? 1 : failed} failed, ${skipped} skipped`);
+    print(`${passed} passed, ${hasOtherFailure ? 1 : failed} failed, ${skipped} skipped`);
   });
 
-  const open = results.open(specs);
-  const possible = open.filter((run) => whatLacks(run) === null);
-  const hasJestPassed =
-    possible.length === 0 ||
-    (await runJest(possible, coverage ? ['--coverage'] : [], full || isRelease, results));
+  const hasJestPassed = possible.length === 0 || (await runJest(possible, options, results));
   checkCode();
   for (const command of results.open(commands)) {
     await runCommand(command, results);
@@ -151,9 +149,22 @@ async function main(): Promise<void> {
   }
   for (const lack of new Set(open.flatMap((run) => whatLacks(run) ?? []))) {
     const files = open.filter((run) => whatLacks(run) === lack).map(({ file }) => `  ${file}`);
-    console.log(['\nSkipped:', ...files, lack].join('\n'));
+    print(['\nSkipped:', ...files, lack].join('\n'));
   }
-  process.exitCode = hasJestPassed && results.open(steps).length === 0 ? 0 : 1;
+  return hasJestPassed && results.open(counted()).length === 0;
+}
+
+async function main(): Promise<void> {
+  const options = await readOptions(process.argv.slice(2));
+  if (options.help || options.slices) {
+    console.log(options.help ? HELP : JSON.stringify(SLICES));
+    return;
+  }
+  const hasNoTotals = isWatching(options) || RUNS_NO_TESTS.some((name) => options.jest[name]);
+  const hasPassed = hasNoTotals
+    ? await runJest(selectRuns(options), options, new Results(temporaryResults))
+    : await runAndCount(options);
+  process.exitCode = hasPassed ? 0 : 1;
 }
 
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));

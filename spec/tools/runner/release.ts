@@ -58,6 +58,20 @@ export const COMMANDS: readonly Command[] = [
   })),
 ];
 
+const SHARDS = 12;
+
+/** Parallel jobs, each with its argument for `npm run test:release`. Leaves out the benchmarks, which need a quiet machine. */
+export const SLICES: readonly Readonly<Record<'name' | 'argument', string>>[] = [
+  ...Array.from({ length: SHARDS }, (_, index) => ({
+    name: `specs ${index + 1}/${SHARDS}`,
+    argument: `--shard=${index + 1}/${SHARDS}`,
+  })),
+  ...COMMANDS.filter(({ part }) => part !== 'benchmarks').map(({ name }) => ({
+    name,
+    argument: `^${name}$`,
+  })),
+];
+
 /** A hash of the code in a clone, committed or not. */
 export function codeHash(root: string): string {
   const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];

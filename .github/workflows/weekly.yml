@@ -1,0 +1,67 @@
+name: Release tier
+
+on:
+  schedule:
+    - cron: '17 2 * * 0'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  plan:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    outputs:
+      slices: ${{ steps.list.outputs.slices }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - run: npm ci
+      - id: list
+        run: |
+          slices=$(npm test --silent -- --slices)
+          echo "slices=$slices" >> "$GITHUB_OUTPUT"
+
+  slice:
+    name: ${{ matrix.name }}
+    needs: plan
+    # This image has Maven and Chromium.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        include: ${{ fromJSON(needs.plan.outputs.slices) }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # Some specs run an earlier commit of this package beside the current code.
+          fetch-depth: 0
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: spec/support/go/go.mod
+          cache: false
+      - name: Install the other programs
+        run: |
+          sudo apt-get update
+          sudo DEBIAN_FRONTEND=noninteractive apt-get install --yes \
+            kcat postgresql pgbouncer prometheus krb5-kdc krb5-admin-server krb5-user libkrb5-dev build-essential python3
+      - run: npm ci
+      - run: npm run test:release -- "$ARGUMENT"
+        env:
+          ARGUMENT: ${{ matrix.argument }}

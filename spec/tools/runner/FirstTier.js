@@ -1,0 +1,35 @@
+const path = require('node:path');
+
+const { default: Sequencer } = require('@jest/test-sequencer');
+
+/**
+ * Leaves out the specs of higher tiers, unless a path asks for them. Unlike `testMatch`, a sequencer knows the paths, even
+ * those typed in watch mode. JavaScript, because jest does not compile it.
+ */
+module.exports = class FirstTier extends Sequencer {
+  #config;
+
+  constructor(options) {
+    super(options);
+    this.#config = options.globalConfig;
+  }
+
+  #select(tests) {
+    const { rootDir, testPathPatterns, findRelatedTests, nonFlagArgs } = this.#config;
+    if (testPathPatterns.isSet() && !findRelatedTests) return tests;
+    const { tierOf } = require('tsx/cjs/api').require('./tiers.ts', __filename);
+    return tests.filter(
+      (test) =>
+        nonFlagArgs.some((named) => path.resolve(named) === test.path) ||
+        tierOf(path.relative(path.join(rootDir, 'spec'), test.path).replaceAll(path.sep, '/')) === 'test',
+    );
+  }
+
+  shard(tests, options) {
+    return super.shard(this.#select(tests), options);
+  }
+
+  sort(tests) {
+    return super.sort(this.#select(tests));
+  }
+};

@@ -1,0 +1,21 @@
+const { readFileSync } = require('node:fs');
+const path = require('node:path');
+
+const { default: Sequencer } = require('@jest/test-sequencer');
+
+/** Gives jest the runs that main.ts has planned, in their order. JavaScript, because jest does not compile it. */
+module.exports = class PlannedOrder extends Sequencer {
+  shard(tests, options) {
+    return super.shard(this.sort(tests), options);
+  }
+
+  sort(tests) {
+    return JSON.parse(readFileSync(process.env.SPEC_PLAN, 'utf8')).flatMap(({ file, clusters }) => {
+      const planned = path.resolve(__dirname, '../..', file);
+      return tests.filter(
+        ({ path: found, context: { config } }) =>
+          found === planned && config.testEnvironmentOptions.env.CLUSTERS === clusters,
+      );
+    });
+  }
+};

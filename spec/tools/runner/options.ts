@@ -1,0 +1,79 @@
+import { parseArgs } from 'node:util';
+
+import type { Config } from '@jest/types';
+import { buildArgv, yargsOptions } from 'jest-cli';
+
+import { CLUSTER_KINDS, type ClusterKind } from '../../support/cluster/clusterKinds';
+
+export const HELP = `Usage: npm test -- [PATTERN...] [OPTION...]
+
+Runs the first tier of specs, which needs only Node. With patterns, runs the files of any tier
+whose path contains one of them. A pattern can also be a regular expression.
+
+  --tier ci|release              run that tier, or the parts of it that match the patterns
+  --clusters embedded|real|both  the servers for integration specs, without --tier (default: embedded)
+  --full                         test all releases and kinds of member
+  --slices                       print the release tier's parallel jobs as JSON
+  -h, --help                     print this text
+
+Other options go to jest, and "npx jest --help" lists them. For example:
+
+  -t NAME                        run only the tests whose name matches
+  -o                             run only the specs that uncommitted changes affect
+  --watch                        run specs again when a file changes
+  --listTests                    print the files instead of running them
+  --coverage                     write coverage/index.html
+
+See docs/internals/contributing.md for more.`;
+
+const OWN = {
+  tier: { type: 'string' },
+  clusters: { type: 'string', default: 'embedded' },
+  full: { type: 'boolean', default: false },
+  slices: { type: 'boolean', default: false },
+  help: { type: 'boolean', short: 'h', default: false },
+} as const;
+
+/** The options of jest that are known to leave out no test, and to weaken none. */
+const NEUTRAL = ['coverage', 'maxWorkers', 'runInBand', 'verbose', 'silent'];
+
+export interface Options extends Readonly<Record<'full' | 'slices' | 'help', boolean>> {
+  readonly tier: 'ci' | 'release' | undefined;
+  readonly kinds: readonly ClusterKind[];
+  readonly patterns: readonly string[];
+  /** All arguments but the runner's own options. */
+  readonly jestArgs: readonly string[];
+  /** The same, as jest reads them. */
+  readonly jest: Config.Argv;
+  /** Whether jest may run less than what is planned. */
+  readonly isPartial: boolean;
+}
+
+export async function readOptions(args: string[]): Promise<Options> {
+  const own = parseArgs({ args, options: OWN, strict: false, tokens: true }).tokens.flatMap((token) => {
+    // The "h" in "-t=hello" is a token, too.
+    if (token.kind !== 'option' || !(token.name in OWN) || !args[token.index]?.startsWith(token.rawName))
+      return [];
+    return token.inlineValue === false ? [token.index, token.index + 1] : [token.index];
+  });
+  const { values } = parseArgs({ args: args.filter((_, index) => own.includes(index)), options: OWN });
+  const { tier, clusters, ...flags } = values;
+  if (tier !== undefined && tier !== 'ci' && tier !== 'release') throw new Error(`Unknown tier "${tier}"`);
+  const kinds = CLUSTER_KINDS.filter((kind) => clusters === kind || clusters === 'both');
+  if (kinds.length === 0) throw new Error(`--clusters must be embedded, real or both, not "${clusters}"`);
+
+  const jestArgs = args.filter((_, index) => !own.includes(index));
+  const jest = await buildArgv(jestArgs);
+  const ignored = ['_', '$0', ...Object.values(yargsOptions).flatMap(({ alias }) => alias ?? [])];
+  const names = Object.keys(jest).filter((name) => !ignored.includes(name));
+  // Jest overlooks an unknown option in the form --name=value.
+  const unknown = names.find((name) => !(name in yargsOptions));
+  if (unknown !== undefined) throw new Error(`Unknown option "${unknown}". See "npm test -- --help".`);
+  if (jest.config !== undefined) throw new Error('The runner sets --config itself. Use "npx jest" instead.');
+
+  // Jest turns "4.0" into the number 4.
+  const paths = jest._.map((one) => jestArgs.find((arg) => Number(arg) === one) ?? String(one));
+  const patterns = [...paths, ...(jest.testPathPatterns ?? [])];
+  const isPartial = names.some((name) => !NEUTRAL.includes(name));
+  return { ...flags, tier, kinds, patterns, jestArgs, jest, isPartial };
+}

@@ -1,0 +1,36 @@
+import path from 'node:path';
+
+import type { Options } from './options';
+import { allRuns, isInTier, onClusters, type Run } from './plan';
+import { COMMANDS, type Command } from './release';
+import { tierOf } from './tiers';
+
+const SPEC = path.resolve(__dirname, '../..');
+/** An absolute path or a regular expression. Dots alone make none, so that ".ci." means what it says. */
+const JEST_PATTERN = /^\/|[\\^$|*+?([]/;
+
+export const belowSpec = (pattern: string): string => pattern.replace(/^(\.\/)?spec\//, '');
+
+/** The runs that the options ask for. Jest's own options may narrow them further. */
+export function selectRuns({ tier, kinds, patterns, jest }: Options): Run[] {
+  const isNamed = ({ file }: Run): boolean =>
+    matches(patterns, file, [`spec/${file}`, path.join(SPEC, file)]);
+  const runs = allRuns().filter(
+    (run) => patterns.length === 0 || jest.findRelatedTests === true || isNamed(run),
+  );
+  return tier
+    ? runs.filter((run) => isInTier(run, tier))
+    : onClusters(runs, kinds).filter((run) => isNamed(run) || tierOf(run.file) === 'test');
+}
+
+export function selectCommands({ patterns }: Options): Command[] {
+  return COMMANDS.filter(({ name }) => patterns.length === 0 || matches(patterns, name, [name]));
+}
+
+function matches(patterns: readonly string[], name: string, fullNames: readonly string[]): boolean {
+  return patterns.some((pattern) =>
+    JEST_PATTERN.test(pattern)
+      ? fullNames.some((full) => full === pattern || new RegExp(pattern).test(full))
+      : name.includes(belowSpec(pattern)),
+  );
+}
