@@ -46,6 +46,12 @@ describe('npx jest', () => {
     expect((await npxJest('--listTests', OF_RELEASE)).lines).toEqual([path.join(ROOT, OF_RELEASE)]);
   });
 
+  it('runs a spec in the process that has looked up its tier', async () => {
+    const { status, stderr } = await npxJest('--runInBand', '--findRelatedTests', SMALL);
+    expect(stderr).toContain('1 passed, 1 total');
+    expect(status).toBe(0);
+  });
+
   it('finds related specs in the first tier, and those that are named', async () => {
     const { lines } = await npxJest(
       '--listTests',

@@ -17,7 +17,10 @@ module.exports = class FirstTier extends Sequencer {
   #select(tests) {
     const { rootDir, testPathPatterns, findRelatedTests, nonFlagArgs } = this.#config;
     if (testPathPatterns.isSet() && !findRelatedTests) return tests;
-    const { tierOf } = require('tsx/cjs/api').require('./tiers.ts', __filename);
+    const unregister = require('tsx/cjs/api').register();
+    const { tierOf } = require('./tiers.ts');
+    // With --runInBand, the hooks of tsx would keep jest from loading environment.ts.
+    unregister();
     return tests.filter(
       (test) =>
         nonFlagArgs.some((named) => path.resolve(named) === test.path) ||
