@@ -1,3 +1,4 @@
+import type { TopicPartition } from '../../../../lib/common/types';
 import { ByteReader } from '../../../../lib/kafka/protocol/encoding/ByteReader';
 import { ByteWriter } from '../../../../lib/kafka/protocol/encoding/ByteWriter';
 import type { Type } from '../../../../lib/kafka/protocol/encoding/types';
@@ -62,7 +63,7 @@ export interface SeenFetch {
   readonly partitions: readonly SeenPosition[];
 }
 
-interface FetchedResponse extends SeenPosition {
+interface FetchedResponse extends TopicPartition {
   readonly errorCode: number;
   readonly highWatermark: number;
   /** -1 for none. */
@@ -287,8 +288,10 @@ export class ScriptedBroker implements AsyncDisposable {
     this.#inFlight.set(connection, inFlight - 1);
     const isRefused = this.fetchErrorCode !== 0 && version >= 7;
     const responses = byTopic(isRefused ? [] : fetched, (one) => ({
-      ...one,
       partitionIndex: one.partition,
+      errorCode: one.errorCode,
+      highWatermark: one.highWatermark,
+      records: one.records,
       lastStableOffset: one.highWatermark,
       abortedTransactions: isolationLevel === 1 ? one.aborted : null,
       preferredReadReplica: one.preferredReplica,
@@ -326,9 +329,12 @@ export class ScriptedBroker implements AsyncDisposable {
     let leftBytes = maxBytes;
     let isFirst = true;
     return partitions.map((at) => {
-      const log = this.#logs.get(`${at.topic}/${at.partition}`);
+      // Adding fields to a spread object would take seconds with thousands of partitions.
+      const { topic, partition } = at;
+      const log = this.#logs.get(`${topic}/${partition}`);
       const failed = (errorCode: number): FetchedResponse => ({
-        ...at,
+        topic,
+        partition,
         errorCode,
         highWatermark: -1,
         preferredReplica: NO_REPLICA,
@@ -346,7 +352,15 @@ export class ScriptedBroker implements AsyncDisposable {
         version >= 3 ? log.readWhole(at.offset, limitBytes, isFirst) : log.read(at.offset, limitBytes);
       leftBytes -= records.length;
       if (records.length > 0) isFirst = false;
-      return { ...at, errorCode: 0, highWatermark: log.end, preferredReplica, aborted: log.aborted, records };
+      return {
+        topic,
+        partition,
+        errorCode: 0,
+        highWatermark: log.end,
+        preferredReplica,
+        aborted: log.aborted,
+        records,
+      };
     });
   }
 
