@@ -5,7 +5,7 @@ import {
 } from '../../../lib';
 import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
-import { waitFor } from '../../support/waitFor';
+import { WAIT_LIMIT_MS, waitFor, withDeadline } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
 
@@ -18,7 +18,12 @@ afterEach(async () => {
   open.clear();
 });
 
-function make(group: string, name: string, listener: ConsumerRebalanceListener): ZookeeperConsumerConnector {
+function make(
+  group: string,
+  name: string,
+  listener: ConsumerRebalanceListener,
+  drainMs = 1000,
+): ZookeeperConsumerConnector {
   const config: ConnectorConfig = {
     'zookeeper.connect': cluster.zookeeperConnect,
     'group.id': group,
@@ -26,7 +31,7 @@ function make(group: string, name: string, listener: ConsumerRebalanceListener):
     'auto.offset.reset': 'smallest',
     'rebalance.backoff.ms': 100,
     'auto.commit.enable': false,
-    'rebalance.drain.timeout.ms': 1000,
+    'rebalance.drain.timeout.ms': drainMs,
   };
   const connector = new ZookeeperConsumerConnector(config, { logger: null });
   open.add(connector);
@@ -89,13 +94,10 @@ it('the listener can store positions before the release, and change them before 
   const topic = 'positions';
   await topicWith(topic, 1, 10);
   const path = `/consumers/positions/offsets/${topic}/0`;
-  const durations: number[] = [];
   const stored: (string | undefined)[] = [];
   const connector = make('positions', 'a', {
     beforeReleasingPartitions: async () => {
-      const startedMs = performance.now();
       await connector.commitOffsets();
-      durations.push(performance.now() - startedMs);
       stored.push((await zookeeper.get(path))?.data?.toString());
     },
     beforeStartingFetchers: () => connector.seek({ topic, partition: 0, nextOffset: 4 }),
@@ -110,9 +112,24 @@ it('the listener can store positions before the release, and change them before 
   await waitFor(() => stored.length === 2, { timeoutMs: LIMIT_MS, description: 'the second rebalance' });
   expect(stored).toEqual([undefined, '5']);
   expect((await loop?.next())?.value).toMatchObject({ offset: 4 });
-  // A commit inside the listener does not wait for the rebalance, which waits for the listener.
-  expect(Math.max(...durations)).toBeLessThan(500);
   await zookeeper.remove('/consumers/positions/ids/positions_b');
+});
+
+it('a commit inside the listener does not wait for the rebalance, which waits for the listener', async () => {
+  const topic = 'inside';
+  await topicWith(topic, 1, 1);
+  let commits = 0;
+  const beforeReleasingPartitions = async (): Promise<void> => {
+    await connector.commitOffsets();
+    commits += 1;
+  };
+  const connector = make('inside', 'a', { beforeReleasingPartitions }, 2 * WAIT_LIMIT_MS);
+  await withDeadline(connector.createMessageStreams({ [topic]: 1 }), WAIT_LIMIT_MS, 'the first rebalance');
+  expect(commits).toBe(1);
+  await zookeeper.create('/consumers/inside/ids/inside_b', registrationOf({ [topic]: 1 }), {
+    ephemeral: true,
+  });
+  await waitFor(() => commits === 2, { description: 'the commit in the second rebalance' });
 });
 
 it('the listener can seek to the smallest and largest offsets before the first fetch', async () => {
