@@ -3,6 +3,7 @@ import { cluster, zookeeper } from '../../support/cluster/useCluster';
 import { timeoutOf } from '../../support/ensemble';
 import { LocalMember, sessionOf } from '../../support/members/LocalMember';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import {
   configOf,
   firstMessages,
@@ -20,6 +21,7 @@ import {
 } from '../support/events';
 
 useEvents();
+useClocksWithoutStalls();
 
 describe('shutdown', () => {
   it('works before streams are created, any number of times', async () => {

@@ -4,6 +4,7 @@ import { cluster } from '../../support/cluster/useCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { LocalMember } from '../../support/members/LocalMember';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import {
   configOf,
   firstMessages,
@@ -20,6 +21,7 @@ import {
 } from '../support/events';
 
 useEvents();
+useClocksWithoutStalls();
 
 describe('start', () => {
   it('rejects with CHROOT_MISSING, creates nothing, and can be called again when the chroot exists', async () => {

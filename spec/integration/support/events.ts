@@ -8,6 +8,7 @@ import type { LocalMemberOptions } from '../../support/members/LocalMember';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { waitFor, withDeadline } from '../../support/waitFor';
+import { realMs } from '../../support/withoutStalls';
 
 let groups = 0;
 
@@ -73,13 +74,13 @@ export async function proxyToZookeeper(): Promise<FaultProxy> {
 export async function timed(
   promise: Promise<unknown>,
 ): Promise<{ tookMs: number; code: string | null; error: unknown }> {
-  const startedMs = performance.now();
+  const startedMs = realMs();
   const error: unknown = await withDeadline(promise, LIMIT_MS, 'the call').then(
     () => null,
     (failure: unknown) => failure,
   );
   const code = error === null ? null : ConnectorError.is(error) ? error.code : inspect(error);
-  return { tookMs: performance.now() - startedMs, code, error };
+  return { tookMs: realMs() - startedMs, code, error };
 }
 
 /** Shuts down, which must not take longer than this. */

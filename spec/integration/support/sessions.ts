@@ -8,6 +8,7 @@ import { SHORT_SESSIONS } from '../../support/cluster/TestCluster';
 import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { WAIT_LIMIT_MS, waitFor } from '../../support/waitFor';
+import { realMs } from '../../support/withoutStalls';
 
 const CHROOT = '/kafka';
 export const SESSION_TIMEOUT_MS = 4_000;
@@ -80,9 +81,9 @@ export async function untilRenewed(session: ZookeeperSession): Promise<void> {
 }
 
 export async function elapsedMs(work: () => Promise<unknown>): Promise<number> {
-  const start = performance.now();
+  const start = realMs();
   await work();
-  return performance.now() - start;
+  return realMs() - start;
 }
 
 /** A server that accepts connections and never responds. */

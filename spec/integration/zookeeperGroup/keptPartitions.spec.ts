@@ -5,11 +5,13 @@ import { joinTraced, type TracedMember } from '../../support/group/tracedMember'
 import { LocalMember, sessionOf } from '../../support/members/LocalMember';
 import { offsetsIn, range } from '../../support/members/readOn';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import { produce } from '../support/rebalances';
 
 const MANUAL = { 'auto.commit.enable': false, 'rebalance.backoff.ms': 100 } as const;
 
 useCluster({ kafka: '1.1.1' });
+useClocksWithoutStalls();
 
 async function started(group: TestGroup<TestCluster>, name: string): Promise<TracedMember> {
   return joinTraced(group, name, { properties: MANUAL });

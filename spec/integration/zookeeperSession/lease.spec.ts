@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { cluster, zookeeper } from '../../support/cluster/useCluster';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import {
   open,
   proxy,
@@ -15,6 +16,7 @@ import {
 } from '../support/sessions';
 
 useSessions();
+useClocksWithoutStalls();
 
 describe('a broken connection', () => {
   it('suspends the session, which continues with the same id and nodes', async () => {

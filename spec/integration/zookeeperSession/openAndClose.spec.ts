@@ -4,6 +4,7 @@ import { ZookeeperSession } from '../../../lib/zookeeper/ZookeeperSession';
 import { cluster, zookeeper } from '../../support/cluster/useCluster';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import {
   elapsedMs,
   MINUTE,
@@ -20,6 +21,7 @@ import {
 } from '../support/sessions';
 
 useSessions();
+useClocksWithoutStalls();
 
 describe('opening a session', () => {
   it('returns the id and the timeout that the server has', async () => {

@@ -7,6 +7,7 @@ import { silentLogger } from '../../../lib/common/logger';
 import { guardSocketData, type ConnectionManager } from '../../../lib/zookeeper/sessionGuards';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import { FakeZookeeper, NO_AUTH, NO_NODE, NODE_EXISTS, OP } from './support/FakeZookeeper';
 
 /* Defects of node-zookeeper-client that no other spec covers. spec/dependencies.md lists all of them. */
@@ -16,6 +17,8 @@ const CREDENTIALS = { scheme: 'digest', auth: Buffer.from('user:password') } as 
 let zookeeper: FakeZookeeper;
 let states: SessionState[];
 const sessions: ZookeeperSession[] = [];
+
+useClocksWithoutStalls();
 
 beforeEach(async () => {
   zookeeper = await FakeZookeeper.start();
@@ -137,7 +140,8 @@ describe('a server', () => {
       zookeeper.onConnect = () => how;
       const before = zookeeper.connectionCount;
       zookeeper.cut();
-      await delay(500);
+      const endMs = performance.now() + 500;
+      await until('half the timeout', () => performance.now() >= endMs);
       const count = zookeeper.connectionCount - before;
       // After the first attempt there are pauses of about a twentieth of the timeout.
       expect(count).toBeLessThanOrEqual(21);

@@ -2,6 +2,7 @@ import type { SessionState } from '../../../lib/common/lease';
 import { silentLogger } from '../../../lib/common/logger';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import { FakeZookeeper, OP } from './support/FakeZookeeper';
 
 /** Nothing in this spec may wait this long. */
@@ -10,6 +11,8 @@ const LONG_MS = 60_000;
 let zookeeper: FakeZookeeper;
 let states: SessionState[];
 const sessions: ZookeeperSession[] = [];
+
+useClocksWithoutStalls();
 
 beforeEach(async () => {
   zookeeper = await FakeZookeeper.start();

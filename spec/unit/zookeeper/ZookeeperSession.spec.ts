@@ -4,7 +4,9 @@ import type { SessionState } from '../../../lib/common/lease';
 import { silentLogger } from '../../../lib/common/logger';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { freePorts } from '../../support/cluster/freePorts';
+import { StandInResolver } from '../../support/names/StandInResolver';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import {
   TYPE,
   NO_NODE,
@@ -21,13 +23,15 @@ import {
   watchEvent,
 } from './support/UnusualServer';
 
-/** Short, because several tests wait for eight heartbeats, but long enough to survive a stall of a busy machine. */
+/** Short, because several tests wait for eight heartbeats. */
 const SESSION_MS = 2_000;
 
 let server: UnusualServer;
 let states: SessionState[];
 let watches: string[];
 const cleanups: (() => Promise<unknown>)[] = [];
+
+useClocksWithoutStalls();
 
 beforeEach(async () => {
   server = new UnusualServer();
@@ -318,6 +322,8 @@ describe('a port of another program', () => {
 
 describe('a session that cannot be opened', () => {
   it('reports what happened at each server', async () => {
+    using resolver = new StandInResolver();
+    resolver.add('no-such-host.invalid', 'ENOTFOUND');
     const silent = createServer((socket) => socket.on('error', () => undefined).resume());
     const http = createServer((socket) =>
       socket
@@ -349,7 +355,7 @@ describe('a session that cannot be opened', () => {
     expect(message).toContain(`${httpAt}: its response does not follow ZooKeeper's protocol`);
     expect(message).toContain(`${hangsUpAt}: it closed the connection without a response`);
     expect(message).toContain(`127.0.0.1:${closedPort}: connect ECONNREFUSED`);
-    expect(message).toMatch(/no-such-host\.invalid:2181: getaddrinfo (ENOTFOUND|EAI_AGAIN)/);
+    expect(message).toContain('no-such-host.invalid:2181: getaddrinfo ENOTFOUND');
   });
 });
 

@@ -3,9 +3,13 @@ import type { EmbeddedCluster } from '../../../../lib/testing';
 import { startCluster } from '../../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
 import { LocalMember } from '../../../support/members/LocalMember';
+import { holdUp } from '../../../support/TurnMeter';
 import { waitFor } from '../../../support/waitFor';
+import { useClocksWithoutStalls } from '../../../support/withoutStalls';
 
 const LIMIT_MS = 15_000;
+
+useClocksWithoutStalls();
 
 async function memberOf(
   cluster: EmbeddedCluster,
@@ -29,11 +33,6 @@ function sessionOf(cluster: EmbeddedCluster, path = '/consumers/g/ids/g_a'): str
   return cluster.sessions().find(({ ephemerals }) => ephemerals.includes(path))?.id;
 }
 
-/** Blocks this process for this long. */
-function standStill(ms: number): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
-}
-
 it('a process that was stopped for longer than its session, without a network, joins again when the network is back', async () => {
   await using cluster = await startCluster({ topics: { t: 1 } });
   await using member = await memberOf(cluster, cluster.zookeeperConnect, 1000);
@@ -48,7 +47,7 @@ it('a process that was stopped for longer than its session, without a network, j
   });
   const failuresBefore = failures();
   const refusal = cluster.network.refuse({ server: 'zookeeper' });
-  standStill(1500);
+  holdUp(1500);
   await waitFor(() => failures() >= failuresBefore + 2, {
     timeoutMs: LIMIT_MS,
     description: 'attempts without a server',

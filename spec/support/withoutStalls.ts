@@ -1,0 +1,46 @@
+import { clusterKind } from './cluster/clusterKinds';
+
+/** The most that the clocks advance between two readings. */
+const MAX_STEP_MS = 50;
+const READ_EVERY_MS = 10;
+
+/** A monotonic time that includes stalls, as timers do. */
+export function realMs(): number {
+  return Number(process.hrtime.bigint()) / 1e6;
+}
+
+/**
+ * Makes `performance.now()` and `Date.now()` leave out the time in which this process does not get to run, for the
+ * tests of the file or describe block. Otherwise, a busy machine can end a short session that a test needs alive.
+ * `blockEventLoop` is left out too, but `holdUp` counts. Real servers have their own clocks, so nothing changes with them.
+ *
+ * Call this after `useCluster`, so that the cluster has stopped when the clocks catch up.
+ */
+export function useClocksWithoutStalls(): void {
+  if (clusterKind() === 'real') return;
+  const [monotonic, wall] = [performance.now.bind(performance), Date.now];
+  let [lastMs, stalledMs] = [0, 0];
+  let reader: NodeJS.Timeout;
+
+  const read = (): number => {
+    const nowMs = monotonic();
+    stalledMs += Math.max(0, Math.ceil(nowMs - lastMs - MAX_STEP_MS));
+    lastMs = nowMs;
+    return nowMs - stalledMs;
+  };
+
+  beforeAll(() => {
+    lastMs = monotonic();
+    reader = setInterval(read, READ_EVERY_MS);
+    performance.now = read;
+    // Derived from the same reading, because a stall between two readings would look like a change of the system time.
+    const originMs = wall() - lastMs;
+    Date.now = () => Math.floor(originMs + read());
+  });
+
+  afterAll(() => {
+    clearInterval(reader);
+    Reflect.deleteProperty(performance, 'now');
+    Date.now = wall;
+  });
+}
