@@ -182,6 +182,13 @@ describe('Consumption, between two claims', () => {
     await using broker = await brokerWith(1, 10_000);
     await using member = new MemberUnderTest(clusterOf([broker]));
     const reader = new Reader(member.stream);
+    // The broker shares the event loop with the reader. Empty responses for thousands of partitions would take nearly
+    // all of its time, and the slower the machine, the more of them there would be.
+    const served = new Set<number>();
+    broker.onFetch = ({ partitions }) => {
+      if (served.size === 10_000) broker.gate = new Promise(() => undefined);
+      for (const { partition } of partitions) served.add(partition);
+    };
     await member.claim(Array.from({ length: 10_000 }, (_, partition) => partition));
     // This takes seconds of CPU time, which a busy machine multiplies.
     await waitFor(() => reader.seen.length >= 10_000, {
