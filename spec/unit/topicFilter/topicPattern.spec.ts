@@ -1,6 +1,7 @@
 import { Blacklist, Whitelist } from '../../../lib';
 import { filterText, topicPattern } from '../../../lib/topicFilter/topicPattern';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
+import { cpuMs } from '../../support/cpuMs';
 import { keywords } from '../../support/keywords';
 
 const PATH = '/consumers/g/ids/g_m';
@@ -25,10 +26,10 @@ describe('filterText', () => {
   });
 
   it.each(["'", ' ', ','])('is fast with a million of %j in the middle', (char) => {
-    const start = performance.now();
+    const start = cpuMs();
     expect(filterText(`a${char.repeat(1_000_000)}b`)).toMatch(/^a.*b$/);
     // If each of them were tried as the start, it would need minutes.
-    expect(performance.now() - start).toBeLessThan(20_000);
+    expect(cpuMs() - start).toBeLessThan(20_000);
   });
 });
 
@@ -76,12 +77,14 @@ describe('topicPattern', () => {
   });
 
   it('spends the time for such a regex only once, not for each member and rebalance', () => {
+    // The limit is renewed every 10 s, and a busy machine can take that long to use it up.
+    using _clock = jest.spyOn(performance, 'now').mockImplementation(cpuMs);
     const test = (): boolean => topicPattern('(z+z+)+y').test('z'.repeat(100));
     expect(test).toThrow('longer than 500 ms');
-    const start = performance.now();
+    const start = cpuMs();
     for (let n = 0; n < 100; n++) expect(test).toThrow('longer than 500 ms');
     // Half a second each time would be 50.
-    expect(performance.now() - start).toBeLessThan(20_000);
+    expect(cpuMs() - start).toBeLessThan(20_000);
   });
 
   it('shortens a regex of a megabyte in the message', () => {

@@ -1,5 +1,6 @@
 import { JavaPattern } from '../../../../lib/topicFilter/javaRegex/JavaPattern';
 import { UnsupportedRegex } from '../../../../lib/topicFilter/javaRegex/RegexReader';
+import { cpuMs } from '../../../support/cpuMs';
 
 const NAMES = 'abcyzABCYZ0189._-';
 
@@ -164,19 +165,21 @@ describe('the time that a regex needs', () => {
 
   it('is limited: one that backtracks for hours is rejected', () => {
     const pattern = endless();
-    const start = performance.now();
+    const start = cpuMs();
     expect(() => pattern.matches('a'.repeat(60))).toThrow(UnsupportedRegex);
-    expect(performance.now() - start).toBeLessThan(20_000);
+    expect(cpuMs() - start).toBeLessThan(20_000);
     expect(() => pattern.matches('a'.repeat(60))).toThrow(/longer than 500 ms.*topic "aaa/);
   });
 
   it('is limited for all topics together', () => {
+    // The limit is renewed every 10 s, and a busy machine can take that long to use it up.
+    using _clock = jest.spyOn(performance, 'now').mockImplementation(cpuMs);
     const pattern = endless();
     expect(() => pattern.matches('a'.repeat(60))).toThrow(UnsupportedRegex);
-    const start = performance.now();
+    const start = cpuMs();
     for (let n = 30; n < 130; n++) expect(() => pattern.matches('a'.repeat(n))).toThrow(UnsupportedRegex);
     // If each of them had half a second, they would need 50.
-    expect(performance.now() - start).toBeLessThan(20_000);
+    expect(cpuMs() - start).toBeLessThan(20_000);
   });
 
   it('is measured as processor time, so no regex is rejected while other processes are busy', () => {
