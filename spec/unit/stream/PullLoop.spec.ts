@@ -15,6 +15,10 @@ import {
   textOf,
 } from './support/parts';
 import { Puller } from './support/Puller';
+import { useStoppedClock } from './support/stoppedClock';
+
+// A partition's turn also ends with time, which would change the order of messages.
+useStoppedClock();
 
 interface Parts {
   readonly stream: MessageStream<Buffer, Buffer>;

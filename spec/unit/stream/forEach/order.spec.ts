@@ -1,9 +1,18 @@
 import { silentLogger } from '../../../../lib/common/logger';
+import type { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { waitFor } from '../../../support/waitFor';
 import { messageSet } from '../../kafka/support/encodeMessageSet';
 import { feedKeys, ManualWork } from '../support/ManualWork';
 import { parts, read } from '../support/messageStreams';
 import { FakeLease, feed, feedRecords, isPending, startStream } from '../support/parts';
+
+/** Fails only if the partition stands still, because the time for thousands of messages depends on the machine. */
+async function untilProcessed({ reader }: PartitionTopicInfo, endOffset: number): Promise<void> {
+  while (reader.processedOffset !== endOffset) {
+    const offset = reader.processedOffset;
+    await waitFor(() => reader.processedOffset !== offset, { description: `progress from offset ${offset}` });
+  }
+}
 
 describe('forEach', () => {
   const warnings: string[] = [];
@@ -100,14 +109,13 @@ describe('forEach', () => {
       },
       { concurrency: 2, order: 'none' },
     );
-    await waitFor(() => warnings.length > 0 && b.reader.processedOffset === 10_000, {
-      description: 'a warning',
-    });
+    await untilProcessed(b, 10_000);
+    await waitFor(() => warnings.length > 0, { description: 'a warning' });
     expect(warnings).toEqual([expect.stringMatching(/orders\/0 at offset 7 .* paused .*maxAhead/)]);
     expect([later, a.reader.processedOffset]).toEqual([1000, 7]);
     expect([a, b].map((info) => stream.queue.accepts(info))).toEqual([false, true]);
     await calls.finish('0@7');
-    await waitFor(() => a.reader.processedOffset === 10_000, { description: 'the rest' });
+    await untilProcessed(a, 10_000);
   });
 
   it.each([
