@@ -7,6 +7,7 @@ import { offsetsIn, range } from '../../support/members/readOn';
 import { storedOffset } from '../../support/ownership';
 import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 
 const LIMIT_MS = 90_000;
 const MANUAL = { 'auto.commit.enable': false } as const;
@@ -14,6 +15,7 @@ const MANUAL = { 'auto.commit.enable': false } as const;
 let topics = 0;
 
 useCluster({ kafka: '3.9.1' });
+useClocksWithoutStalls();
 
 /** Creates a topic with `count` messages in each partition. The group has the same name. */
 async function topicWith(count: number, partitions = 1): Promise<string> {

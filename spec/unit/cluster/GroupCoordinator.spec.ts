@@ -1,6 +1,5 @@
 import type { Connect } from '../../../lib/cluster/connectWith';
 import { HEAD_START_MS } from '../../../lib/cluster/KnownBrokers';
-import { delay } from '../../../lib/common/delay';
 import { ConnectorError } from '../../../lib/common/errors';
 import { untilAborted } from '../../../lib/common/signals';
 import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
@@ -8,6 +7,7 @@ import type { BrokerEndpoint } from '../../../lib/kafka/connection/brokerVersion
 import { freePorts } from '../../support/cluster/freePorts';
 import { StandInResolver } from '../../support/names/StandInResolver';
 import { waitFor } from '../../support/waitFor';
+import { gate } from '../fetch/support/consumption';
 import { leavesNothing } from '../kafka/support/leavesNothing';
 import { RawServer } from '../kafka/support/RawServer';
 import { AGAIN, kafkaStoreOf, ONCE, positions } from '../offsets/support/kafkaStoreOf';
@@ -257,9 +257,10 @@ describe('the group coordinator', () => {
   it('is found by a later try if connecting to a 0.9 broker takes longer than a try may', async () => {
     await using broker = await ScriptedCoordinator.start();
     let isKnown = false;
+    const silence = gate();
     const connect: Connect = async (endpoint, signal) => {
       // Because of its silence. Later connections need not wait for that.
-      if (!isKnown) await delay(2500, signal);
+      if (!isKnown) await untilAborted(silence.promise, signal);
       signal.throwIfAborted();
       isKnown = true;
       return BrokerConnection.connect(endpoint, {
@@ -271,6 +272,7 @@ describe('the group coordinator', () => {
     };
     using store = kafkaStoreOf([broker.endpoint], { 'offsets.channel.socket.timeout.ms': 2000 }, { connect });
     expect((await store.write(AT, ONCE)).size).toBe(AT.length);
+    silence.open();
     await waitFor(() => isKnown, { description: 'the first connection' });
     await expect(store.write(AT, ONCE)).resolves.toEqual(new Map());
   });

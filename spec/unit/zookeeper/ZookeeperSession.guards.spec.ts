@@ -6,8 +6,8 @@ import type { SessionState } from '../../../lib/common/lease';
 import { silentLogger } from '../../../lib/common/logger';
 import { guardSocketData, type ConnectionManager } from '../../../lib/zookeeper/sessionGuards';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
-import { waitFor } from '../../support/waitFor';
-import { useClocksWithoutStalls } from '../../support/withoutStalls';
+import { WAIT_LIMIT_MS, waitFor } from '../../support/waitFor';
+import { realMs, useClocksWithoutStalls } from '../../support/withoutStalls';
 import { FakeZookeeper, NO_AUTH, NO_NODE, NODE_EXISTS, OP } from './support/FakeZookeeper';
 
 /* Defects of node-zookeeper-client that no other spec covers. spec/dependencies.md lists all of them. */
@@ -136,16 +136,15 @@ describe('a server', () => {
   it.each(['hang up', 'let in and cut'] as const)(
     'that can only %s is not retried without pauses',
     async (how) => {
+      zookeeper.timeoutMs = WAIT_LIMIT_MS;
       const session = await open();
       zookeeper.onConnect = () => how;
       const before = zookeeper.connectionCount;
+      const startMs = realMs();
       zookeeper.cut();
-      const endMs = performance.now() + 500;
-      await until('half the timeout', () => performance.now() >= endMs);
-      const count = zookeeper.connectionCount - before;
-      // After the first attempt there are pauses of about a twentieth of the timeout.
-      expect(count).toBeLessThanOrEqual(21);
-      expect(count).toBeGreaterThan(3);
+      await until('22 attempts', () => zookeeper.connectionCount >= before + 22);
+      // After the first attempt there are pauses of about a twentieth of the requested timeout.
+      expect(realMs() - startMs).toBeGreaterThan(500);
       zookeeper.onConnect = () => 'let in';
       expect(await session.exists('/a')).not.toBeNull();
     },

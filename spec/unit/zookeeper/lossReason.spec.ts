@@ -2,6 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { startCluster } from '../../support/cluster/startCluster';
 import { LocalMember } from '../../support/members/LocalMember';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 
 const TIMEOUT_MS = 3000;
 
@@ -35,6 +36,9 @@ async function reasonWith(membership: 'zookeeper' | 'coordinator', turnMs: numbe
 }
 
 describe('the reason for a lost session', () => {
+  useClocksWithoutStalls();
+  afterEach(() => jest.restoreAllMocks());
+
   it.each([
     [
       'zookeeper',
@@ -44,10 +48,20 @@ describe('the reason for a lost session', () => {
   ] as const)(
     'does not blame a process that is always busy, but in short turns (%s)',
     async (kind, reason) => {
+      // Node would report the stalls of a busy machine as long turns.
+      jest
+        .spyOn(performance, 'eventLoopUtilization')
+        .mockImplementation((since) => ({
+          idle: 0,
+          active: performance.now() - (since?.active ?? 0),
+          utilization: 1,
+        }));
       expect(await reasonWith(kind, 5)).toMatch(reason);
     },
   );
+});
 
+describe('the reason for a session that is lost during long turns', () => {
   it('blames a series of turns that are each too long for the heartbeats of ZooKeeper', async () => {
     expect(await reasonWith('zookeeper', TIMEOUT_MS / 3)).toContain('this process was busy for');
   });
