@@ -1,4 +1,3 @@
-import { performance } from 'node:perf_hooks';
 import { inspect } from 'node:util';
 
 import { ConnectorError, ZookeeperConsumerConnector, type ConnectorConfig } from '../../../lib';

@@ -34,6 +34,8 @@ describe('filterText', () => {
 });
 
 describe('topicPattern', () => {
+  afterEach(() => jest.restoreAllMocks());
+
   it.each([
     ['a.b', 'axb', true],
     ['a.b', 'xa.b', false],
@@ -78,7 +80,7 @@ describe('topicPattern', () => {
 
   it('spends the time for such a regex only once, not for each member and rebalance', () => {
     // The limit is renewed every 10 s, and a busy machine can take that long to use it up.
-    using _clock = jest.spyOn(performance, 'now').mockImplementation(cpuMs);
+    jest.spyOn(performance, 'now').mockImplementation(cpuMs);
     const test = (): boolean => topicPattern('(z+z+)+y').test('z'.repeat(100));
     expect(test).toThrow('longer than 500 ms');
     const start = cpuMs();

@@ -27,7 +27,7 @@ describe('forEach with work that fails', () => {
   });
   afterEach(() => {
     stream.close();
-    jest.useRealTimers();
+    jest.restoreAllMocks().useRealTimers();
   });
 
   it('retries with increasing delays, and waits for onFailure', async () => {
@@ -73,7 +73,7 @@ describe('forEach with work that fails', () => {
 
   it('rejects after running work, and the next loop starts with the lowest failed message', async () => {
     // A partition's turn also ends with time, which would change the order of messages.
-    using _clock = jest.spyOn(Date, 'now').mockReturnValue(Date.now());
+    jest.spyOn(Date, 'now').mockReturnValue(Date.now());
     feed(b, 1);
     feed(a, 6);
     const error = errorOf(stream.forEach(calls.work, UNORDERED));

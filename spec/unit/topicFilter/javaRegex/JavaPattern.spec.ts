@@ -163,6 +163,8 @@ describe('a Java regex for whole names', () => {
 describe('the time that a regex needs', () => {
   const endless = (): JavaPattern => new JavaPattern('(a+)+b');
 
+  afterEach(() => jest.restoreAllMocks());
+
   it('is limited: one that backtracks for hours is rejected', () => {
     const pattern = endless();
     const start = cpuMs();
@@ -173,7 +175,7 @@ describe('the time that a regex needs', () => {
 
   it('is limited for all topics together', () => {
     // The limit is renewed every 10 s, and a busy machine can take that long to use it up.
-    using _clock = jest.spyOn(performance, 'now').mockImplementation(cpuMs);
+    jest.spyOn(performance, 'now').mockImplementation(cpuMs);
     const pattern = endless();
     expect(() => pattern.matches('a'.repeat(60))).toThrow(UnsupportedRegex);
     const start = cpuMs();
