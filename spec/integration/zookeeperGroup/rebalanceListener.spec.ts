@@ -118,18 +118,18 @@ it('the listener can store positions before the release, and change them before 
 it('a commit inside the listener does not wait for the rebalance, which waits for the listener', async () => {
   const topic = 'inside';
   await topicWith(topic, 1, 1);
-  let commits = 0;
+  const ownedAfterCommit: boolean[] = [];
   const beforeReleasingPartitions = async (): Promise<void> => {
     await connector.commitOffsets();
-    commits += 1;
+    ownedAfterCommit.push(await zookeeper.exists(`/consumers/inside/owners/${topic}/0`));
   };
   const connector = make('inside', 'a', { beforeReleasingPartitions }, 2 * WAIT_LIMIT_MS);
   await withDeadline(connector.createMessageStreams({ [topic]: 1 }), WAIT_LIMIT_MS, 'the first rebalance');
-  expect(commits).toBe(1);
   await zookeeper.create('/consumers/inside/ids/inside_b', registrationOf({ [topic]: 1 }), {
     ephemeral: true,
   });
-  await waitFor(() => commits === 2, { description: 'the commit in the second rebalance' });
+  await waitFor(() => ownedAfterCommit.length >= 2, { description: 'the second commit' });
+  expect(ownedAfterCommit).toEqual([false, true]);
 });
 
 it('the listener can seek to the smallest and largest offsets before the first fetch', async () => {

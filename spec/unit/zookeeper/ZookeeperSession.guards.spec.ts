@@ -7,7 +7,7 @@ import { silentLogger } from '../../../lib/common/logger';
 import { guardSocketData, type ConnectionManager } from '../../../lib/zookeeper/sessionGuards';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { WAIT_LIMIT_MS, waitFor } from '../../support/waitFor';
-import { realMs, useClocksWithoutStalls } from '../../support/withoutStalls';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import { FakeZookeeper, NO_AUTH, NO_NODE, NODE_EXISTS, OP } from './support/FakeZookeeper';
 
 /* Defects of node-zookeeper-client that no other spec covers. spec/dependencies.md lists all of them. */
@@ -140,11 +140,12 @@ describe('a server', () => {
       const session = await open();
       zookeeper.onConnect = () => how;
       const before = zookeeper.connectionCount;
-      const startMs = realMs();
       zookeeper.cut();
       await until('22 attempts', () => zookeeper.connectionCount >= before + 22);
+      const times = zookeeper.frames.filter(({ op }) => op === OP.connect).map(({ atMs }) => atMs);
+      const hasty = times.filter((atMs, index) => atMs - (times[index - 1] ?? 0) < 25);
       // After the first attempt there are pauses of about a twentieth of the requested timeout.
-      expect(realMs() - startMs).toBeGreaterThan(500);
+      expect(hasty.length).toBeLessThan(5);
       zookeeper.onConnect = () => 'let in';
       expect(await session.exists('/a')).not.toBeNull();
     },
