@@ -9,7 +9,7 @@ import { GroupOffsets } from '../spec/support/GroupOffsets';
 import { Producer } from '../spec/support/produce/Producer';
 import { rowsOf } from '../spec/support/zkconsumer';
 import { spreadOf, type Spread } from './figures';
-import { targetOf, type Check } from './limits';
+import type { Check } from './limits';
 import { rangeText, spreadText } from './markdown';
 import type { Report } from './results';
 
@@ -29,18 +29,16 @@ const COMMANDS = [
   { name: 'describe', args: ['--group', 'group-7'], rows: PARTITIONS, lag: MESSAGES - COMMITTED },
 ] as const;
 
-/** `describe` does almost the same work for each store, so the stores share its recorded values. */
-const DESCRIBE_MS = targetOf('at most', 1_000, [419, 440, 360, 972, 869, 1004, 552, 519, 538]);
+const DESCRIBE_MS = { bound: 'at most', goal: 1_000, limit: 1_700 } as const;
 const TIME_TARGETS = {
-  ZooKeeper: { groups: targetOf('at most', 3_000, [2406, 4531, 2560]), describe: DESCRIBE_MS },
-  Kafka: { groups: targetOf('at most', 3_000, [1297, 3223, 1849]), describe: DESCRIBE_MS },
-  both: { groups: targetOf('at most', 3_000, [2390, 4306, 2753]), describe: DESCRIBE_MS },
-};
-/** The recorded values are the highest of each run. */
+  ZooKeeper: { groups: { bound: 'at most', goal: 3_000, limit: 6_700 }, describe: DESCRIBE_MS },
+  Kafka: { groups: { bound: 'at most', goal: 3_000, limit: 5_200 }, describe: DESCRIBE_MS },
+  both: { groups: { bound: 'at most', goal: 3_000, limit: 6_300 }, describe: DESCRIBE_MS },
+} as const;
 const MEMORY_TARGETS = {
-  groups: targetOf('under', 150, [136, 150, 150]),
-  describe: targetOf('under', 150, [84, 94, 95]),
-};
+  groups: { bound: 'under', goal: 150, limit: 190 },
+  describe: { bound: 'under', goal: 150, limit: 150 },
+} as const;
 
 interface CommandFigures {
   readonly name: (typeof COMMANDS)[number]['name'];

@@ -13,8 +13,10 @@ export const RESULTS = path.join(__dirname, 'results');
 /** Each part has a section of its name in one of these. */
 const PAGES: Readonly<Record<Part, string>> = {
   throughput: 'latest',
+  workloads: 'latest',
   brokers: 'latest',
   threads: 'latest',
+  regression: 'latest',
   targets: 'groups',
   rebalance: 'groups',
   migration: 'groups',

@@ -23,8 +23,7 @@ import { measureMigrations } from './migration/measureMigrations';
 import { DEFAULT_ROUNDS as MIGRATION_ROUNDS } from './migration/plan';
 import { measureMonitor, monitorReport } from './monitor';
 import { HELP, partOf, readOptions, UsageError, type BenchOptions, type Part } from './options';
-import { pairedChecksOf } from './paired/checks';
-import { pairedText } from './paired/markdown';
+import { pairedReport } from './paired/markdown';
 import { measurePairs } from './paired/measurePairs';
 import { buildGoClient, installPeers, peerVersions } from './peers';
 import { profile } from './profile';
@@ -33,7 +32,7 @@ import { measureAssignor } from './rebalance/measureAssignor';
 import { measureGroups } from './rebalance/measureGroups';
 import { rebalancePlanOf } from './rebalance/plan';
 import type { CellResult, Report } from './results';
-import { forEachCell, withCluster } from './surroundings';
+import { forEachCluster, withCluster } from './surroundings';
 import { compare } from './targets/compare';
 import { targetsReport } from './targets/markdown';
 import { DEFAULT_ROUNDS as TARGET_ROUNDS } from './targets/plan';
@@ -42,19 +41,21 @@ import { CLUSTER_KIND, SCALA_KAFKA, WORK_CELLS } from './threads/plan';
 import { CHART_FILE, chartSvg, hasChart } from './throughput/chart';
 import { MIN_ROUNDS, throughputChecksOf } from './throughput/checks';
 import { throughputReport } from './throughput/markdown';
-import { entriesOf } from './throughput/plan';
+import { clientsIn } from './throughput/plan';
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /** Each part prints its page, and resolves with whether it has passed. */
 const MEASURE: Readonly<Record<Part, (options: BenchOptions, frame: Frame) => Promise<boolean>>> = {
   throughput: measureThroughput,
+  workloads: measureThroughput,
   brokers: measureThroughput,
   threads: measureThreads,
   targets: measureTargets,
   load: measureLoad,
   rebalance: measureRebalances,
   migration: measureMigration,
+  regression: reporting((options) => measurePairs(options, log), pairedReport),
   deploys: reporting(() => measureDeploys(log), deploysReport),
   metrics: reporting(measureMetrics, metricsReport),
   admin: reporting(measureAdmin, adminReport),
@@ -63,11 +64,11 @@ const MEASURE: Readonly<Record<Part, (options: BenchOptions, frame: Frame) => Pr
 };
 
 function reporting<T extends object>(
-  measure: () => Promise<T>,
+  measure: (options: BenchOptions) => Promise<T>,
   reportOf: (figures: T) => Report,
 ): (typeof MEASURE)[Part] {
-  return async (_, frame) => {
-    const results = await frame.keep(await measure());
+  return async (options, frame) => {
+    const results = await frame.keep(await measure(options));
     const report = reportOf(results);
     await frame.publish(results, report);
     return passes(report.checks);
@@ -75,7 +76,7 @@ function reporting<T extends object>(
 }
 
 async function measureThroughput(options: BenchOptions, frame: Frame): Promise<boolean> {
-  const planned = options.cells.filter((cell) => entriesOf(cell, options).length > 0);
+  const planned = options.cells.filter((cell) => clientsIn(cell, options).length > 0);
   if (planned.length === 0)
     throw new UsageError('These options leave no cell that one of the clients can read');
   if (options.clients?.includes('franz-go') ?? true) await buildGoClient();
@@ -87,10 +88,13 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
     if (options.isSaved && hasChart(cells))
       await writeFile(path.join(RESULTS, CHART_FILE), chartSvg(results));
   };
-  await forEachCell(planned, log, async (surroundings, cell) => {
-    cells.push(await measureCell(surroundings, cell, entriesOf(cell, options)));
-    // An interrupted run keeps its results, and a page that cannot be written does not end it.
-    await publish(false).catch((error: unknown) => log(String(error)));
+  await forEachCluster(planned, log, async (surroundings, here) => {
+    for (const cell of here) {
+      log(cell.name);
+      cells.push(await measureCell(surroundings, cell, clientsIn(cell, options), measured.rounds));
+      // An interrupted run keeps its results, and a page that cannot be written does not end it.
+      await publish(false).catch((error: unknown) => log(String(error)));
+    }
   });
   await publish(true);
   return passes(throughputChecksOf(cells)) && !cells.some(hasRedRun);
@@ -98,18 +102,16 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
 
 async function measureThreads(options: BenchOptions, frame: Frame): Promise<boolean> {
   const rounds = options.rounds ?? MIN_ROUNDS;
+  const clients = WORK_CLIENT_NAMES.map(clientNamed);
   const scalaClasspath = await javaClasspath(SCALA_KAFKA);
   const cells: CellResult[] = [];
   await withCluster(CLUSTER_KIND, log, async (surroundings) => {
     for (const whole of WORK_CELLS) {
       const cell = scaled(whole, options.percent);
-      const entries = WORK_CLIENT_NAMES.map((name) => ({
-        client: clientNamed(name),
-        messages: cell.messages,
-        rounds,
-      }));
       log(cell.name);
-      cells.push(await measureCell({ ...surroundings, javaClasspath: scalaClasspath }, cell, entries));
+      cells.push(
+        await measureCell({ ...surroundings, javaClasspath: scalaClasspath }, cell, clients, rounds),
+      );
     }
   });
   const results = await frame.keep({ rounds, cells });
@@ -169,18 +171,14 @@ async function measureMigration(options: BenchOptions, frame: Frame): Promise<bo
   return passes(options.isQuick ? deliveryChecksOf(groups) : report.checks);
 }
 
-async function compareWith(revision: string, options: BenchOptions): Promise<number> {
-  const results = await measurePairs(revision, options, log);
-  process.stdout.write(pairedText(results));
-  return passes(pairedChecksOf(results.pairs)) ? 0 : 1;
-}
-
 /** Also logs the checks that fail. */
 function passes(checks: readonly Check[]): boolean {
   const failed = checks.filter(failsRun);
   for (const check of failed) {
     const { title, value, digits, target } = check;
-    log(`FAILED, ${verdictOf(check)}: ${title} (measured ${value.toFixed(digits)}, limit ${target.limit})`);
+    log(
+      `FAILED, ${verdictOf(check)}: ${title} (measured ${value.toFixed(digits)}, limit ${target.limit ?? 'none'})`,
+    );
   }
   return failed.length === 0;
 }
@@ -200,7 +198,7 @@ async function profileOne(options: BenchOptions, client: Client): Promise<number
 /** Whether the run may need the packages of bench/package.json, which are large. */
 function needsPeers({ parts, clients, profile: profiled }: BenchOptions): boolean {
   const named = profiled === null ? clients : [profiled];
-  if (named === null) return parts.some((part) => part !== 'threads' && part !== 'deploys');
+  if (named === null) return parts.some((part) => !['threads', 'regression', 'deploys'].includes(part));
   return named
     .map(clientNamed)
     .some(({ program, isOnNode24 }) => program !== 'connector' || isOnNode24 === true);
@@ -218,7 +216,6 @@ async function main(): Promise<number> {
     if (needsPeers(options)) await installPeers();
     if (!options.isBuilt) await buildClients();
     if (options.profile !== null) return await profileOne(options, clientNamed(options.profile));
-    if (options.against !== null) return await compareWith(options.against, options);
     let exitCode = 0;
     for (const part of options.parts) {
       const cells = options.cells.filter((cell) => partOf(cell) === part);

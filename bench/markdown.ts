@@ -103,6 +103,18 @@ export function rangeText(values: readonly number[], digits = 0): string {
   return [...new Set(ends)].join(' to ');
 }
 
+const TWO_DIGITS = { minimumSignificantDigits: 2, maximumSignificantDigits: 2 } as const;
+
+/** Two significant digits, which is as much as a few rounds can tell: 0.83, 1.0, 150. */
+export const rough = (value: number): string => value.toLocaleString('en-US', TWO_DIGITS);
+
+/** The same for a rate: 1.6M, 370k. */
+export const roughRate = (perSecond: number): string =>
+  perSecond.toLocaleString('en-US', { ...TWO_DIGITS, notation: 'compact' }).replace('K', 'k');
+
+export const roughRange = (values: readonly number[]): string =>
+  [...new Set([Math.min(...values), Math.max(...values)].map(rough))].join(' to ');
+
 export const listText = (items: readonly string[]): string => new Intl.ListFormat('en-US').format(items);
 export const count = (value: number): string => value.toLocaleString('en-US');
 const loads = (values: readonly number[]): string => values.map((value) => value.toFixed(1)).join(', ');

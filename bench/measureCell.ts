@@ -12,13 +12,6 @@ import type { Surroundings } from './surroundings';
 const BROKER_WARM_UP = { messages: 40_000, perSecond: 2000 } as const;
 const warmBrokers = new WeakSet<TestCluster>();
 
-/** What a client has to do in a cell. Clients with the same number of messages and keys read the same topic. */
-export interface Entry {
-  readonly client: Client;
-  readonly messages: number;
-  readonly rounds: number;
-}
-
 /** The job for a client that reads this topic. */
 export function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic }: LoadedTopic): Job {
   const [broker] = cluster.brokers;
@@ -47,54 +40,54 @@ export function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic
 export async function measureCell(
   surroundings: Surroundings,
   cell: Cell,
-  entries: readonly Entry[],
+  clients: readonly Client[],
+  rounds: number,
 ): Promise<CellResult> {
-  const runs = await runRounds(surroundings, cell, entries).catch(
-    (error: unknown) => new Map(entries.map((entry) => [entry, [{ red: String(error) }]])),
+  const runs = await runRounds(surroundings, cell, clients, rounds).catch(
+    (error: unknown) => new Map(clients.map((client) => [client, [{ red: String(error) }]])),
   );
   return {
     ...cell,
-    clients: entries.map((entry) => ({
-      client: entry.client.name,
-      messages: entry.messages,
-      runs: runs.get(entry) ?? [],
+    clients: clients.map((client) => ({
+      client: client.name,
+      messages: cell.messages,
+      runs: runs.get(client) ?? [],
     })),
   };
 }
 
 /**
  * The clients take turns, so that other load on the machine affects them equally. Each round starts with a different
- * client. Those with fewer rounds join for the last ones, when the broker is warm.
+ * client.
  */
 async function runRounds(
   surroundings: Surroundings,
   cell: Cell,
-  entries: readonly Entry[],
-): Promise<ReadonlyMap<Entry, readonly Run[]>> {
+  clients: readonly Client[],
+  rounds: number,
+): Promise<ReadonlyMap<Client, readonly Run[]>> {
   const { cluster, javaClasspath, log } = surroundings;
   const topics = new Map<string, LoadedTopic>();
-  const turns: { entry: Entry; loaded: LoadedTopic; runs: Run[] }[] = [];
-  for (const entry of entries) {
-    const { messages, client } = entry;
-    const contents = `${messages} messages${client.hasHotKey ? ' with one key' : ''}`;
+  const turns: { client: Client; loaded: LoadedTopic; runs: Run[] }[] = [];
+  for (const client of clients) {
+    const contents = `${cell.messages} messages${client.hasHotKey ? ' with one key' : ''}`;
     if (!topics.has(contents)) log(`  preparing ${contents}`);
     const loaded =
-      topics.get(contents) ?? (await loadTopic(cluster, javaClasspath, cell, messages, client.hasHotKey));
+      topics.get(contents) ??
+      (await loadTopic(cluster, javaClasspath, cell, cell.messages, client.hasHotKey));
     topics.set(contents, loaded);
-    turns.push({ entry, loaded, runs: [] });
+    turns.push({ client, loaded, runs: [] });
   }
   const [first] = turns;
-  if (first !== undefined) await warmUpBroker(surroundings, cell, first.entry.client, first.loaded);
-  const rounds = Math.max(...entries.map((entry) => entry.rounds));
+  if (first !== undefined) await warmUpBroker(surroundings, cell, first.client, first.loaded);
   for (let round = 0; round < rounds; round++) {
-    const taking = turns.filter(({ entry }) => round >= rounds - entry.rounds);
-    for (const { entry, loaded, runs } of rotated(taking, round)) {
-      const run = await measure(surroundings, { ...cell, messages: entry.messages }, entry.client, loaded);
+    for (const { client, loaded, runs } of rotated(turns, round)) {
+      const run = await measure(surroundings, cell, client, loaded);
       runs.push(run);
-      log(`  round ${round + 1}, ${entry.client.name}: ${runText(run)}`);
+      log(`  round ${round + 1}, ${client.name}: ${runText(run)}`);
     }
   }
-  return new Map(turns.map(({ entry, runs }) => [entry, runs]));
+  return new Map(turns.map(({ client, runs }) => [client, runs]));
 }
 
 /** While a new broker compiles its code, it delays live messages more than any client does. */

@@ -7,7 +7,7 @@ import { RealCluster } from '../spec/support/cluster/RealCluster';
 import { Producer } from '../spec/support/produce/Producer';
 import { CLIENTS_FOLDER } from './build';
 import type { OverheadJob, OverheadRound } from './clients/metricsOverhead';
-import { targetOf } from './limits';
+import type { Target } from './limits';
 import { listText } from './markdown';
 import type { Report } from './results';
 
@@ -17,8 +17,8 @@ const BATCH = 1_000;
 const MESSAGES = 50_000;
 const ROUNDS = 2_000;
 const SCRAPE_MS = 5_000;
-/** In percent. The recorded values are those of both loops, which run the same code for metrics. */
-const TARGET = targetOf('under', 2, [0.8, 1.6, 0.9, -4]);
+/** In percent. */
+const TARGET: Target = { bound: 'under', goal: 2, limit: 7.2 };
 
 interface LoopFigures {
   readonly loop: OverheadJob['loop'];

@@ -8,7 +8,7 @@ import { startChromium } from '../spec/browser/support/chromium';
 import { madeUpGroup, numbered } from '../spec/browser/support/madeUpGroup';
 import { StagedMonitor } from '../spec/browser/support/StagedMonitor';
 import { spreadOf, type Spread } from './figures';
-import { targetOf, type Check } from './limits';
+import type { Check } from './limits';
 import { spreadText } from './markdown';
 import type { Report } from './results';
 
@@ -27,8 +27,8 @@ const SCENES = [
     title: 'the list of 500 groups with 20 partitions each',
     query: '',
     targets: {
-      paint: targetOf('at most', 1_000, [206, 497, 257]),
-      update: targetOf('under', 100, [30, 72, 47]),
+      paint: { bound: 'at most', goal: 1_000, limit: 1_000 },
+      update: { bound: 'under', goal: 100, limit: 120 },
     },
     groups: (round: number): GroupView[] =>
       numbered('group', 500)
@@ -39,8 +39,8 @@ const SCENES = [
     title: 'one group with 10,000 partitions and 200 members',
     query: '?group=large',
     targets: {
-      paint: targetOf('at most', 1_000, [382, 590, 424, 871]),
-      update: targetOf('under', 100, [72, 102, 84, 165]),
+      paint: { bound: 'at most', goal: 1_000, limit: 1_400 },
+      update: { bound: 'under', goal: 100, limit: 260 },
     },
     groups: (round: number): GroupView[] => [
       madeUpGroup('large', {
@@ -50,7 +50,7 @@ const SCENES = [
       }),
     ],
   },
-];
+] as const;
 
 type Scene = (typeof SCENES)[number];
 

@@ -1,29 +1,42 @@
 import { parseArgs } from 'node:util';
 
-import { CELLS, isNamed, scaled, type Cell } from './cells';
+import { CELLS, isMainCell, isNamed, scaled, type Cell } from './cells';
 import { CLIENT_NAMES, type ClientName } from './clientTable';
-import { LOOPS, PAIRED_CLIENTS, SHORT_CELLS } from './paired/plan';
+import { PAIRED_CLIENTS, PREVIOUS_RELEASE, ROUNDS, SHORT_CELLS, TOLERANCE } from './paired/plan';
+import { clientsIn } from './throughput/plan';
 
-const CELL_PARTS = ['throughput', 'brokers'] as const;
+const CELL_PARTS = ['throughput', 'workloads', 'brokers'] as const;
 const QUICK_PARTS = [...CELL_PARTS, 'threads', 'targets', 'load', 'rebalance', 'migration'] as const;
-export const PARTS = [...QUICK_PARTS, 'deploys', 'metrics', 'admin', 'monitor', 'embedded'] as const;
+export const PARTS = [
+  ...QUICK_PARTS,
+  'regression',
+  'deploys',
+  'metrics',
+  'admin',
+  'monitor',
+  'embedded',
+] as const;
 /** Options that do not apply to the other parts, whose clients and topics are fixed. */
 const THROUGHPUT_OPTIONS = ['cells', 'clients', 'core'] as const;
 const NOT_WITH_AGAINST = ['part', 'core', 'quick', 'save', 'profile'] as const;
 
 export type Part = (typeof PARTS)[number];
 
-export const partOf = (cell: Cell): Part =>
-  isNamed(cell, 'old') || isNamed(cell, 'distant') ? 'brokers' : 'throughput';
+export function partOf(cell: Cell): Part {
+  if (isNamed(cell, 'old') || isNamed(cell, 'distant')) return 'brokers';
+  return isMainCell(cell) || cell.perSecond === 2000 ? 'throughput' : 'workloads';
+}
 
 export interface BenchOptions {
   readonly parts: readonly Part[];
   readonly cells: readonly Cell[];
-  /** Of the usual number of messages. It is already applied to `cells`. */
+  /** Those of the part "regression". */
+  readonly pairedCells: readonly Cell[];
+  /** Of the usual number of messages. It is already applied to the cells. */
   readonly percent: number;
   /** Whether to leave out Java, and all runs that no target needs. */
   readonly isCore: boolean;
-  /** null: all. */
+  /** null: each part's default. */
   readonly clients: readonly ClientName[] | null;
   /** null: each part's default. */
   readonly rounds: number | null;
@@ -34,8 +47,8 @@ export interface BenchOptions {
   readonly isBuilt: boolean;
   /** The client to profile instead of measuring. */
   readonly profile: ClientName | null;
-  /** The commit to compare the working tree with, instead of running the parts. */
-  readonly against: string | null;
+  /** The commit with which the part "regression" compares the working tree. */
+  readonly against: string;
 }
 
 export const HELP = `Compares this package with other clients on real clusters and writes bench/results/. Needs a JDK, Maven and Go.
@@ -43,34 +56,34 @@ export const HELP = `Compares this package with other clients on real clusters a
   npm run bench -- [options]
 
   --part NAMES                       only these parts: ${PARTS.join(', ')}
-  --core                             only what the targets of "throughput" need, except those against Java
+  --core                             only what the targets of "throughput" and "workloads" need, without Java
   --cells NAMES                      only these cells; the start of a name, such as live-500, selects several
-  --clients NAMES                    only these clients, but in every round of every cell that they can read
+  --clients NAMES                    only these clients, but in every cell that they can read
   --rounds N                         runs of each client in each cell (default 3; for "targets" 5, for "rebalance" 10,
-                                     for "migration" 4)
+                                     for "migration" 4, for "regression" ${ROUNDS.min} to ${ROUNDS.max})
   --percent N                        this share of the usual number of messages (default 100)
   --quick                            a quick check that everything works: one round, few messages, few cells
   --save                             write bench/results/ even for a partial run
   --no-build                         use the existing build
   --profile NAME                     profile one run of this client instead, in the first chosen cell that it can read
-  --against COMMIT                   compare the working tree with this commit instead
+  --against COMMIT                   run only "regression", against this commit
   --help                             print this text
 
 Cells: ${CELLS.map(({ name }) => name).join(', ')}
 
 Clients: ${CLIENT_NAMES.join(', ')}
 
-"throughput" compares the clients in the cells, and "brokers" does so in the cells old and distant. --core, --cells and
---clients apply only to these two. "threads" compares forEachInThread with forEach and the Scala connector. The last
-five parts have a fixed size, so --quick leaves them out. "monitor" needs Chromium, and a broker with 10,000 partitions
-needs as many open files.
+"throughput" compares the clients in the cells backlog and with 2,000 live messages per second, "brokers" in the cells
+old and distant, and "workloads" in the rest. --core, --cells and --clients apply to these three. "threads" compares
+forEachInThread with forEach and the Scala connector. --quick leaves out the last six parts. "monitor" needs Chromium,
+and a broker with 10,000 partitions needs as many open files.
 
 A part fails if a figure is past its limit or could not be measured, but not if it only misses its goal. A full run, or
 one with --save, rewrites the part's section in bench/results/.
 
---against runs each loop in three shortened cells, for 6 rounds with a backlog and 2 with live traffic. It takes --cells
-(at their full size), --clients, --rounds and --percent. It fails if a loop's speed or processor time is more than 5%
-worse in the geometric mean of the cells.
+"regression" compares the working tree with the previous release (${PREVIOUS_RELEASE}). It runs each loop in three shortened cells
+until the verdict is clear, and fails if a loop's speed, processor time or peak memory is more than ${TOLERANCE * 100}% worse in the
+geometric mean of the cells. With --against, it also takes --cells (at their full size) and --clients, and saves nothing.
 `;
 
 /** Invalid arguments. The message is meant for the user. */
@@ -90,37 +103,38 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
   const isPaired = values.against !== undefined;
   const unfit = NOT_WITH_AGAINST.find((option) => values[option]);
   if (isPaired && unfit !== undefined) throw new UsageError(`--${unfit} cannot be combined with --against`);
-  const clients =
-    chosen('--clients', values.clients, isPaired ? PAIRED_CLIENTS : CLIENT_NAMES) ??
-    (isPaired ? LOOPS : null);
+  const clients = chosen('--clients', values.clients, isPaired ? PAIRED_CLIENTS : CLIENT_NAMES) ?? null;
   const profile = chosen('--profile', values.profile, CLIENT_NAMES) ?? [];
   if (profile.length > 1) throw new UsageError('--profile takes one client');
   const filter = THROUGHPUT_OPTIONS.find((option) => values[option] !== undefined);
-  const cells =
-    isPaired && values.cells === undefined
-      ? SHORT_CELLS
-      : chosenCells(values.cells ?? (isQuick ? QUICK.cells : undefined));
+  const cells = chosenCells(values.cells ?? (isQuick ? QUICK.cells : undefined));
   const usual = isQuick ? QUICK_PARTS : PARTS;
-  const filtered = values.core ? ['throughput' as const] : [...new Set(cells.map(partOf))];
+  const isCore = values.core ?? false;
+  const filtered = [
+    ...new Set(cells.filter((cell) => clientsIn(cell, { clients, isCore }).length > 0).map(partOf)),
+  ];
+  if (filtered.length === 0)
+    throw new UsageError('These options leave no cell that one of the clients can read');
   const parts: readonly Part[] =
     chosen('--part', values.part, PARTS) ?? (filter === undefined ? usual : filtered);
   const fixed = parts.find((part) => !CELL_PARTS.some((one) => one === part));
   if (filter !== undefined && fixed !== undefined)
     throw new UsageError(`--${filter} does not apply to the part "${fixed}"`);
-  const isWhole = !isQuick && (filter ?? values.rounds ?? values.percent) === undefined;
+  const isWhole = !isQuick && !isPaired && (filter ?? values.rounds ?? values.percent) === undefined;
   const percent = wholeNumber('--percent', values.percent) ?? (isQuick ? QUICK.percent : 100);
   return {
-    parts,
+    parts: isPaired ? ['regression'] : parts,
     cells: cells.map((cell) => scaled(cell, percent)),
+    pairedCells: (values.cells === undefined ? SHORT_CELLS : cells).map((cell) => scaled(cell, percent)),
     percent,
-    isCore: values.core ?? false,
+    isCore,
     rounds: wholeNumber('--rounds', values.rounds) ?? (isQuick ? QUICK.rounds : null),
     clients,
     isQuick,
     isSaved: values.save || isWhole,
     isBuilt: values['no-build'],
     profile: profile[0] ?? null,
-    against: values.against ?? null,
+    against: values.against ?? PREVIOUS_RELEASE,
   };
 }
 

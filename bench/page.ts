@@ -3,7 +3,7 @@ import { failsRun, verdictOf, type Check } from './limits';
 import { factLines, table } from './markdown';
 import type { Report, RunFacts } from './results';
 
-const RULE = '../../docs/internals/contributing.md#benchmarks';
+const RULE = '../../docs/internals/benchmarks.md#limits-and-goals';
 
 export function sectionOf(part: string, facts: RunFacts, { summary, details, checks }: Report): string {
   const isComplete = checks.every((check) => verdictOf(check) !== 'not measured');
@@ -25,7 +25,7 @@ function limitBlocks(checks: readonly Check[]): string[] {
 function checkRow(check: Check): string[] {
   const { title, target, value, digits, detail } = check;
   const verdict = verdictOf(check);
-  const bounds = [String(target.limit), `${target.bound} ${target.goal}`];
+  const bounds = [String(target.limit ?? 'none'), `${target.bound} ${target.goal}`];
   const result = failsRun(check) ? `**FAILED: ${verdict}**` : verdict;
   if (verdict === 'not measured') return [title, '', ...bounds, '', result];
   const shown = value.toFixed(digits);

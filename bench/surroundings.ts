@@ -44,22 +44,17 @@ export async function withCluster<T>(
   return await work({ log, cluster, proxy, javaClasspath: classpath });
 }
 
-/** Runs the work for one cell after the other. Cells of the same release and latency share a cluster. */
-export async function forEachCell(
+/** Runs the work for each set of cells that can share a cluster, because they have the same release and latency. */
+export async function forEachCluster(
   cells: readonly Cell[],
   log: Surroundings['log'],
-  work: (surroundings: Surroundings, cell: Cell) => Promise<void>,
+  work: (surroundings: Surroundings, cells: readonly Cell[]) => Promise<void>,
 ): Promise<void> {
   for (const kafka of KAFKAS) {
     for (const latencyMs of LATENCIES) {
       const here = cells.filter((cell) => cell.kafka === kafka && cell.latencyMs === latencyMs);
-      if (here.length === 0) continue;
-      await withCluster({ kafka, latencyMs }, log, async (surroundings) => {
-        for (const cell of here) {
-          log(cell.name);
-          await work(surroundings, cell);
-        }
-      });
+      if (here.length > 0)
+        await withCluster({ kafka, latencyMs }, log, (surroundings) => work(surroundings, here));
     }
   }
 }

@@ -14,6 +14,8 @@ public class ConsumerClient {
         properties.put("bootstrap.servers", args[0]);
         properties.put("group.id", args[2]);
         properties.put("auto.offset.reset", "earliest");
+        // See throughput/peerSettings.ts.
+        properties.put("check.crcs", "false");
         properties.put("key.deserializer", "org.apache.kafka.common.serialization.ByteArrayDeserializer");
         properties.put("value.deserializer", "org.apache.kafka.common.serialization.ByteArrayDeserializer");
         Checksum checksum = new Checksum();

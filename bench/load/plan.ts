@@ -1,5 +1,3 @@
-import { targetOf } from '../limits';
-
 export const KAFKA = '3.9.1';
 
 export const LOAD_TITLES = {
@@ -29,9 +27,9 @@ export const LOAD = {
 } as const;
 
 export const LOAD_TARGETS = {
-  otherConnections: targetOf('at most', 3),
-  newConnections: targetOf('at most', 0),
-  idleBytes: targetOf('at most', 200),
+  otherConnections: { bound: 'at most', goal: 3, limit: 3 },
+  newConnections: { bound: 'at most', goal: 0, limit: 0 },
+  idleBytes: { bound: 'at most', goal: 200, limit: 200 },
 } as const;
 
 export function loadPlanOf(isQuick: boolean): LoadPlan {

@@ -1,5 +1,5 @@
 import { isRed } from '../figures';
-import { targetOf, type Check } from '../limits';
+import type { Check } from '../limits';
 import { SILENCE_TARGETS, STORE_TITLES, STORES } from './plan';
 import type { MigrationRun, MigrationRuns } from './results';
 
@@ -17,7 +17,7 @@ export function migrationChecksOf(groups: MigrationRuns): Check[] {
 export function deliveryChecksOf(groups: MigrationRuns): Check[] {
   return STORES.map((store) => ({
     title: `Offsets in ${STORE_TITLES[store]}: repeated messages, in both directions`,
-    target: targetOf('at most', 0),
+    target: { bound: 'at most', goal: 0, limit: 0 },
     value: repeatedIn(groups[store]),
     digits: 0,
     detail: 'none lost',

@@ -1,4 +1,4 @@
-import { targetOf, type Target } from '../limits';
+import type { Target } from '../limits';
 
 /** Where the group stores its offsets while it is in ZooKeeper. One group runs for each, in this order. */
 export const STORES = ['zookeeper', 'kafka'] as const;
@@ -26,6 +26,6 @@ export const MIGRATION = {
 
 /** For the longest silence at the switch, in ms. */
 export const SILENCE_TARGETS: Readonly<Record<Store, Target>> = {
-  zookeeper: targetOf('at most', 1_000, [540, 815, 354, 733, 1364]),
-  kafka: targetOf('at most', 1_000, [765, 776, 528, 1577, 1267]),
+  zookeeper: { bound: 'at most', goal: 1_000, limit: 2_400 },
+  kafka: { bound: 'at most', goal: 1_000, limit: 2_700 },
 };

@@ -24,7 +24,9 @@ async function hashOf(revision: string): Promise<string> {
     const args = ['rev-parse', '--verify', '--short', '--end-of-options', `${revision}^{commit}`];
     return (await run('git', args, { cwd: ROOT })).stdout.trim();
   } catch (error) {
-    throw new UsageError(`--against: "${revision}" is not a commit of this repository`, { cause: error });
+    throw new UsageError(`Cannot compare with "${revision}", which is not a commit of this clone`, {
+      cause: error,
+    });
   }
 }
 

@@ -1,28 +1,38 @@
-import { targetOf, verdictOf, type Check } from '../limits';
-import { processorTime, speed } from '../throughput/medians';
-import { meanRatioOf } from './ratios';
+import { failsRun, type Check, type Target } from '../limits';
+import { peakMib, processorTime, speed } from '../throughput/medians';
+import { CLEAR_ERRORS, TOLERANCE } from './plan';
+import { meanRatioOf, type Ratio } from './ratios';
 import { byClient, type Pair } from './results';
 
-/** How much worse the mean of a loop may be. */
-const LOOP_TOLERANCE = 0.05;
-/** A single cell that is worse by more than this is repeated. */
-export const CELL_TOLERANCE = 0.1;
+const GAIN = { bound: 'at least', goal: 1, limit: 1 - TOLERANCE } as const;
+const COST = { bound: 'at most', goal: 1, limit: 1 + TOLERANCE } as const;
 
-export function pairedChecksOf(pairs: readonly Pair[], tolerance = LOOP_TOLERANCE): Check[] {
-  const judged = [
-    { name: 'speed', figure: speed, target: targetOf('at least', 1 - tolerance) },
-    { name: 'processor time', figure: processorTime, target: targetOf('at most', 1 + tolerance) },
-  ];
+export const JUDGED = [
+  { name: 'speed', figure: speed, target: GAIN },
+  { name: 'processor time', figure: processorTime, target: COST },
+  { name: 'peak memory', figure: peakMib, target: COST },
+] as const;
+
+interface PairedCheck extends Check, Ratio {
+  readonly target: Required<Target>;
+}
+
+export function pairedChecksOf(pairs: readonly Pair[]): PairedCheck[] {
   return byClient(pairs).flatMap(([client, own]) =>
-    judged.flatMap(({ name, figure, target }) => {
+    JUDGED.flatMap(({ name, figure, target }) => {
       const ratio = meanRatioOf(own, figure);
       return ratio === null
         ? []
-        : { title: `${name} of ${client}, now / before`, target, value: ratio.value, digits: 3 };
+        : { title: `${name} of ${client}, now / before`, target, ...ratio, digits: 3 };
     }),
   );
 }
 
-export function isMuchWorse(pair: Pair): boolean {
-  return pairedChecksOf([pair], CELL_TOLERANCE).some((check) => verdictOf(check) === 'past limit');
+/** Whether one mean is clearly past its limit, or all are clearly within theirs. */
+export function isClear(pairs: readonly Pair[]): boolean {
+  const checks = pairedChecksOf(pairs);
+  const clear = checks.filter(
+    ({ value, error, target }) => Math.abs(Math.log(value / target.limit)) > CLEAR_ERRORS * error,
+  );
+  return clear.some(failsRun) || clear.length === checks.length;
 }

@@ -1,27 +1,26 @@
 import { clientNamed } from '../clientTable';
 import { medianOf } from '../figures';
 import { failsRun } from '../limits';
-import { othersText, rate, table } from '../markdown';
-import { processorTime, speed, type Figure } from '../throughput/medians';
-import { CELL_TOLERANCE, isMuchWorse, pairedChecksOf } from './checks';
+import { listText, othersText, rate, roughRange, table } from '../markdown';
+import type { Report } from '../results';
+import { peakMib, processorTime, speed, type Figure } from '../throughput/medians';
+import { isClear, JUDGED, pairedChecksOf } from './checks';
 import { meanRatioOf, valuesOf, type Ratio } from './ratios';
 import { byClient, redRunOf, SIDES, type Pair, type PairedResults } from './results';
 
 const COLUMNS: readonly { heading: string; figure: Figure; text: (value: number) => string }[] = [
   { heading: 'msg/s', figure: speed, text: rate },
   { heading: 'CPU µs/msg', figure: processorTime, text: (micros) => micros.toFixed(2) },
-  { heading: 'peak MiB', figure: (run) => run.maxRssBytes, text: (bytes) => (bytes / 2 ** 20).toFixed(0) },
+  { heading: 'peak MiB', figure: peakMib, text: (mib) => mib.toFixed(0) },
 ];
 const HEADINGS = ['cell', 'rounds', ...COLUMNS.flatMap(({ heading }) => [heading, 'ratio']), 'verdict'];
 
-export function pairedText({ commits, pairs }: PairedResults): string {
+export function pairedReport({ against, pairs }: PairedResults): Report {
   const cells = pairs.map(({ cell, client, before, now }) => ({
     ...cell,
     clients: [{ client, messages: cell.messages, runs: [...before, ...now] }],
   }));
-  return [
-    `## The working tree (${commits.now}) against ${commits.before}`,
-    '',
+  const details = [
     'Figures are medians, before → now. A ratio is the geometric mean of now / before in each round, ± its standard error.',
     othersText(cells),
     '',
@@ -31,28 +30,32 @@ export function pairedText({ commits, pairs }: PairedResults): string {
       ...table(HEADINGS, [...own.map(cellRow), meanRow(own)]),
       '',
     ]),
-  ].join('\n');
+  ];
+  const changes = JUDGED.flatMap(({ name, figure }) => {
+    const means = byClient(pairs).flatMap(([, own]) => meanRatioOf(own, figure)?.value ?? []);
+    return means.length === 0 ? [] : `${roughRange(means)} times the ${name}`;
+  });
+  return {
+    summary: [`Compared with commit ${against}, the loops have ${listText(changes)}.`],
+    details,
+    checks: pairedChecksOf(pairs),
+  };
 }
 
 function cellRow(pair: Pair): string[] {
   const red = redRunOf(pair);
   const figures = COLUMNS.flatMap(({ figure, text }) => {
     const ratio = meanRatioOf([pair], figure);
-    if (ratio === null || red !== undefined) return ['', ''];
+    if (ratio === null || Number.isNaN(ratio.value)) return ['', ''];
     return [SIDES.map((side) => text(medianOf(valuesOf(pair[side], figure)))).join(' → '), ratioText(ratio)];
   });
-  const verdict = isMuchWorse(pair) ? `still over ${CELL_TOLERANCE * 100}% worse` : '';
-  return [
-    pair.cell.name,
-    String(pair.now.length),
-    ...figures,
-    red === undefined ? verdict : `RED: ${red.red}`,
-  ];
+  return [pair.cell.name, String(pair.now.length), ...figures, red === undefined ? '' : `RED: ${red.red}`];
 }
 
 function meanRow(pairs: readonly Pair[]): string[] {
   const ratios = COLUMNS.flatMap(({ figure }) => ['', ratioText(meanRatioOf(pairs, figure))]);
-  return ['geometric mean', '', ...ratios, pairedChecksOf(pairs).some(failsRun) ? 'FAILED' : 'passed'];
+  const verdict = pairedChecksOf(pairs).some(failsRun) ? 'FAILED' : 'passed';
+  return ['geometric mean', '', ...ratios, isClear(pairs) ? verdict : `${verdict} (uncertain)`];
 }
 
 function ratioText(ratio: Ratio | null): string {

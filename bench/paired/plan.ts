@@ -1,6 +1,18 @@
 import { CELLS, type Cell } from '../cells';
 import { CLIENT_NAMES, clientNamed, type ClientName } from '../clientTable';
 
+/** Version 1.1.0. Set it to the commit of each release after that release. */
+export const PREVIOUS_RELEASE = '060899eb';
+
+/** How much worse the mean of a loop may be. */
+export const TOLERANCE = 0.1;
+/** A mean that is this many standard errors away from its limit needs no more rounds. */
+export const CLEAR_ERRORS = 2.5;
+/** Fewer rounds say too little about the error. */
+export const ROUNDS = { min: 6, max: 30 } as const;
+/** Live runs take longer and vary less, so they take part in only one of this many rounds. */
+export const LIVE_INTERVAL = 4;
+
 /** The clients that read with this package's public API. */
 export const PAIRED_CLIENTS = CLIENT_NAMES.filter((name) => clientNamed(name).program === 'connector');
 
@@ -23,6 +35,3 @@ export const SHORT_CELLS: readonly Cell[] = CELLS.filter(({ name }) => name in S
   ...cell,
   ...SHORTENED[cell.name],
 }));
-
-/** Even, so that each side goes first equally often. Live runs take longer, and vary less. */
-export const defaultRoundsOf = ({ kind }: Cell): number => (kind === 'live' ? 2 : 6);

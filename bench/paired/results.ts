@@ -13,7 +13,8 @@ export interface Pair extends Readonly<Record<Side, readonly Run[]>> {
 }
 
 export interface PairedResults {
-  readonly commits: Readonly<Record<Side, string>>;
+  /** The hash of the commit. */
+  readonly against: string;
   readonly pairs: readonly Pair[];
 }
 

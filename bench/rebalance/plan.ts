@@ -1,5 +1,3 @@
-import { targetOf } from '../limits';
-
 /**
  * In the order in which they run. The first has no target, and warms up the broker. Java comes last, so it finds the
  * coordinator's code compiled.
@@ -63,24 +61,23 @@ export const REBALANCE_TARGETS = {
   /** How much longer than usual the partitions that stay are silent, in ms. */
   stay: {
     coordinator: {
-      join: targetOf('at most', LONGER_SILENCE_MS, [23, 53, 77]),
-      leave: targetOf('at most', LONGER_SILENCE_MS, [11, 14, 0, 32, 62]),
+      join: { bound: 'at most', goal: LONGER_SILENCE_MS, limit: 140 },
+      leave: { bound: 'at most', goal: LONGER_SILENCE_MS, limit: 130 },
     },
-    consumer: targetOf('at most', LONGER_SILENCE_MS, [8, 18, 3, 32, 53]),
-    // Joins and leaves move the same partitions in the same way, so they share their recorded values.
-    zookeeper: targetOf('at most', LONGER_SILENCE_MS, [44, 33, 75, 47, 40, 60, 52, 163]),
+    consumer: { bound: 'at most', goal: LONGER_SILENCE_MS, limit: 110 },
+    zookeeper: { bound: 'at most', goal: LONGER_SILENCE_MS, limit: 300 },
   },
   /** The silence of the partitions that move, divided by that with Java. */
   move: {
     coordinator: {
-      join: targetOf('under', 1, [0.58, 0.75, 0.94, 1.18]),
-      leave: targetOf('under', 1, [0.96, 1.05, 0.97, 1.25]),
+      join: { bound: 'under', goal: 1, limit: 1.8 },
+      leave: { bound: 'under', goal: 1, limit: 1.6 },
     },
-    consumer: targetOf('under', 1, [0.05, 0.05, 0.07]),
+    consumer: { bound: 'under', goal: 1, limit: 1 },
   },
   /** Writes per moved partition with one topic, divided by those with all. If they grew with all partitions, it would be 10. */
-  writes: targetOf('at most', 2),
-  assignorMs: targetOf('under', 1_000, [498, 513, 631, 1679]),
+  writes: { bound: 'at most', goal: 2, limit: 2 },
+  assignorMs: { bound: 'under', goal: 1_000, limit: 2_900 },
 } as const;
 
 export interface RebalancePlan {

@@ -17,12 +17,8 @@ export async function compare(
   for (const target of SPEED_TARGETS) {
     surroundings.log(target.title);
     const planned = scaled({ ...TOPIC_KIND, messages: target.messages }, percent);
-    const entries = [target.ours, target.theirs].map((name) => ({
-      client: clientNamed(name),
-      messages: planned.messages,
-      rounds,
-    }));
-    speeds.push({ target, cell: await measureCell(surroundings, planned, entries) });
+    const clients = [target.ours, target.theirs].map(clientNamed);
+    speeds.push({ target, cell: await measureCell(surroundings, planned, clients, rounds) });
   }
   const joins: JoinResult[] = [];
   for (const partitions of JOIN.partitionCounts) {

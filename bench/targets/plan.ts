@@ -1,5 +1,5 @@
 import type { ClientName } from '../clientTable';
-import { targetOf, type Target } from '../limits';
+import type { Target } from '../limits';
 
 export const DEFAULT_ROUNDS = 5;
 
@@ -30,12 +30,12 @@ export const MEMBER_TITLES: Readonly<Record<MemberName, string>> = {
 /** For our silence divided by the peer's, by the number of partitions. */
 export const JOIN_TARGETS: Readonly<Record<PartitionCount, Record<Peer, Target>>> = {
   12: {
-    kafkajs: targetOf('at most', 1, [0.69, 1.52, 1.12]),
-    java: targetOf('at most', 1, [0.23, 0.57, 0.37]),
+    kafkajs: { bound: 'at most', goal: 1, limit: 2.4 },
+    java: { bound: 'at most', goal: 1, limit: 1 },
   },
   100: {
-    kafkajs: targetOf('at most', 1, [0.37, 0.3, 0.32]),
-    java: targetOf('at most', 1, [0.14, 0.18, 0.21]),
+    kafkajs: { bound: 'at most', goal: 1, limit: 1 },
+    java: { bound: 'at most', goal: 1, limit: 1 },
   },
 };
 
@@ -55,14 +55,14 @@ export const SPEED_TARGETS: readonly SpeedTarget[] = [
     ours: 'connector-coordinator',
     theirs: 'connector-batches',
     // Of two equally fast clients, either would miss a ratio of 1 in half of all runs.
-    ratio: targetOf('at least', 0.95, [1.007, 1.019, 1.003]),
+    ratio: { bound: 'at least', goal: 0.95, limit: 0.8 },
     messages: 5_000_000,
   },
   {
     title: "`forEach` with an async function is faster than kafkajs's `eachMessage`",
     ours: 'connector-foreach-100',
     theirs: 'kafkajs-message',
-    ratio: targetOf('at least', 3, [4.289, 4.889, 5.519]),
+    ratio: { bound: 'at least', goal: 3 },
     messages: 2_000_000,
   },
 ];

@@ -1,5 +1,5 @@
 import { TOPIC_KIND, type Cell } from '../cells';
-import { targetOf, type Target } from '../limits';
+import type { Target } from '../limits';
 
 /** The last release with the Scala connector. It includes Jackson. */
 export const SCALA_KAFKA = '1.1.1';
@@ -22,7 +22,7 @@ export const WORK_CELLS: readonly WorkCell[] = [
     name: 'computing',
     messages: 48_000,
     steps: COMPUTING_STEPS,
-    target: targetOf('at least', 1.6, [2.232]),
+    target: { bound: 'at least', goal: 1.6, limit: 1.6 },
   },
-  { ...TOPIC, name: 'JSON.parse', messages: 1_200_000, target: targetOf('at least', 0.9, [1.268]) },
+  { ...TOPIC, name: 'JSON.parse', messages: 1_200_000, target: { bound: 'at least', goal: 0.9, limit: 0.9 } },
 ];

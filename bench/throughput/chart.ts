@@ -1,8 +1,8 @@
 import { CODECS, isMainCell, SIZES } from '../cells';
 import type { ClientName } from '../clientTable';
-import { rate } from '../markdown';
+import { rough, roughRate } from '../markdown';
 import type { BenchResults, CellResult } from '../results';
-import { medianIn, speed } from './medians';
+import { medianIn, peakMib, speed } from './medians';
 
 export const CHART_FILE = 'latest.svg';
 
@@ -18,7 +18,7 @@ const LABELS: readonly (readonly [ClientName, string])[] = [
 ];
 
 /** In pixels. A column has a label, a bar and a figure in each line. */
-const SIZE = { margin: 20, top: 62, line: 17, gap: 14, label: 135, bar: 220, figure: 55 } as const;
+const SIZE = { margin: 20, top: 62, line: 17, gap: 14, label: 135, bar: 170, figure: 115 } as const;
 const COLUMN = SIZE.label + SIZE.bar + SIZE.figure;
 
 /** The chart has its own background, because a page's theme need not be the one that the browser prefers. */
@@ -41,6 +41,7 @@ interface Bar {
   readonly client: ClientName;
   readonly label: string;
   readonly perSecond: number;
+  readonly mib: number;
 }
 
 export function hasChart(cells: readonly CellResult[]): boolean {
@@ -64,14 +65,14 @@ export function chartSvg({ cells, machine }: BenchResults): string {
     if (lines > 0) top += lines * SIZE.line + SIZE.gap;
   }
   const [width, height] = [2 * SIZE.margin + SIZES.length * COLUMN, top + SIZE.margin - SIZE.gap];
-  const title = 'Messages per second that one consumer reads';
+  const title = 'Messages per second that one consumer reads, and its peak memory';
   return `${[
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img">`,
     `<title>${title}</title>`,
     `<style>${STYLE}</style>`,
     `<rect class="card" x="0.5" y="0.5" width="${width - 1}" height="${height - 1}" rx="6"/>`,
     `<text class="title" x="${SIZE.margin}" y="30">${title}</text>`,
-    `<text x="${SIZE.margin}" y="48">Kafka 3.9.1, default settings, ${machine.cores} cores shared with the broker. Each column has its own scale.</text>`,
+    `<text x="${SIZE.margin}" y="48">Kafka 3.9.1, ${machine.cores} cores shared with the broker. Each column has its own scale.</text>`,
     ...shapes,
     '</svg>',
   ].join('\n')}\n`;
@@ -83,14 +84,14 @@ function panel(cell: CellResult, fastest: number, left: number, top: number): st
   const baselineOf = (line: number): number => top + (line + 1) * SIZE.line - 4;
   return [
     `<text class="strong" x="${start}" y="${baselineOf(0)}">${size} ${cell.codec === 'none' ? 'plain' : cell.codec}</text>`,
-    ...barsOf(cell).flatMap(({ client, label, perSecond }, at) => {
+    ...barsOf(cell).flatMap(({ client, label, perSecond, mib }, at) => {
       const y = baselineOf(at + 1);
       const length = Math.max(1, Math.round((perSecond / fastest) * SIZE.bar));
       const [bar, text] = client === OURS ? ['ours', ' class="strong"'] : ['theirs', ''];
       return [
         `<text${text} x="${start - 6}" y="${y}" text-anchor="end">${label}</text>`,
         `<rect class="${bar}" x="${start}" y="${y - 10}" width="${length}" height="12"/>`,
-        `<text${text} x="${start + length + 5}" y="${y}">${rate(perSecond)}</text>`,
+        `<text${text} x="${start + length + 5}" y="${y}">${roughRate(perSecond)}, ${rough(mib)} MiB</text>`,
       ];
     }),
   ];
@@ -99,6 +100,8 @@ function panel(cell: CellResult, fastest: number, left: number, top: number): st
 function barsOf(cell: CellResult): Bar[] {
   return LABELS.flatMap(([client, label]) => {
     const perSecond = medianIn(cell, client, speed);
-    return perSecond === null || Number.isNaN(perSecond) ? [] : [{ client, label, perSecond }];
+    return perSecond === null || Number.isNaN(perSecond)
+      ? []
+      : [{ client, label, perSecond, mib: medianIn(cell, client, peakMib) ?? NaN }];
   });
 }

@@ -1,12 +1,13 @@
 import { PARTITIONS } from '../cells';
-import type { ClientName } from '../clientTable';
+import { clientNamed, type ClientName } from '../clientTable';
 import { WARM_UP } from '../liveTraffic';
-import { cellTable, othersText, table } from '../markdown';
+import { cellTable, othersText, rough, roughRate, table } from '../markdown';
 import { partOf } from '../options';
 import type { BenchResults, CellResult, Report } from '../results';
 import { CHART_FILE, hasChart } from './chart';
 import { MIN_ROUNDS, throughputChecksOf } from './checks';
-import { processorTime, ratioIn, speed } from './medians';
+import { latenciesIn, medianIn, peakMib, processorTime, ratioIn, speed } from './medians';
+import { PEER_SETTINGS } from './peerSettings';
 import { throughputSummary } from './summary';
 
 type Column = readonly [heading: string, ours: ClientName, theirs: ClientName];
@@ -41,23 +42,31 @@ const CELL_TEXTS = {
 
 export function throughputReport(results: BenchResults & { readonly rounds: number }): Report {
   const { cells } = results;
-  // The parts "throughput" and "brokers" share a page, which needs the legend and the method only once.
+  // The parts with cells share a page, which needs the legend and the method only once.
   const isFirstPart = cells.some((cell) => partOf(cell) === 'throughput');
+  const backlogs = cells.filter(({ kind }) => kind !== 'live');
   const details = [
     ...(hasChart(cells) ? ['', `![Messages per second of each client](${CHART_FILE})`] : []),
     ...(isFirstPart ? cellLines() : []),
     ...section(
+      '### Speed and memory',
+      'Messages per second, and the peak resident size of the process.',
+      speedTable(backlogs),
+    ),
+    ...section(
+      '### Live latency',
+      'Milliseconds from sending to delivery, in each round. The p99 varies too much between rounds to have a limit or a goal.',
+      latencyTable(cells),
+    ),
+    ...section(
       '### Compared with other clients',
       'How many times as many messages per second `batches()` reads. In parentheses: the same for each second of processor time. Higher is better for us. A blank means that the client was not measured in that cell.',
-      ratioTable(
-        cells.filter(({ kind }) => kind !== 'live'),
-        PEERS,
-      ),
+      columnTable(backlogs, PEERS, ratioText),
     ),
     ...section(
       '### Compared with our own code',
       'The same ratios. The bare loop only fetches, checks and decodes, without a group, offsets or streams.',
-      ratioTable(cells, OWN),
+      columnTable(cells, OWN, ratioText),
     ),
     '',
     ...(isFirstPart
@@ -91,28 +100,59 @@ function methodLines(results: BenchResults & { readonly rounds: number }): strin
     `- Installed for the benchmark: ${peers.join(', ')}. The Java clients are those of the broker's release.`,
     '- ZooKeeper and one broker run in one JVM, on the same cores as the clients.',
     '- In the cell distant, the broker advertises a proxy that delays each direction by half the round trip. It does not imitate TCP windows, and does not delay ZooKeeper.',
-    '- Each client runs in a separate process with its default settings. The connector is in a ZooKeeper group in the cells backlog, old and distant. All other groups are coordinator groups. Every client must read its whole topic, which is checked by count and checksum. Otherwise it is marked RED.',
-    `- The clients take turns, and the figures are medians. The clients that appear under [Limits and goals](#limits-and-goals) run in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. To keep a full run short, the others have smaller topics, fewer cells or one round, as the tables show. A smaller topic gives a client less time to warm up, and a single round is less exact.`,
+    '- Each client runs in a separate process. The connector has its default settings, and is in a ZooKeeper group in the cells backlog, old and distant. All other groups are coordinator groups. Every client must read its whole topic, which is checked by count and checksum. Otherwise it is marked RED.',
+    `- The clients of a cell read the same topic, and take turns for ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. The figures are medians.`,
     "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector, the bare loop and Java decode as they deliver, so they are timed from their first message. Confluent's client is timed from its first message too, because Node cannot see its sockets. That favours it. Processor time is the user and system time of all of a client's threads.",
     `- With live traffic, a client first gets ${WARM_UP.messages} messages at ${WARM_UP.perSecond} per second, which do not count. Latency is the time from sending to delivery. The broker's processor time includes writing the messages, and leaves out its compiler threads.`,
-    '- @confluentinc/kafka-javascript, @platformatic/kafka, kafkajs and kafka-node verify no checksums, which favours them. The last two run only with the codecs that need no native package.',
+    '- Java, @confluentinc/kafka-javascript, @platformatic/kafka, kafkajs and kafka-node verify no checksums here, which favours them. The last two run only with the codecs that need no native package.',
     "- The event loop's delay is how late a timer of 1 ms fires. Work is the processor time between two turns of the loop, which other processes cannot add to. These timers run in every Node client, except with live traffic.",
     `- Each limit and goal names its [cells](#cells), and applies to the ratio of two medians in the worst of them, unless it names their mean. Speed is messages per second. A verdict needs all of these cells at full size, and ${MIN_ROUNDS} rounds of both clients.`,
     `- ${othersText(cells)}`,
+    ...section(
+      '### Settings of the other clients',
+      'Each has what its own documentation suggests for throughput, and otherwise its defaults.',
+      table(['client', 'settings', 'source'], PEER_SETTINGS),
+    ),
   ];
 }
 
-/** Leaves out empty rows and columns. */
-function ratioTable(cells: readonly CellResult[], all: readonly Column[]): string[] {
-  const columns = all.filter((column) => cells.some((cell) => ratioText(cell, column) !== ''));
+function speedTable(cells: readonly CellResult[]): string[] {
+  const ours: Column = ['`batches()`', 'connector-batches', 'connector-batches'];
+  return columnTable(cells, [ours, ...PEERS], (cell, [, , client]) => {
+    const [perSecond, mib] = [medianIn(cell, client, speed), medianIn(cell, client, peakMib)];
+    if (perSecond === null || mib === null) return '';
+    return Number.isNaN(perSecond) ? '**RED**' : `${roughRate(perSecond)}, ${rough(mib)} MiB`;
+  });
+}
+
+function latencyTable(cells: readonly CellResult[]): string[] {
   const rows = cells
-    .filter((cell) => columns.some((column) => ratioText(cell, column) !== ''))
-    .map((cell) => [cell.name, ...columns.map((column) => ratioText(cell, column))]);
+    .filter(({ kind }) => kind === 'live')
+    .flatMap((cell) =>
+      cell.clients.map(({ client }) => [
+        cell.name,
+        clientNamed(client).title,
+        ...(['p50', 'p99'] as const).map((name) => latenciesIn(cell, client, name).map(rough).join(', ')),
+      ]),
+    );
+  return rows.length === 0 ? [] : table(['cell', 'client', 'p50', 'p99'], rows);
+}
+
+/** Leaves out empty rows and columns. */
+function columnTable(
+  cells: readonly CellResult[],
+  all: readonly Column[],
+  text: (cell: CellResult, column: Column) => string,
+): string[] {
+  const columns = all.filter((column) => cells.some((cell) => text(cell, column) !== ''));
+  const rows = cells
+    .filter((cell) => columns.some((column) => text(cell, column) !== ''))
+    .map((cell) => [cell.name, ...columns.map((column) => text(cell, column))]);
   return rows.length === 0 ? [] : table(['', ...columns.map(([heading]) => heading)], rows);
 }
 
 function ratioText(cell: CellResult, [, ours, theirs]: Column): string {
   const [faster, cheaper] = [ratioIn(cell, ours, theirs, speed), ratioIn(cell, theirs, ours, processorTime)];
   if (faster === null || cheaper === null) return '';
-  return Number.isNaN(faster) ? '**RED**' : `${faster.toFixed(2)} (${cheaper.toFixed(2)})`;
+  return Number.isNaN(faster) ? '**RED**' : `${rough(faster)} (${rough(cheaper)})`;
 }

@@ -6,6 +6,7 @@ export type Figure = (run: RunFigures) => number;
 
 export const speed: Figure = (run) => run.messagesPerSecond;
 export const processorTime: Figure = (run) => run.steadyCpuMicros;
+export const peakMib: Figure = (run) => run.maxRssBytes / 2 ** 20;
 
 /** The median over the rounds. Null if the client did not run in this cell, and NaN if one of its runs failed. */
 export function medianIn(cell: CellResult, client: ClientName, figure: Figure): number | null {
@@ -24,4 +25,11 @@ export function ratioIn(
 ): number | null {
   const [above, below] = [medianIn(cell, first, figure), medianIn(cell, second, figure)];
   return above === null || below === null ? null : above / below;
+}
+
+/** One value for each round that has measured it. */
+export function latenciesIn(cell: CellResult, client: ClientName, percentile: 'p50' | 'p99'): number[] {
+  return (runsOf(cell, client) ?? []).flatMap((run) =>
+    isRed(run) ? [] : (run.latencyMs?.[percentile] ?? []),
+  );
 }

@@ -1,13 +1,15 @@
 import { isNamed } from '../cells';
 import type { ClientName } from '../clientTable';
-import { listText, rangeText, rate } from '../markdown';
+import { medianOf } from '../figures';
+import { count, listText, rough, roughRange, roughRate } from '../markdown';
 import type { CellResult } from '../results';
-import { medianIn, processorTime, ratioIn, speed, type Figure } from './medians';
+import { latenciesIn, medianIn, peakMib, processorTime, ratioIn, speed, type Figure } from './medians';
 
 type Peers = Readonly<Partial<Record<ClientName, string>>>;
 
-const MAIN_PEERS: Peers = { kafkajs: 'kafkajs', java: 'the Java client', 'franz-go': 'franz-go (Go)' };
-const OTHER_PEERS: Peers = {
+const MAIN_PEERS: Peers = { java: 'the Java client', 'franz-go': 'franz-go (Go)' };
+const NODE_PEERS: Peers = {
+  kafkajs: 'kafkajs',
   platformatic: '@platformatic/kafka',
   confluent: "Confluent's client",
   'kafka-node': 'kafka-node',
@@ -22,11 +24,15 @@ export function throughputSummary(cells: readonly CellResult[]): string[] {
       ...comparison('Depending on the message size and the codec, it', named('backlog'), MAIN_PEERS),
     ],
     [
-      ...comparison('Among the other Node clients, `batches()`', named('backlog'), OTHER_PEERS),
-      ...comparison('If the producer puts only two messages into each batch, it', named('tiny'), MAIN_PEERS),
+      ...comparison('Among the other Node clients, `batches()`', named('backlog'), NODE_PEERS),
+      ...comparison(
+        'If the producer puts only two messages into each batch, `batches()`',
+        named('tiny'),
+        MAIN_PEERS,
+      ),
       ...comparison('With values of 1 MB, it', named('large'), MAIN_PEERS),
     ],
-    [...named('backlog-100-none').flatMap(singleMessages), ...named('live-12-2000').flatMap(latency)],
+    [...named('backlog-100-none').flatMap(singleMessages), ...named('live').flatMap(latency)],
     [
       ...named('old-100-none').flatMap((cell) => backlog(`From a backlog on Kafka ${cell.kafka}`, cell)),
       ...comparison('Depending on the message size and the codec, it', named('old'), MAIN_PEERS),
@@ -44,10 +50,9 @@ function median(cell: CellResult, client: ClientName, figure: Figure): number {
 function backlog(opening: string, cell: CellResult): string[] {
   const of = (figure: Figure): number => median(cell, 'connector-batches', figure);
   if (Number.isNaN(of(speed))) return [];
-  const mib = of((run) => run.maxRssBytes) / 2 ** 20;
   return [
-    `${opening}, \`batches()\` reads ${rate(of(speed))} messages per second (${cell.sizeBytes} bytes each, uncompressed).`,
-    `It needs ${of(processorTime).toFixed(2)} µs of processor time per message, and the process peaks at ${mib.toFixed(0)} MiB.`,
+    `${opening}, \`batches()\` reads ${roughRate(of(speed))} messages per second (${cell.sizeBytes} bytes each, uncompressed).`,
+    `It needs ${rough(of(processorTime))} µs of processor time per message, and the process peaks at ${rough(of(peakMib))} MiB.`,
   ];
 }
 
@@ -55,7 +60,7 @@ function comparison(subject: string, cells: readonly CellResult[], peers: Peers)
   const phrases = (Object.entries(peers) as [ClientName, string][]).flatMap(([peer, title]) => {
     const all = cells.map((cell) => ratioIn(cell, 'connector-batches', peer, speed) ?? NaN);
     const ratios = all.filter(Number.isFinite);
-    return ratios.length === 0 ? [] : [`${rangeText(ratios, 2)} times as fast as ${title}`];
+    return ratios.length === 0 ? [] : [`${roughRange(ratios)} times as fast as ${title}`];
   });
   return phrases.length === 0 ? [] : [`${subject} is ${listText(phrases)}.`];
 }
@@ -64,17 +69,16 @@ function singleMessages(cell: CellResult): string[] {
   const [loop, forEach] = [median(cell, 'connector-await', speed), median(cell, 'connector-foreach', speed)];
   if (Number.isNaN(loop + forEach)) return [];
   return [
-    `One message at a time, \`for await\` reads ${rate(loop)} uncompressed messages of ${cell.sizeBytes} bytes per second, and \`forEach\` reads ${rate(forEach)}.`,
+    `One message at a time, \`for await\` reads ${roughRate(loop)} uncompressed messages of ${cell.sizeBytes} bytes per second, and \`forEach\` reads ${roughRate(forEach)}.`,
   ];
 }
 
 function latency(cell: CellResult): string[] {
-  const of = (client: ClientName, percentile: 'p50' | 'p99'): number =>
-    median(cell, client, (run) => run.latencyMs?.[percentile] ?? NaN);
-  if (Number.isNaN(of('connector-await', 'p50') + of('franz-go', 'p50'))) return [];
+  const p50 = (client: ClientName): number => medianOf(latenciesIn(cell, client, 'p50'));
+  if (Number.isNaN(p50('connector-await') + p50('franz-go'))) return [];
   const text = (client: ClientName): string =>
-    `${of(client, 'p50').toFixed(1)} ms (p99: ${of(client, 'p99').toFixed(1)} ms)`;
+    `${rough(p50(client))} ms (p99 of the rounds: ${roughRange(latenciesIn(cell, client, 'p99'))} ms)`;
   return [
-    `With live traffic of 2,000 messages per second, the median time from sending to delivery is ${text('connector-await')} with \`for await\`, and ${text('franz-go')} with franz-go.`,
+    `With ${count(cell.perSecond ?? 0)} live messages per second in ${cell.partitions} partitions, the median time from sending to delivery is ${text('connector-await')} with \`for await\`, and ${text('franz-go')} with franz-go.`,
   ];
 }

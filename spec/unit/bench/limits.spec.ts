@@ -1,10 +1,11 @@
-import { failsRun, targetOf, verdictOf, type Check, type Target } from '../../../bench/limits';
+import { failsRun, verdictOf, type Check, type Target } from '../../../bench/limits';
 import { sectionOf, withSection } from '../../../bench/page';
 import type { RunFacts } from '../../../bench/results';
 
 const TIME: Target = { bound: 'at most', goal: 50, limit: 100 };
 const SPEED: Target = { bound: 'at least', goal: 0.8, limit: 0.5 };
 const MEMORY: Target = { bound: 'under', goal: 150, limit: 190 };
+const PEER: Target = { bound: 'at least', goal: 1 };
 
 const check = (target: Target, value: number): Check => ({ title: 'pause', target, value, digits: 0 });
 
@@ -19,6 +20,9 @@ describe('the verdict on a figure', () => {
     [MEMORY, 149, 'goal reached', false],
     [MEMORY, 150, 'within limit, goal not reached', false],
     [MEMORY, 191, 'past limit', true],
+    [PEER, 1, 'goal reached', false],
+    [PEER, 0.1, 'goal not reached', false],
+    [PEER, NaN, 'not measured', true],
     [TIME, NaN, 'not measured', true],
     [TIME, -Infinity, 'not measured', true],
     [SPEED, Infinity, 'not measured', true],
@@ -30,20 +34,6 @@ describe('the verdict on a figure', () => {
   it('fails a short run only if the figure is missing', () => {
     expect(failsRun({ ...check(TIME, 101), isTooShort: true })).toBe(false);
     expect(failsRun({ ...check(TIME, NaN), isTooShort: true })).toBe(true);
-  });
-});
-
-describe('a limit', () => {
-  it.each([
-    ['is a factor of 1.25 above steady values', 'at most', 1.5, [1.57, 1.61], 2.1],
-    ['is a factor of 1.25 below steady speeds', 'at least', 0.8, [0.66, 0.63], 0.5],
-    ['adds the range of noisy values', 'at most', 50, [23, 53, 77], 140],
-    ['subtracts the range of noisy speeds', 'at least', 3, [3, 2], 1],
-    ['is not below an upper goal', 'at most', 1_000, [200], 1_000],
-    ['is not above a lower goal', 'at least', 3, [6], 3],
-    ['is the goal without recorded values', 'at most', 0, [], 0],
-  ] as const)('%s', (_, bound, goal, recorded, limit) => {
-    expect(targetOf(bound, goal, recorded)).toEqual({ bound, goal, limit });
   });
 });
 

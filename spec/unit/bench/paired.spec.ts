@@ -4,24 +4,27 @@ import { failsRun } from '../../../bench/limits';
 import { readOptions } from '../../../bench/options';
 import { alternate } from '../../../bench/paired/alternate';
 import { pairedChecksOf } from '../../../bench/paired/checks';
-import { pairedText } from '../../../bench/paired/markdown';
-import { LOOPS } from '../../../bench/paired/plan';
+import { pairedReport } from '../../../bench/paired/markdown';
+import { PREVIOUS_RELEASE } from '../../../bench/paired/plan';
 import { meanRatioOf } from '../../../bench/paired/ratios';
 import type { Pair, Side } from '../../../bench/paired/results';
 import { processorTime, speed } from '../../../bench/throughput/medians';
+import { randomOf } from '../../support/randomOf';
 
 const BACKLOG: Cell = { ...TOPIC_KIND, messages: 1000 };
+const LIVE: Cell = { ...BACKLOG, kind: 'live' };
 const SUBJECT = { cell: BACKLOG, client: 'connector-await' } as const;
 const RED = { red: 'read 0 of 1000 messages' };
 const SLOWER = 'speed of connector-await, now / before';
 const COSTLIER = 'processor time of connector-await, now / before';
+const LARGER = 'peak memory of connector-await, now / before';
 
-const run = (steadyCpuMicros = 1, messagesPerSecond = 100): Run => ({
+const run = (steadyCpuMicros = 1, messagesPerSecond = 100, memory = 1): Run => ({
   steadyCpuMicros,
   messagesPerSecond,
   tookMs: 1,
   cpuMicros: 1,
-  maxRssBytes: 2 ** 27,
+  maxRssBytes: memory * 2 ** 27,
   brokerCpuMicros: 1,
   otherCores: 0,
 });
@@ -33,72 +36,126 @@ describe('the ratio to a commit', () => {
     expect(meanRatioOf([drifting], processorTime)).toEqual({ value: 2, error: 0 });
   });
 
-  it('is a geometric mean in which a repeated cell weighs no more than another', () => {
+  it('is a geometric mean in which a cell with more rounds weighs no more than another', () => {
     const ratio = meanRatioOf([pair(run(1), run(4)), pair(run(8), run(8), run(8), run(8))], processorTime);
     expect(ratio?.value).toBeCloseTo(4);
     expect(ratio?.error).toBeCloseTo(Math.LN2 / 2);
   });
 
   it('has the processor time of live traffic, but not its speed', () => {
-    const pairs: Pair[] = [pair(run(1, 50)), { ...pair(run(4)), cell: { ...BACKLOG, kind: 'live' } }];
+    const pairs: Pair[] = [pair(run(1, 50)), { ...pair(run(4)), cell: LIVE }];
     expect(meanRatioOf(pairs, speed)?.value).toBeCloseTo(0.5);
     expect(meanRatioOf(pairs, processorTime)?.value).toBeCloseTo(2);
   });
 
   it('is printed with the medians and the verdict', () => {
     const pairs = [pair(run(2, 50), run(2, 50))];
-    const text = pairedText({ commits: { before: 'a', now: 'b' }, pairs });
-    expect(text).toMatch(/100 → 50 .*0\.500.*1\.00 → 2\.00.*2\.000.*128 → 128.*still over 10% worse/);
+    const { summary, details } = pairedReport({ against: 'a', pairs });
+    const text = details.join('\n');
+    expect(summary[0]).toContain('0.50 times the speed, 2.0 times the processor time');
+    expect(text).toMatch(/100 → 50 .*0\.500.*1\.00 → 2\.00.*2\.000.*128 → 128/);
     expect(text).toMatch(/geometric mean.*0\.500.*2\.000.*1\.000.*FAILED/);
   });
 });
 
 describe('the verdict on a loop', () => {
   it.each<[string, Pair[], string[]]>([
-    ['passes just within 5%', [pair(run(1.049, 95.1))], []],
+    ['passes just within 10%', [pair(run(1.099, 90.1, 1.099))], []],
     ['passes an improvement', [pair(run(0.5, 200))], []],
     ['passes one bad cell if the mean holds', [pair(run(1.2)), pair(run(0.9))], []],
-    ['fails for processor time', [pair(run(1.051))], [COSTLIER]],
-    ['fails for speed', [pair(run(1, 94.9))], [SLOWER]],
+    ['fails for processor time', [pair(run(1.101))], [COSTLIER]],
+    ['fails for speed', [pair(run(1, 89.9))], [SLOWER]],
+    ['fails for peak memory', [pair(run(1, 100, 1.101))], [LARGER]],
     [
       'is not helped by another loop',
-      [pair(run(1.1)), { ...pair(run(0.5)), client: 'connector-batches' }],
+      [pair(run(1.2)), { ...pair(run(0.5)), client: 'connector-batches' }],
       [COSTLIER],
     ],
-    ['fails if a run has failed', [pair(run()), pair(run(), RED)], [SLOWER, COSTLIER]],
-    ['fails if a run of the commit has failed', [{ ...pair(run()), before: [RED] }], [SLOWER, COSTLIER]],
-    ['fails without runs', [pair()], [SLOWER, COSTLIER]],
+    ['fails if a run has failed', [pair(run()), pair(run(), RED)], [SLOWER, COSTLIER, LARGER]],
+    [
+      'fails if a run of the commit has failed',
+      [{ ...pair(run()), before: [RED] }],
+      [SLOWER, COSTLIER, LARGER],
+    ],
+    ['fails without runs', [pair()], [SLOWER, COSTLIER, LARGER]],
   ])('%s', (_, pairs, titles) => {
     const failed = pairedChecksOf(pairs).filter(failsRun);
     expect(failed.map(({ title }) => title)).toEqual(titles);
   });
 });
 
-describe('the rounds of a cell', () => {
+describe('the rounds of a loop', () => {
   it.each([
-    ['swap the order of the sides', run(1.09, 91), 'before now now before'],
-    [
-      'are repeated once for 11% more processor time',
-      run(1.11),
-      'before now now before before now now before',
-    ],
-    ['are repeated once for 11% less speed', run(1, 89), 'before now now before before now now before'],
+    ['swap the order of the sides', run(), 'before now now before before now'],
     ['end after a failed run', RED, 'before now'],
   ])('%s', async (_, now, order) => {
     const sides: Side[] = [];
-    const result = await alternate(SUBJECT, 2, (side) => {
+    await alternate(SUBJECT.client, [BACKLOG], 3, (_cell, side) => {
       sides.push(side);
       return Promise.resolve(side === 'now' ? now : run());
     });
     expect(sides.join(' ')).toBe(order);
-    expect(result.now).toEqual(Array(sides.length / 2).fill(now));
+  });
+
+  const unclear = (round: number): number => (round % 2 === 0 ? 1 : 1.21);
+  it.each<[string, number | null, (round: number) => Run, number[]]>([
+    ['are few if all means are clearly good', null, () => run(), [2, 6]],
+    ['are few if one mean is clearly bad', null, (round) => run(2, 100 / unclear(round)), [2, 6]],
+    [
+      'go on to the maximum while one mean is unclear',
+      null,
+      (round) => run(1, 100 / unclear(round)),
+      [8, 30],
+    ],
+    ['are exactly as many as were asked for', 9, () => run(), [9, 9]],
+  ])('%s', async (_, rounds, now, expected) => {
+    const pairs = await alternate(SUBJECT.client, [LIVE, BACKLOG], rounds, (_cell, side, round) =>
+      Promise.resolve(side === 'now' ? now(round) : run()),
+    );
+    expect(pairs.map((one) => one.now.length)).toEqual(expected);
   });
 });
 
+describe('on a simulated noisy machine', () => {
+  /** The two times of a round differ by 17% (standard deviation), and memory peaks at one of two levels. */
+  async function fails(seed: number, time: number, memory: number): Promise<boolean> {
+    const random = randomOf(seed);
+    const normal = (): number => Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
+    const pairs = await alternate(SUBJECT.client, [LIVE, BACKLOG, BACKLOG], null, (_, side) => {
+      const micros = Math.exp(0.12 * normal()) * (side === 'now' ? time : 1);
+      const peak = (random() < 0.5 ? 1 : 1.18) * (side === 'now' ? memory : 1);
+      return Promise.resolve(run(micros, 100 / micros, peak));
+    });
+    return pairedChecksOf(pairs).some(failsRun);
+  }
+
+  it.each([
+    ['equal code passes', 1, 1, false],
+    ['20% more time fails', 1.2, 1, true],
+    ['20% more memory fails', 1, 1.2, true],
+  ])('%s', async (_, time, memory, isFailure) => {
+    const wrongSeeds: number[] = [];
+    for (let seed = 1; seed <= 100; seed++)
+      if ((await fails(seed, time, memory)) !== isFailure) wrongSeeds.push(seed);
+    expect(wrongSeeds).toEqual([]);
+  });
+});
+
+it('a full run compares with the previous release', () => {
+  const options = readOptions([]);
+  expect(options).toHaveProperty('parts', expect.arrayContaining(['regression']));
+  expect(options).toMatchObject({ against: PREVIOUS_RELEASE, rounds: null, isSaved: true });
+});
+
 describe('--against', () => {
-  it('runs each loop with live traffic and backlogs by default', () => {
-    const cells = [{ kind: 'live' }, { kind: 'backlog' }, { kind: 'backlog' }];
-    expect(readOptions(['--against=main'])).toMatchObject({ against: 'main', clients: LOOPS, cells });
+  it('runs only the comparison, with live traffic and backlogs, and saves nothing', () => {
+    const pairedCells = [{ kind: 'live' }, { kind: 'backlog' }, { kind: 'backlog' }];
+    expect(readOptions(['--against=main'])).toMatchObject({
+      against: 'main',
+      parts: ['regression'],
+      pairedCells,
+      isSaved: false,
+    });
   });
 
   it('takes cells, clients and rounds', () => {
@@ -108,7 +165,11 @@ describe('--against', () => {
       '--clients=connector-await',
       '--rounds=4',
     ]);
-    expect(options).toMatchObject({ cells: [{ name: 'large' }], clients: ['connector-await'], rounds: 4 });
+    expect(options).toMatchObject({
+      pairedCells: [{ name: 'large' }],
+      clients: ['connector-await'],
+      rounds: 4,
+    });
   });
 
   it.each([
