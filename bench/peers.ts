@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import path from 'node:path';
 import { promisify } from 'node:util';
 
@@ -39,10 +40,16 @@ export async function buildGoClient(): Promise<void> {
   }
 }
 
+/** Confluent's client can be linked with another version than the one that it comes with. */
+function librdkafkaVersion(): string {
+  return (createRequire(__filename)(CONFLUENT) as { librdkafkaVersion: string }).librdkafkaVersion;
+}
+
 /** "NAME VERSION" of each. */
 export function peerVersions(): string[] {
   const [, franzGo = ''] = /franz-go v(\S+)/.exec(readFileSync(path.join(GO_FOLDER, 'go.mod'), 'utf8')) ?? [];
-  const confluent = CONFLUENT_VERSION === null ? {} : { [CONFLUENT]: CONFLUENT_VERSION };
+  const confluent =
+    CONFLUENT_VERSION === null ? {} : { [CONFLUENT]: CONFLUENT_VERSION, librdkafka: librdkafkaVersion() };
   return Object.entries({ 'franz-go': franzGo, ...confluent, ...devDependencies }).map((entry) =>
     entry.join(' '),
   );
