@@ -1,4 +1,5 @@
 import { lostSessions } from '../../support/checker/excuses';
+import { zookeeper } from '../../support/cluster/useCluster';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import type { NodeMember } from '../../support/members/NodeMember';
 import type { ZookeeperRecord, ZookeeperTap } from '../../support/proxy/ZookeeperTap';
@@ -43,12 +44,16 @@ const MOMENTS: readonly Moment[] = [
   },
 ];
 
+/** If the steward's session expired on a busy machine, the other member would take the steps that a test waits for. */
+const STEWARD_SESSIONS = { 'zookeeper.session.timeout.ms': 20_000, 'session.timeout.ms': 20_000 };
+
 /** Resolves with the steward, which is a process behind this tap. */
 async function joinStewardAndOther(group: Group, tap: ZookeeperTap): Promise<NodeMember> {
   const steward = await group.joinProcess({
     zookeeperConnect: tap.connectString,
-    properties: SHORT_SESSIONS,
+    properties: STEWARD_SESSIONS,
   });
+  await group.until('a steward', () => zookeeper.exists(`${group.paths.migration}/steward`));
   await group.join();
   await group.settle();
   return steward;
@@ -99,7 +104,8 @@ describe('a group gets to its goal, and repeats only what was not committed,', (
       await using group = await newGroup({ store: moment.store });
       const tap = await tapFor(group);
       const victim = await joinStewardAndOther(group, tap);
-      await setOut(group, tap, moment, () => tap.hold(moment.isNow).held);
+      const { held } = await setOut(group, tap, moment, () => tap.hold(moment.isNow));
+      await group.until(`a steward that ${moment.what}`, () => held);
       await killAndGoOn(group, victim, moment);
       expect(await group.end()).toEqual(FLAWLESS);
     });
