@@ -4,9 +4,19 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
 import { freePorts } from '../../support/cluster/freePorts';
 import { startCluster } from '../../support/cluster/startCluster';
-import { cluster, producer, useCluster, zookeeper } from '../../support/cluster/useCluster';
+import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
 import type { ProducedMessage } from '../../support/produce/Producer';
-import { BUSY_MS, waitFor, withDeadline } from '../../support/waitFor';
+import { withDeadline } from '../../support/waitFor';
+import {
+  join,
+  killAll,
+  leftBehind,
+  running,
+  start,
+  stopped,
+  storedOffset,
+  until,
+} from '../support/examplePrograms';
 
 const EXAMPLES = ['ConsumerGroupExample.ts', 'batches.ts', 'poisonMessages.ts', 'topicFilter.ts'];
 const OPTIONS = [
@@ -19,38 +29,14 @@ const OPTIONS = [
   '--consumer-id',
 ];
 
-/** Processes that the current test has started. */
-const running: ExampleProcess[] = [];
-
-function start(file: string, ...args: string[]): ExampleProcess {
-  const example = new ExampleProcess(file, args, { PORT: '0' }); // kubernetes.ts listens on any free port
-  running.push(example);
-  return example;
-}
-
 /** Waits until the example ends by itself. */
 function ended({ exited }: ExampleProcess): Promise<number | NodeJS.Signals> {
   return withDeadline(exited, 30_000, 'end of the example');
 }
 
-/** Sends the signal and waits until the example ends, which must not take long. */
-function stopped(example: ExampleProcess, signal: NodeJS.Signals): Promise<number | NodeJS.Signals> {
-  return withDeadline(example.end(signal), BUSY_MS, `end of the example after ${signal}`);
-}
-
-async function until<T>(description: string, condition: () => T | Promise<T>): ReturnType<typeof waitFor<T>> {
-  return waitFor(condition, {
-    timeoutMs: 30_000,
-    description,
-    details: () => running.map(({ stdout, stderr }) => [...stdout, ...stderr].join('\n')).join('\n---\n'),
-  });
-}
-
 const values = (...texts: string[]): ProducedMessage[] => texts.map((value) => ({ value }));
 
-afterEach(async () => {
-  await Promise.all(running.splice(0).map((example) => example.end('SIGKILL')));
-});
+afterEach(killAll);
 
 describe.each(EXAMPLES)('the command line of %s', (file) => {
   it('explains every option with --help', async () => {
@@ -206,58 +192,6 @@ describe.each([
   const send = (topic: string, partition: number, ...texts: string[]): Promise<number> => {
     return producer.send(topic, partition, values(...texts), { magic });
   };
-
-  const join = (file: string, topic: string, ...more: string[]): ExampleProcess => {
-    const named = ['--zookeeper', cluster.zookeeperConnect, '--group', `of-${topic}`, '--topic', topic];
-    return start(file, ...named, '--from-beginning', ...more);
-  };
-
-  const storedOffset = async (topic: string, partition: number): Promise<string | undefined> => {
-    const node = await zookeeper.get(`/consumers/of-${topic}/offsets/${topic}/${partition}`);
-    return node?.data?.toString();
-  };
-
-  /** Registrations, owner nodes and other ephemeral nodes of the group: none may be left. */
-  const leftBehind = async (topic: string): Promise<string[]> => [
-    ...(await zookeeper.children(`/consumers/of-${topic}/ids`)),
-    ...(await zookeeper.children(`/consumers/of-${topic}/owners/${topic}`)),
-    ...(await cluster.sessions()).flatMap(({ ephemerals }) => {
-      return ephemerals.filter((path) => path.includes(`/consumers/of-${topic}/`));
-    }),
-  ];
-
-  it('two members share a topic, print their partitions and messages, and leave the group cleanly', async () => {
-    await cluster.createTopic('shared', { partitions: 4 });
-    const classic = [cluster.zookeeperConnect, 'of-shared', 'shared', '1', '--from-beginning'];
-    const a = start('ConsumerGroupExample.ts', ...classic, '--consumer-id', 'a');
-    const owns = (thread: string, ...partitions: number[]): string => {
-      return `  of-shared_${thread} owns ${partitions.map((p) => `shared/${p}`).join(' ')}`;
-    };
-    const gets = (thread: string, partition: number): string[] => {
-      return ['one', 'two'].map((value, offset) => {
-        return `of-shared_${thread}  shared/${partition}  offset ${offset}  key null  value "${value}"`;
-      });
-    };
-
-    await until('all partitions for a', () => a.stderr.includes(owns('a-0', 0, 1, 2, 3)));
-    const b = join('ConsumerGroupExample.ts', 'shared', '--threads', '2', '--consumer-id', 'b');
-    await until('partitions for each thread', () => {
-      const lines = [...a.stderr, ...b.stderr];
-      return [owns('a-0', 0, 1), owns('b-0', 2), owns('b-1', 3)].every((line) => lines.includes(line));
-    });
-    for (const partition of [0, 1, 2, 3]) await send('shared', partition, 'one', 'two');
-    await until('all messages', () => a.stdout.length + b.stdout.length === 8);
-    expect([...a.stdout].sort()).toEqual([...gets('a-0', 0), ...gets('a-0', 1)]);
-    expect([...b.stdout].sort()).toEqual([...gets('b-0', 2), ...gets('b-1', 3)]);
-
-    await expect(stopped(b, 'SIGTERM')).resolves.toBe(0);
-    await until('all partitions for a again', () => a.stderr.at(-1) === owns('a-0', 0, 1, 2, 3));
-    await expect(stopped(a, 'SIGINT')).resolves.toBe(0);
-    expect([a.stderr.at(-1), b.stderr.at(-1)]).toEqual(Array(2).fill('committed and left the group'));
-    await expect(leftBehind('shared')).resolves.toEqual([]);
-    const offsets = [0, 1, 2, 3].map((partition) => storedOffset('shared', partition));
-    await expect(Promise.all(offsets)).resolves.toEqual(['2', '2', '2', '2']);
-  });
 
   it('the batches example commits exactly what it prints', async () => {
     await cluster.createTopic('batched', { partitions: 2 });

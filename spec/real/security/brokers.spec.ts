@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { inspect } from 'node:util';
 
 import type { ConnectorConfig } from '../../../lib';
-import { ALL_ACCESSES, clientCertificate, settingsFor } from '../../support/clientSecurity';
+import { clientCertificate, settingsFor } from '../../support/clientSecurity';
 import { certificates, STORE_PASSWORD } from '../../support/cluster/certificates';
 import type { RealCluster } from '../../support/cluster/RealCluster';
 import { securedBrokers, USER } from '../../support/cluster/securedBrokers';
@@ -14,7 +14,6 @@ import { columnsOf, containing, zkconsumerWith } from '../../support/zkconsumer'
 import {
   changePassword,
   LIMIT_MS,
-  named,
   nameOf,
   newGroup,
   NO_FLAWS,
@@ -115,11 +114,6 @@ describe.each(isFull() ? ['0.10.2.2', '3.9.1'] : ['3.9.1'])('with brokers of Kaf
     });
 
     afterAll(() => cluster.stop());
-
-    it.each(named(ALL_ACCESSES))('two members read everything over $name', async ({ access }) => {
-      const settings = await settingsFor(access);
-      await expect(readByTwo(cluster, produced, settings)).resolves.toEqual(NO_FLAWS);
-    });
 
     it.each(WRONG_SETTINGS)(
       '$what fails with an error that names the setting to fix',

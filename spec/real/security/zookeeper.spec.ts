@@ -1,58 +1,20 @@
 import type { ConnectorConfig } from '../../../lib';
-import { lostSessions } from '../../support/checker/excuses';
 import { certificates } from '../../support/cluster/certificates';
 import { HOST } from '../../support/cluster/clusterFiles';
-import {
-  DIGEST_USERS,
-  digestEntry,
-  SASL_REQUIRED,
-  SecuredZookeeper,
-} from '../../support/cluster/SecuredZookeeper';
-import { aclOf, useSessions, writeAfterReconnect } from '../../support/cluster/useSessions';
-import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
-import { LocalMember, sessionOf } from '../../support/members/LocalMember';
+import { SASL_REQUIRED } from '../../support/cluster/SecuredZookeeper';
+import { useSessions, writeAfterReconnect } from '../../support/cluster/useSessions';
 import { FaultProxy, passBytes, type Carrier } from '../../support/proxy/FaultProxy';
 import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { waitFor } from '../../support/waitFor';
+import { ENDLESS_WAIT, login, server, useServer } from '../support/digestServer';
 
-const SET_ACL = { 'zookeeper.set.acl': true } as const;
 const SASL_OP = 'op 102';
 /** For failures that last until the timeout. */
 const SHORT_WAIT = { 'zookeeper.connection.timeout.ms': 6000 };
-/** Longer than a test may take, for failures that must not wait for the timeout. */
-const ENDLESS_WAIT = { 'zookeeper.connection.timeout.ms': 3_600_000 };
 
 const { open, failureOf, fired } = useSessions();
-let server: SecuredZookeeper;
-let login: Partial<ConnectorConfig>;
 
-function useServer(options: Parameters<typeof SecuredZookeeper.start>[0]): void {
-  beforeAll(async () => {
-    server = await SecuredZookeeper.start({ login: DIGEST_USERS, ...options });
-    login = { ...(await server.login(digestEntry('app'))), ...SET_ACL };
-  });
-  afterAll(() => server[Symbol.asyncDispose]());
-}
-
-function itLogsIn(rejection: string): void {
-  it.each(['latin', 'unicode'] as const)(
-    'accepts the user with a %s password, who cannot change the nodes of others',
-    async (user) => {
-      const owner = await open({ ...server.plain, ...login });
-      await owner.create(`/${user}`, null, 'ephemeral');
-      const other = await open({ ...server.plain, ...(await server.login(digestEntry(user))) });
-      expect(await other.read(`/${user}`)).not.toBeNull();
-      await expect(other.write(`/${user}`, Buffer.from('x'))).rejects.toMatchObject({ code: 'NO_AUTH' });
-    },
-  );
-
-  it('rejects a wrong password, and the error says where to correct it', async () => {
-    const wrong = await server.login(digestEntry('app', 'wrong-secret'));
-    const failure = await failureOf({ ...server.plain, ...wrong, ...ENDLESS_WAIT });
-    expect(failure).toMatch(new RegExp(`^NO_AUTH: .*${rejection}.*java.security.auth.login.config`));
-    expect(failure).not.toContain('secret');
-  });
-
+function itLogsInAgain(): void {
   it.each([1, 2])(
     'gets a new login after a cut connection, and after a cut in step %i of that login',
     async (step) => {
@@ -94,45 +56,9 @@ function itLogsIn(rejection: string): void {
 
 describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
   let tls: Partial<ConnectorConfig>;
-  useServer({ kafka: '3.9.1', brokers: 1, certificate: 'server' });
+  useServer({ kafka: '3.9.1', certificate: 'server' });
   beforeAll(async () => {
     tls = await server.tls();
-  });
-
-  it('serves a group whose nodes belong to its identities, through a lost connection and an expired session', async () => {
-    await using group = await TestGroup.on(server.cluster, { load: true });
-    const member = await group.join({
-      properties: { ...tls, ...login, 'zookeeper.session.timeout.ms': 30_000 },
-    });
-    await group.settle();
-    const first = sessionOf(member);
-    await server.cluster.dropConnection(first);
-    await group.until('a new connection', () => member.eventsOf('session:connected').length > 1);
-    expect(sessionOf(member)).toBe(first);
-    await server.cluster.expireSession(first);
-    await group.until('a new session', () => sessionOf(member) !== first);
-    await group.settle();
-    group.excuse(lostSessions(member));
-    expect(await group.end()).toEqual(FLAWLESS);
-    await group.untilStored();
-    expect(await aclOf(server.cluster, `/consumers/${group.name}/offsets/${group.topic}/0`)).toEqual([
-      'sasl app: 31',
-      'world anyone: 1',
-      'x509 CN=client of the specs: 31',
-    ]);
-  });
-
-  it('makes the start of a member with a wrong password fail', async () => {
-    const properties = { ...tls, ...(await server.login(digestEntry('app', 'wrong'))), ...ENDLESS_WAIT };
-    const { zookeeperConnect } = server.cluster;
-    const starting = LocalMember.start({ zookeeperConnect, group: 'g', topics: { t: 1 }, properties });
-    await expect(starting).rejects.toMatchObject({ code: 'NO_AUTH' });
-  });
-
-  it('protects nodes with a client certificate alone', async () => {
-    const session = await open({ ...tls, ...SET_ACL });
-    const result = await writeAfterReconnect(session, () => server.cluster.dropConnection(session.id));
-    expect(result).toBe('written');
   });
 
   it('is found by the search for a server, while an attempt hangs', async () => {
@@ -184,7 +110,7 @@ describe('ZooKeeper 3.8 that requires SASL, with a certificate for another host'
   const ANY_NAME = { 'zookeeper.ssl.endpoint.identification.algorithm': '' };
   useServer({ kafka: '3.9.1', certificate: 'elsewhere', zookeeperProperties: SASL_REQUIRED });
 
-  itLogsIn('it rejects the DIGEST-MD5 login');
+  itLogsInAgain();
 
   it('rejects a client without a login, and the error says how to add one', async () => {
     expect(await failureOf({ ...server.plain, ...ENDLESS_WAIT })).toMatch(
@@ -228,7 +154,7 @@ describe('ZooKeeper 3.8 that requires SASL, with a certificate for another host'
 describe('ZooKeeper 3.4 with SASL', () => {
   useServer({ kafka: '0.8.2.2' });
 
-  itLogsIn('it closed the connection during the login');
+  itLogsInAgain();
 });
 
 function hangFirstConnection(): Carrier {

@@ -69,7 +69,8 @@ export async function startMember(
     zookeeperConnect,
     group,
     topics: { [TOPIC]: 1 },
-    properties,
+    // A session that expired on a busy machine would repeat messages.
+    properties: { 'zookeeper.session.timeout.ms': 30_000, ...properties },
     ...(logger && { logger }),
   });
 }
@@ -84,7 +85,10 @@ interface Flaws {
 
 export const NO_FLAWS: Flaws = { missing: [], repeated: [], disorder: [], errors: [] };
 
-/** Waits until as many messages have arrived as were produced. */
+/**
+ * Waits until as many messages have arrived as were produced. List the members in the order in which they joined, because
+ * a later one may take over in the middle of a partition.
+ */
 export async function readAll(
   produced: readonly ProducedAt[],
   members: readonly LocalMember[],
@@ -100,7 +104,7 @@ export async function readAll(
       ),
   });
   const { missing, repeated } = compareDeliveries(produced, members);
-  const disorder = members.flatMap(({ messages }) => disorderOf(messages));
+  const disorder = disorderOf(members.flatMap(({ messages }) => messages));
   return { missing, repeated, disorder, errors: members.flatMap(({ errors }) => errors) };
 }
 

@@ -5,12 +5,13 @@ import { CONSUMPTION_MUTATIONS } from './consumptionMutations';
 import { COOPERATIVE_MUTATIONS } from './cooperativeMutations';
 import { COORDINATOR_MUTATIONS } from './coordinatorMutations';
 import { FOR_EACH_MUTATIONS } from './forEachMutations';
+import { LOGIN_MUTATIONS } from './loginMutations';
 import type { Mutation } from './mutation';
 import { OWNERSHIP_MUTATIONS } from './ownershipMutations';
 import { REBALANCE_MUTATIONS } from './rebalanceMutations';
 import { SESSION_MUTATIONS } from './sessionMutations';
 
-/** Faults in rebalances, partition ownership, sessions and the view of the cluster, each with the test that notices it. */
+/** Faults in rebalances, ownership, sessions, logins and the view of the cluster, each with the test that notices it. */
 export const MUTATIONS: readonly Mutation[] = [
   ...REBALANCE_MUTATIONS,
   ...CONSUMPTION_MUTATIONS,
@@ -22,4 +23,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...CONSUMER_PROTOCOL_MUTATIONS,
   ...FOR_EACH_MUTATIONS,
   ...CLUSTER_MUTATIONS,
+  ...LOGIN_MUTATIONS,
 ];

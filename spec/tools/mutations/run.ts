@@ -1,4 +1,4 @@
-import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
@@ -31,6 +31,8 @@ async function main(wanted: readonly string[], isVerbose: boolean): Promise<numb
     );
     return 1;
   }
+  // A fresh clone lacks this folder, and a spec could not create it through its link.
+  await mkdir(path.join(ROOT, '.cluster'), { recursive: true });
   const parent = await mkdtemp(path.join(tmpdir(), 'mutations-'));
   try {
     const copies = mutations.slice(0, COPIES).map((_, index) => path.join(parent, String(index)));

@@ -16,7 +16,10 @@ const FOLDERS: Readonly<Record<string, Tier>> = {
 };
 
 /** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:release` repeats the others. */
-export const REAL_IN_CI = ['integration/zookeeperGroup/basics.spec.ts'];
+export const REAL_IN_CI = [
+  'integration/zookeeperGroup/basics.spec.ts',
+  'integration/examples/consumerGroupExample.ci.spec.ts',
+];
 
 /** The tier of a path below spec/. The suffix `.ci.spec.ts` or `.release.spec.ts` overrides the tier of the folder. */
 export function tierOf(file: string): Tier {

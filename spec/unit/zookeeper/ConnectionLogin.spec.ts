@@ -5,7 +5,7 @@ import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/Zo
 import { waitFor } from '../../support/waitFor';
 import { framed, ints, UnusualServer } from './support/UnusualServer';
 
-/* What real servers do is in real/security/zookeeper.spec.ts. */
+/* What real servers do is in real/security/zookeeper*.spec.ts. */
 
 const SASL = 102;
 const AUTH_FAILED = -115;

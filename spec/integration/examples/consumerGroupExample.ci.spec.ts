@@ -1,0 +1,58 @@
+import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
+import { join, killAll, leftBehind, start, stopped, storedOffset, until } from '../support/examplePrograms';
+
+/** The default session may expire on a busy machine. */
+const LONG_SESSION = ['--property', 'zookeeper.session.timeout.ms=60000'];
+
+afterEach(killAll);
+
+describe.each([
+  { kafka: '0.8.2.2', magic: 0 },
+  { kafka: '3.9.1', magic: 1 },
+] as const)('ConsumerGroupExample on Kafka $kafka', ({ kafka, magic }) => {
+  useCluster({ kafka, zookeeperProperties: { maxSessionTimeout: '60000' } });
+
+  it('two members share a topic, print their partitions and messages, and leave the group cleanly', async () => {
+    await cluster.createTopic('shared', { partitions: 4 });
+    const classic = [cluster.zookeeperConnect, 'of-shared', 'shared', '1', '--from-beginning'];
+    const a = start('ConsumerGroupExample.ts', ...classic, '--consumer-id', 'a', ...LONG_SESSION);
+    const owns = (thread: string, ...partitions: number[]): string => {
+      return `  of-shared_${thread} owns ${partitions.map((p) => `shared/${p}`).join(' ')}`;
+    };
+    const gets = (thread: string, partition: number): string[] => {
+      return ['one', 'two'].map((value, offset) => {
+        return `of-shared_${thread}  shared/${partition}  offset ${offset}  key null  value "${value}"`;
+      });
+    };
+
+    await until('all partitions for a', () => a.stderr.includes(owns('a-0', 0, 1, 2, 3)));
+    const b = join(
+      'ConsumerGroupExample.ts',
+      'shared',
+      '--threads',
+      '2',
+      '--consumer-id',
+      'b',
+      ...LONG_SESSION,
+    );
+    await until('partitions for each thread', () => {
+      const lines = [...a.stderr, ...b.stderr];
+      return [owns('a-0', 0, 1), owns('b-0', 2), owns('b-1', 3)].every((line) => lines.includes(line));
+    });
+    for (const partition of [0, 1, 2, 3])
+      await producer.send('shared', partition, [{ value: 'one' }, { value: 'two' }], { magic });
+    await until('all messages', () => a.stdout.length + b.stdout.length === 8);
+    expect([...a.stdout].sort()).toEqual([...gets('a-0', 0), ...gets('a-0', 1)]);
+    expect([...b.stdout].sort()).toEqual([...gets('b-0', 2), ...gets('b-1', 3)]);
+
+    await expect(stopped(b, 'SIGTERM')).resolves.toBe(0);
+    await until('all partitions for a again', () => {
+      return a.stderr.findLast((line) => line.includes(' owns ')) === owns('a-0', 0, 1, 2, 3);
+    });
+    await expect(stopped(a, 'SIGINT')).resolves.toBe(0);
+    expect([a.stderr.at(-1), b.stderr.at(-1)]).toEqual(Array(2).fill('committed and left the group'));
+    await expect(leftBehind('shared')).resolves.toEqual([]);
+    const offsets = [0, 1, 2, 3].map((partition) => storedOffset('shared', partition));
+    await expect(Promise.all(offsets)).resolves.toEqual(['2', '2', '2', '2']);
+  });
+});
