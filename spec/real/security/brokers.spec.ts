@@ -111,6 +111,8 @@ describe.each(isFull() ? ['0.10.2.2', '3.9.1'] : ['3.9.1'])('with brokers of Kaf
     beforeAll(async () => {
       cluster = await start(kafka, WITH_ALL);
       produced = await produce(cluster, 'first');
+      // The first logins to a new JVM are slow, and refusals have a time limit.
+      await readByTwo(cluster, produced, await settingsFor({ protocol: 'SASL_SSL', mechanism: 'PLAIN' }));
     });
 
     afterAll(() => cluster.stop());
