@@ -4,6 +4,7 @@ import type { EnvironmentContext, JestEnvironmentConfig } from '@jest/environmen
 import type { Circus } from '@jest/types';
 import { TestEnvironment } from 'jest-environment-node';
 
+import { disableStorages } from './disableStorages';
 import { stopWatching, watch } from './watchdog';
 
 /** How long after the last test everything must be closed. */
@@ -50,6 +51,7 @@ export default class SpecEnvironment extends TestEnvironment {
   override async teardown(): Promise<void> {
     process.off('warning', this.#onWarning);
     await super.teardown();
+    disableStorages();
     stopWatching();
   }
 

@@ -20,6 +20,7 @@ const START_ORDER = [
   'differential/',
   'browser/',
   'integration/',
+  'unit/zookeeper/',
   'unit/',
   'repository/',
 ];
