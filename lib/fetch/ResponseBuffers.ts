@@ -14,8 +14,10 @@ const SPARE_ROOM = 1 / 4;
  * How long a buffer is kept after its fetch response has arrived. During this time, messages are read straight from the
  * buffer, and a later response can reuse the buffer once all are read. When the time is up, any unread messages are
  * copied out, and the buffer is freed.
+ *
+ * A response usually waits behind the previous one, so a fast application must be able to read two in this time.
  */
-export const LINGER_MS = 1_000;
+export const LINGER_MS = 3_000;
 
 interface Response {
   /** The cursors that read the partitions' data from this response. */
