@@ -248,6 +248,7 @@ export class BrokerFetcher {
       this.#settings.onReset();
       return;
     }
+    if (partitions.canWait) return this.#waitForWork();
     const pace = (this.#pace ??= new FetchPace(version, this.#context.config));
     const probe = partitions.choose(this.#endProbe.dueAmong(active), pace, false);
     const { budget } = this.#settings;

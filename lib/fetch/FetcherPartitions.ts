@@ -98,6 +98,17 @@ export class FetcherPartitions {
     return false;
   }
 
+  /**
+   * True if the next fetch should wait until more partitions have space, because none needs data yet. A loop frees its
+   * partitions one by one. A fetch for each would cost processor time, and a new buffer while the old one is in use.
+   */
+  get canWait(): boolean {
+    if (this.#idle.size > 0) return false;
+    for (const { partition } of this.#active)
+      if (!partition.queue.hasReserve(partition) && !isHalted(partition)) return false;
+    return this.lackSpace;
+  }
+
   get isEmpty(): boolean {
     return this.#partitions.size === 0;
   }

@@ -100,6 +100,14 @@ export class BlockingQueue {
     return this.#hasSpaceFor(partition);
   }
 
+  /**
+   * Returns true if the partition's next fetch is not urgent. That never holds with `maxChunks`, by which the user has
+   * chosen how far to fetch ahead.
+   */
+  hasReserve({ reader }: PartitionTopicInfo): boolean {
+    return this.#sharedLimit === null && reader.hasReserve;
+  }
+
   /** Called when the partition has received new data or a new high watermark. Wakes the loop. */
   added(partition: PartitionTopicInfo): void {
     this.#recount(partition);

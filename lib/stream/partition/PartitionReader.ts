@@ -49,6 +49,8 @@ export class PartitionReader {
   #isDelayed = false;
   /** The offset after the last message that has been extracted from the fetched data. */
   #readOffset = 0;
+  /** The offset in the middle of `#chunk`. Infinity once reading has reached it. */
+  #middleOffset = Infinity;
   /**
    * Messages before this offset have already been counted in the metrics, and are not counted again if they are
    * redelivered.
@@ -168,6 +170,11 @@ export class PartitionReader {
     return this.#waiting.length + (this.#chunk === null ? 0 : 1);
   }
 
+  /** True while at least half a chunk is unread. The fetchers are woken when that ends. */
+  get hasReserve(): boolean {
+    return this.#waiting.length > 0 || (this.#chunk !== null && this.#middleOffset !== Infinity);
+  }
+
   /** Describes the messages that have been extracted from the fetched data, but not yet taken by a loop. */
   get buffered(): { readonly first: Message | undefined; readonly count: number; readonly bytes: number } {
     const at = this.#bufferAt;
@@ -208,6 +215,7 @@ export class PartitionReader {
   open(): boolean {
     if (!this.canOpen) return false;
     this.#chunk = this.#waiting.shift() as Chunk;
+    this.#middleOffset = Math.floor((this.#readOffset + this.#chunk.nextOffset) / 2);
     this.#partition.queue.freed(this.#partition);
     return true;
   }
@@ -356,7 +364,13 @@ export class PartitionReader {
       this.#keep(cursor, decoder);
     }
     this.#readOffset = cursor.offset + 1;
+    if (cursor.offset >= this.#middleOffset) this.#passMiddle();
     return isForNextLoop ? null : cursor;
+  }
+
+  #passMiddle(): void {
+    this.#middleOffset = Infinity;
+    this.#partition.queue.freed(this.#partition);
   }
 
   #admits(raw: Message, isDue: (raw: Message) => boolean): boolean {

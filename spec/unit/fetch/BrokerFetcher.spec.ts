@@ -1,7 +1,11 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
 import { LINGER_MS } from '../../../lib/fetch/ResponseBuffers';
+import { MessageDecoder } from '../../../lib/stream/decoders';
+import type { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { POOL_BYTES } from '../../support/poolBytes';
-import { isPending } from '../stream/support/parts';
+import { isPending, queueOf } from '../stream/support/parts';
 import { until } from './support/consumption';
 import { FetcherUnderTest, keptBytes, takeAll, values } from './support/parts';
 import { ScriptedBroker, type SeenFetch } from './support/ScriptedBroker';
@@ -290,5 +294,56 @@ describe('BrokerFetcher, the size of requests', () => {
       }
       expect(keptBytes(infos[0])).toBeLessThanOrEqual(POOL_BYTES);
     }
+  });
+});
+
+describe('BrokerFetcher with a backlog, when every partition holds two chunks of ten messages', () => {
+  let broker: ScriptedBroker;
+  let t: FetcherUnderTest;
+  let infos: [PartitionTopicInfo, ...PartitionTopicInfo[]];
+
+  beforeEach(async () => {
+    broker = await ScriptedBroker.start();
+    t = new FetcherUnderTest(broker, { 'fetch.message.max.bytes': 10_500 });
+    const queue = queueOf({ maxChunks: null, wakeFetchers: (changed) => t.fetcher.wake(changed) });
+    infos = [t.add(0, { queue }), t.add(1, { queue }), t.add(2, { queue })];
+    for (const { partition } of infos)
+      broker.produce('orders', partition, ...new Array<string>(50).fill('x'.repeat(1000)));
+    t.run();
+    await until('a full queue', () => queue.size === 6);
+    broker.fetches.length = 0;
+  });
+
+  afterEach(async () => {
+    await t[Symbol.asyncDispose]();
+    await broker[Symbol.asyncDispose]();
+  });
+
+  /** Reads from the partition's current or next chunk, and lets the fetcher react. */
+  async function read({ reader }: PartitionTopicInfo, count = Infinity): Promise<void> {
+    reader.open();
+    reader.take(new MessageDecoder({}), count, Infinity);
+    await nextTurn();
+  }
+
+  async function nextFetch(): Promise<string> {
+    await until('the next fetch', () => broker.fetches.length > 0);
+    return askedIn(broker.fetches[0] as SeenFetch);
+  }
+
+  it('refills them with one fetch, although they get space one after the other', async () => {
+    for (const info of infos) {
+      await read(info);
+      await read(info, 2);
+    }
+    expect(await nextFetch()).toBe('0,1,2');
+  });
+
+  it('refills a partition before it runs out of messages, although the others stay full', async () => {
+    await read(infos[0]);
+    await read(infos[0], 2);
+    await read(infos[0], 5);
+    expect(infos[0].reader.chunkCount).toBe(1);
+    expect(await nextFetch()).toBe('0');
   });
 });

@@ -421,9 +421,9 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: 'lib/fetch/FetcherPartitions.ts',
-        find: 'this.#idle.size > 0',
+        find: 'isInSession && this.#idle.size > 0',
         replace:
-          '[...this.#idle].some(({ partition: { queue } }, _, all) => queue.accepts(all.find((one) => one.partition.queue === queue).partition))',
+          'isInSession && [...this.#idle].some(({ partition: { queue } }, _, all) => queue.accepts(all.find((one) => one.partition.queue === queue).partition))',
       },
     ],
   },
