@@ -194,6 +194,7 @@ export class MessageCursor extends CurrentMessage {
   }
 
   #finish(): false {
+    this.#set.dropWindow();
     this.#set = NO_BYTES;
     this.#inflating.spare = null;
     this.#clearFields();

@@ -115,6 +115,16 @@ export class SetBytes {
   }
 
   /**
+   * Lets go of the last window. Fetched bytes often wait long enough for this object to reach V8's old generation.
+   * There it would keep the window alive until a full garbage collection, even after it has become garbage itself.
+   */
+  dropWindow(): void {
+    if (this.sharing !== 'windows') return;
+    this.#shared = this.#buffer;
+    this.#sharedTo = -1;
+  }
+
+  /**
    * Makes `#shared` cover the key or value at position `at`, so that the application can get it as a view of `#shared`.
    * In the mode `windows`, this copies a new block out of `bytes`. Returns false if the key or value must be copied
    * separately instead.

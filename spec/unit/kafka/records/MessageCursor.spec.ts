@@ -251,17 +251,36 @@ describe('MessageCursor', () => {
       const response = new WeakRef(cursor.value?.buffer ?? set);
       for (let step = 1; step < count; step++) cursor.advance();
       cursor.unpin();
-      setFlagsFromString('--expose-gc');
-      const collect = runInNewContext('gc') as () => void;
-      // V8 keeps a WeakRef's target until the end of the job that created or read it.
-      for (let round = 0; round < 3; round++) {
-        await nextTurn();
-        collect();
-      }
-      await nextTurn();
+      await collectGarbage();
 
       expect(response.deref()).toBeUndefined();
       expect(cursor.advance()).toBe(count < 3);
     },
   );
+
+  it('releases its last window at the end of the data, even if the fetched bytes are not collected yet', async () => {
+    const set = messageSet(
+      Array.from({ length: 50 }, (_, offset) => ({ offset, value: Buffer.alloc(1000) })),
+    );
+    const cursor = new MessageCursor(set, 0, 'orders', 3, { isBorrowed: true });
+    cursor.advance();
+    const { source } = cursor;
+    const window = new WeakRef(cursor.value?.buffer ?? set);
+    while (cursor.advance());
+    await collectGarbage();
+
+    expect(window.deref()).toBeUndefined();
+    expect(source.bytes).toBe(set);
+  });
 });
+
+async function collectGarbage(): Promise<void> {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  // V8 keeps a WeakRef's target until the end of the job that created or read it.
+  for (let round = 0; round < 3; round++) {
+    await nextTurn();
+    collect();
+  }
+  await nextTurn();
+}
