@@ -101,14 +101,14 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   }
 
   get holdsBack(): boolean {
-    return !this.#isActive || this.source.isPaused;
+    return !this.#isActive() || this.source.isPaused;
   }
 
   get isFailing(): boolean {
     return this.#state === 'failing';
   }
 
-  get #isActive(): boolean {
+  #isActive(): boolean {
     return this.#state === 'running' || this.#state === 'failing';
   }
 
@@ -164,7 +164,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       this.#state = 'closed';
       if (closed.failure !== null) this.#failure ??= { error: closed.failure };
       this.interrupt(ALL, 'the connector has ended');
-    } else if (this.#isActive && this.isAborted) {
+    } else if (this.#isActive() && this.isAborted) {
       this.#state = 'ending';
       for (const work of this.#partitions.values()) work.drain();
     }
@@ -327,7 +327,7 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
   /** Removes and returns the partition that may start a task next, or undefined if none may. */
   #takeReady(): PartitionWork | undefined {
     const ready = this.#ready;
-    if (ready.length === 0 || !this.#isActive) return undefined;
+    if (ready.length === 0 || !this.#isActive()) return undefined;
     if (this.slots.freeCount <= 0) {
       const at = this.slots.mayLend ? ready.findIndex(({ running }) => running.length === 0) : -1;
       return at >= 0 && this.mayDeliver() ? ready.splice(at, 1)[0] : undefined;

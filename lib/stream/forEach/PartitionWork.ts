@@ -133,8 +133,12 @@ export class PartitionWork {
     return !this.#partition.isRunning && this.#oldest === null && this.#running.length === 0;
   }
 
-  /** True while the partition is being read. Becomes false when a rebalance or shutdown begins to stop it. */
-  get #isOpen(): boolean {
+  /**
+   * True while the partition is being read. Becomes false when a rebalance or shutdown begins to stop it.
+   *
+   * Helpers that run for each message are methods, because Node 20 does not optimise calls of private getters.
+   */
+  #isOpen(): boolean {
     return this.#partition.state === 'reading';
   }
 
@@ -153,7 +157,7 @@ export class PartitionWork {
    * The size limit for the next batch. Every partition can hold the rest of a batch, so those rests are deducted from
    * the stream's limit. But a partition always gets its equal share, so that others cannot starve it.
    */
-  get #batchBytes(): number {
+  #batchBytes(): number {
     const { queue } = this.#partition;
     const { batchBytes } = queue.budget;
     const heldBytes = this.#source.returned.bytes;
@@ -179,9 +183,9 @@ export class PartitionWork {
     const partition = this.#partition;
     if (task?.isVoid === true || partition.reader.jumps !== this.#jumps) return false;
     // A pause does not hold up the retries of a running task.
-    if (task?.state === 'running' && task.attempt > 1) return task.mayRetry && this.#isOpen;
+    if (task?.state === 'running' && task.attempt > 1) return task.mayRetry && this.#isOpen();
     if (loop.holdsBack || partition.isPaused) return false;
-    if (this.#isOpen && !loop.isFailing) return !partition.isHeld;
+    if (this.#isOpen() && !loop.isFailing) return !partition.isHeld;
     // A failing loop goes on only in the partition of the failed message, so that the next loop can begin there.
     if (task === undefined || (loop.isFailing && this.#unfinishedIndex === Infinity)) return false;
     // A callback that has left messages unmarked could do so again and again, so they are left to the next owner.
@@ -207,7 +211,7 @@ export class PartitionWork {
     task.state = 'running';
     task.slot = this.#running.push(task) - 1;
     if (task.index > this.#startedIndex) this.#startedIndex = task.index;
-    if (!this.#isOpen) {
+    if (!this.#isOpen()) {
       task.endRetries();
       task.drain();
     }
@@ -249,7 +253,7 @@ export class PartitionWork {
     // Reading calls the application's `notBefore` callback, which may seek or pause. That must not happen here, because
     // the caller has already chosen the task that it runs next. So leave the reading to `startNext`.
     if (this.#dueTimes !== null) return true;
-    const task = this.#isOpen ? this.#read() : undefined;
+    const task = this.#isOpen() ? this.#read() : undefined;
     if (task !== undefined) this.#keys?.keepReady(task);
     return task !== undefined;
   }
@@ -337,7 +341,7 @@ export class PartitionWork {
     reader.markWorkEnd(null);
     // Put the unfinished messages back into the reader. Skip this if a rebalance has stopped the partition, because the
     // messages will then be fetched again.
-    if (this.#isOpen) reader.unread(this.#unfinished().flatMap(({ messages }) => messages));
+    if (this.#isOpen()) reader.unread(this.#unfinished().flatMap(({ messages }) => messages));
   }
 
   #takeReturned(): Task | undefined {
@@ -365,7 +369,7 @@ export class PartitionWork {
     const isStuck = task.callsWithoutMark > 0;
     const size = isStuck ? maxMessages : this.#source.loop.safeSize(this.#partition, maxMessages);
     const count = size - task.messages.length;
-    const bytes = (isStuck ? queue.budget.batchBytes / concurrency : this.#batchBytes) - task.bytes;
+    const bytes = (isStuck ? queue.budget.batchBytes / concurrency : this.#batchBytes()) - task.bytes;
     if (isDeliveryPaused || count <= 0 || bytes <= 0 || this.#dueTimes?.holdsBack(reader) === true) return;
     reader.fill(this.#source.raw, count, bytes);
     const more = this.#taken(reader.take(this.#source.raw, count, bytes, this.#dueTimes?.isDue));
@@ -377,7 +381,7 @@ export class PartitionWork {
     const dueTimes = this.#dueTimes;
     if (dueTimes?.holdsBack(this.#partition.reader) === true) return undefined;
     return this.#taken(
-      loop.take(this.#partition, raw, schedule.maxMessages, this.#batchBytes, dueTimes?.isDue),
+      loop.take(this.#partition, raw, schedule.maxMessages, this.#batchBytes(), dueTimes?.isDue),
     );
   }
 
