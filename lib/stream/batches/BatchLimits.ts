@@ -5,6 +5,12 @@ import { BlockLimit } from './BlockLimit';
 import { DrainLimit } from './DrainLimit';
 import { fittingSize, SizeLimit, type MeasuredBatch } from './SizeLimit';
 
+/**
+ * A topic gets its limits only when one of its batches has taken this long. Until then nothing needs a cut, and the
+ * bookkeeping would be a noticeable part of the work.
+ */
+const QUICK_MS = 50;
+
 /** The time limits that the batches of a group member must fit. */
 export interface BatchTimes {
   /** If the event loop is blocked for this long, the group session may expire. */
@@ -54,16 +60,20 @@ export class BatchLimits {
   readonly #logger: Logger;
   readonly #topics = new Map<string, TopicLimits>();
   readonly #warned = new Set<'blocked' | 'slow'>();
+  readonly #quickMs: number;
   #lostSessions = 0;
 
   constructor(times: BatchTimes, logger: Logger) {
     this.times = times;
     this.#logger = logger;
+    this.#quickMs = Math.min(QUICK_MS, times.dangerousMs / 4, times.drainMs / 4, times.pollMs / 4);
   }
 
   /** Returns how many messages the next batch of this partition may have. */
   sizeFor(at: TopicPartition, { minMessages, maxMessages, isChosen }: BatchSizes): number {
-    const { block, drain, poll } = this.#limitsOf(at);
+    const limits = this.#topics.get(at.topic);
+    if (limits === undefined) return maxMessages;
+    const { block, drain, poll } = limits;
     const size = Math.min(maxMessages, block.of(at), poll.of(at), isChosen ? Infinity : drain.of(at));
     return Math.max(minMessages, size);
   }
@@ -77,7 +87,7 @@ export class BatchLimits {
     const counts =
       !isChosen && minMessages < maxMessages && Math.max(size, backlog) >= this.sizeFor(at, sizes);
     // A retry keeps its size, so it can be larger than the limit.
-    const limit = Math.max(minMessages, this.#limitsOf(at).drain.of(at));
+    const limit = Math.max(minMessages, this.#topics.get(at.topic)?.drain.of(at) ?? Infinity);
     const kind = limit < maxMessages ? (size <= limit ? 'cut' : null) : 'whole';
     return { at, size, kind: counts ? kind : null, lostSessions: this.#lostSessions };
   }
@@ -85,6 +95,7 @@ export class BatchLimits {
   /** Adjusts the limits after a batch has been processed. */
   end({ at, size, kind, lostSessions }: StartedBatch, result: BatchResult): void {
     const { tookMs, blockedMs, isComplete, isLeftOut } = result;
+    if (Math.max(tookMs, blockedMs) < this.#quickMs && !this.#topics.has(at.topic)) return;
     const { drainMs, pollMs } = this.times;
     const batch = { at, size, tookMs, blockedMs };
     const limits = this.#limitsOf(at);

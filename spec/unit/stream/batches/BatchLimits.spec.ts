@@ -186,3 +186,31 @@ describe('batches that take long', () => {
     });
   });
 });
+
+describe('batches that used to be very quick', () => {
+  beforeEach(
+    () =>
+      void sizesOf(
+        20,
+        waits(() => 1),
+      ),
+  );
+
+  it('are cut once they become slow', () => {
+    expect(
+      sizesOf(
+        3,
+        waits((size) => 10 * size),
+      ),
+    ).toEqual([1_000, 80, 100]);
+  });
+
+  it('grow back after a single slow one', () => {
+    expect(
+      sizesOf(
+        4,
+        waits((_, index) => (index === 0 ? 3_200 : 1)),
+      ),
+    ).toEqual([1_000, 250, 500, 1_000]);
+  });
+});
