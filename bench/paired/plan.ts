@@ -1,9 +1,6 @@
 import { CELLS, type Cell } from '../cells';
 import { CLIENT_NAMES, clientNamed, type ClientName } from '../clientTable';
 
-/** Version 1.1.0. Set it to the commit of each release after that release. */
-export const PREVIOUS_RELEASE = '060899eb';
-
 /** How much worse the mean of a loop may be. */
 export const TOLERANCE = 0.1;
 /** A mean that is this many standard errors away from its limit needs no more rounds. */

@@ -14,11 +14,6 @@ import { ZOOKEEPER_PROPERTIES } from './support/migration';
 /** No session may expire on a busy machine. Only the commit of a handover can prevent repeated messages. */
 const PROPERTIES = { 'zookeeper.session.timeout.ms': 60_000, ...NO_AUTO_COMMIT };
 
-let script: string;
-beforeAll(async () => {
-  script = await memberScriptOf(PREVIOUS_RELEASE);
-});
-
 function groupOf(kind: Kind, on: Cluster): Promise<TestGroup> {
   const properties = { ...SETTINGS[kind], ...PROPERTIES };
   return TestGroup.on(on, { membership: membershipOf(kind), load: true, properties });

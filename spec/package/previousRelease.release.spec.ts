@@ -37,11 +37,8 @@ interface Manifest {
   readonly devDependencies: Readonly<Record<string, string>>;
 }
 
-function readReleased(file: string): Promise<string> {
-  return run('git', ['show', `${PREVIOUS_RELEASE}:${file}`], ROOT);
-}
-
-describe(`the programs of ${PREVIOUS_RELEASE}, with the current package installed,`, () => {
+describe.each(RELEASES)('the programs of %s, with the current package installed,', (release) => {
+  const readReleased = (file: string): Promise<string> => run('git', ['show', `${release}:${file}`], ROOT);
   let folder: string;
   /** The examples that the release shipped, and the fixtures that use its types. */
   let programs: string[];
