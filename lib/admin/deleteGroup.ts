@@ -54,7 +54,7 @@ async function deleteInKafka(
 ): Promise<void> {
   if ((await pool.versionsOf(coordinator)).of(DELETE_GROUPS) === null) {
     const text =
-      `group ${excerpt(group)} was not deleted: brokers before Kafka 1.1 cannot do that, but forget its offsets after ` +
+      `group ${excerpt(group)} was not deleted: brokers before Kafka 1.1 cannot delete groups. Its offsets expire after ` +
       'offsets.retention.minutes. To delete only its nodes in ZooKeeper, set offsets.storage (--offsets-storage) to zookeeper';
     throw new ConnectorError('BROKER_ERROR', text);
   }

@@ -85,8 +85,8 @@ function assertUnread({ group, zookeeper, kafka }: GroupRecord, selection: Selec
   const both = [...named].filter((topic) => read.has(topic)).map((topic) => excerpt(topic));
   if (both.length === 0) return;
   const text =
-    `members of group ${excerpt(group)} subscribe to ${shortList(both)}. Stop them, or run them without it. ` +
-    'A member that has crashed counts until its session has expired';
+    `members of group ${excerpt(group)} subscribe to ${shortList(both)}. Stop them, or change their ` +
+      'subscription. A crashed member stays in the group until its session has expired';
   throw new ConnectorError('GROUP_ACTIVE', text);
 }
 
@@ -116,11 +116,13 @@ async function planOf(
   warnOfUnseenMembers(access, record);
   if (plan.length < stored.length)
     logger.warn(
-      'the offsets in the other store stay, and count with dual commit or after a switch. Without offsets.storage (--offsets-storage), both are deleted',
+      'the offsets in the other store are not deleted, and the group will use them with dual commit or after a ' +
+        'migration. To delete them in both ZooKeeper and Kafka, omit offsets.storage (--offsets-storage)',
     );
   if (!usesZookeeper && phaseOf(record) === 'coordinator')
     logger.warn(
-      "the group is migrating, so ZooKeeper's copy of the offsets will count. To delete it too, set zookeeper.connect (--zookeeper)",
+      "the group is migrating, so ZooKeeper's copy of the offsets can bring the " +
+        'deleted ones back. To delete it too, set zookeeper.connect (--zookeeper)',
     );
   return plan.sort(byPartition);
 }

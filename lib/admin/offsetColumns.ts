@@ -43,13 +43,14 @@ export function columnsOf(titles: readonly string[], where: string): Columns | n
     const rivals = name === 'offset' ? titlesOf(name, 'doubtful') : titlesOf(name);
     if (rivals.length > 1)
       throw new Error(
-        `${where} names ${rivals.length} columns of ${name}s: ${shortList(rivals)}. Which one counts? Call it "${name}", and the rest "unused"`,
+        `${where} names ${rivals.length} columns of ${name}s: ${shortList(rivals)}. ` +
+          `Rename the right one to "${name}", and the others to "unused"`,
       );
   }
   if (!meanings.includes('offset')) {
     const others = shortList(titlesOf('doubtful', 'other', 'unknown'));
     const advice =
-      others === '' ? '' : `, only ${others}. If the group shall continue at one of these, call it "offset"`;
+      others === '' ? '' : `, only ${others}. If the group should continue at one of these, call it "offset"`;
     throw new Error(`${where} names no column of committed offsets${advice}`);
   }
   return {

@@ -135,7 +135,8 @@ function checkComments(text: string): void {
   for (const [comment] of text.matchAll(/^#.*/gm)) {
     if (namesOtherFigure(comment.split(/[,;\t]/)))
       throw new Error(
-        `the comment ${excerpt(comment)} names no column of committed offsets. If the group shall continue at these numbers, remove it`,
+        `the comment ${excerpt(comment)} names no column of committed offsets. If ` +
+          'the group should continue at these numbers, remove the comment',
       );
   }
 }

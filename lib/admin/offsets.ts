@@ -88,7 +88,8 @@ async function withoutMarks(access: ClusterAccess, record: GroupRecord): Promise
       (await forgottenChroot(nodes, access.cluster.id)) === undefined);
   if (isRightPlace) return { ...record, kafka: kafka && { ...kafka, mark: null } };
   throw blocked(
-    `group ${excerpt(group)} cannot have come from this ZooKeeper: check the chroot in zookeeper.connect. In a new ZooKeeper, first create ${CONSUMERS_PATH}`,
+    `group ${excerpt(group)} does not seem to have migrated from this ZooKeeper: check the ` +
+      `chroot in zookeeper.connect. In a new ZooKeeper, first create ${CONSUMERS_PATH}`,
   );
 }
 
@@ -150,8 +151,9 @@ async function change(
 function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord): void {
   if (!isExpiring(coordinatedGroupOf(record), orNull(metadata)?.versions)) return;
   logger.warn(
-    "Kafka will delete the group's offsets, also the new ones, when offsets.retention.minutes have passed since its last member " +
-      'left the coordinator. Start a member there before then, or export the offsets, delete the group and import them again',
+    "Kafka will delete the group's offsets, including the new ones, when offsets.retention.minutes " +
+      'have passed since its last member left the coordinator. Start a member that joins the ' +
+      'coordinator before then, or export the offsets, delete the group and import them again',
   );
 }
 
@@ -197,8 +199,10 @@ function storesToWrite(
   if (stores.length === 0) {
     stores.push(usesZookeeper ? 'zookeeper' : 'kafka');
     const where = usesZookeeper
-      ? 'yet, so they go to ZooKeeper, where a coordinator group would not find them; for that, set offsets.storage (--offsets-storage) to kafka'
-      : 'yet in Kafka, and gets them there. Members and offsets in ZooKeeper are not seen; for a ZooKeeper group, set zookeeper.connect (--zookeeper)';
+      ? 'yet, so they go to ZooKeeper, where a coordinator group would not find them; for a ' +
+        'coordinator group, set offsets.storage (--offsets-storage) to kafka'
+      : 'yet in Kafka, so these will be its first. ZooKeeper was not checked for members or ' +
+        'offsets; for a ZooKeeper group, set zookeeper.connect (--zookeeper)';
     logger.warn(`group ${excerpt(group)} has no offsets ${where}`);
   }
   if (stores.includes('zookeeper') && !isNodeName(group)) {

@@ -554,7 +554,8 @@ function unknownPartition(
   const why =
     state === 'to be deleted'
       ? 'its deletion was requested and has not finished'
-      : 'it is new, they have just started, or the client needs Describe permission for it (brokers from 0.10.1 to 0.11 do not say which)';
+      : 'the topic is new, the brokers have just started, or the client needs Describe ' +
+        'permission for it (brokers from 0.10.1 to 0.11 do not say which)';
   return new ConnectorError(
     'BROKER_UNREACHABLE',
     `the brokers do not know ${topic}/${partition}${state === 'assumed' ? '. Unless it was deleted,' : ', which is in ZooKeeper:'} ${why}`,

@@ -133,8 +133,9 @@ export class MetadataCache {
     if (found === undefined || known.errorCode === UNKNOWN_TOPIC_OR_PARTITION) return null;
     if (known.isBehind(found)) {
       const text =
-        `the brokers name a former leader of ${topic}/${partition} (epoch ${found.leaderEpoch}), but its position is from a later one: ` +
-        'check that the brokers which this client can reach are connected to their controller';
+        `the brokers name a former leader of ${topic}/${partition} (epoch ` +
+          `${found.leaderEpoch}), but this client already knows a later epoch: check that ` +
+          'the brokers which this client can reach are connected to their controller';
       return new ConnectorError('BROKER_UNREACHABLE', text, context);
     }
     const broker = this.#sources.brokers.byId(found.leader);

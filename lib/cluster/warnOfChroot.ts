@@ -57,12 +57,13 @@ async function secondGroupText(
   // Only the user knows which path has the right offsets, because one mistaken start leaves offsets at both.
   const advice =
     config['offsets.storage'] === 'zookeeper'
-      ? "If this member's topics are normally read with the chroot, add it. If they are normally read without it, stop the " +
-        'group and copy its offsets before you add it, or the group may skip messages'
+      ? 'Add the chroot. But if the group normally reads these topics without it, ' +
+        'first stop the group and copy its offsets, or it may skip messages'
       : 'Add the chroot';
   return (
-    `zookeeper.connect lacks the brokers' chroot ${excerpt(chroot)}. Members that have it form a separate group, and receive ` +
-    `the same messages. ${advice}. See "A forgotten chroot" in docs/reference/delivery.md`
+    `zookeeper.connect lacks the brokers' chroot ${excerpt(chroot)}. Members with ` +
+      'and without the chroot form separate groups, and receive the same messages. ' +
+      `${advice}. See "A forgotten chroot" in docs/reference/delivery.md`
   );
 }
 

@@ -117,7 +117,8 @@ export class HostAddresses {
     this.failed(server);
     if (count > 1) return;
     this.#logger.info(
-      `${name}${atAddress(server)} keeps denying its role: reconnecting, in case another server has taken that address`,
+      `${name}${atAddress(server)} keeps responding that it is not the leader or ` +
+        'coordinator: reconnecting, in case another server has taken that address',
     );
   }
 

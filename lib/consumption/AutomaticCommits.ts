@@ -199,7 +199,7 @@ export class AutomaticCommits {
           await this.#found.wait(signal, backoff(failures, BACKOFF));
       } catch (error) {
         if (isOver()) return;
-        const text = `first positions of ${namesOf(unstored)} could not be stored; trying again`;
+        const text = `the start positions of ${namesOf(unstored)} could not be stored; trying again`;
         this.#context.logger[failures === 0 ? 'warn' : 'debug'](text, { error });
         await delay(backoff(failures++, BACKOFF), signal);
       }

@@ -106,7 +106,7 @@ export class ManualPositions {
     const wanted = [...positions].flatMap(([partition, nextOffset]) => {
       if (partition.commits.isTruncated(nextOffset)) {
         const why =
-          'the log has lost the message before it, and the one that is there now has not been delivered';
+          'the log was truncated below that offset, so the commit would skip new messages that have not been delivered';
         this.#warnOfIgnored(partition, nextOffset, why);
         return [];
       }

@@ -63,9 +63,10 @@ export class PartialBatches {
     if (batchEnd === null || (partition.reader.processedOffset ?? 0) < batchEnd) return;
     last.batchEnd = null;
     this.#logger[this.#hasWarned ? 'debug' : 'warn'](
-      `an automatic commit passes offset ${nextOffset} of ${keyOf(partition)}, which was committed in the middle of a batch: ` +
-        `the whole batch, up to ${batchEnd}, counts as processed. If the work has left it early, the rest is skipped. ` +
-        'To finish only a part of a batch, call markProcessed(message) in the work of forEachBatch',
+      `an automatic commit passes offset ${nextOffset} of ${keyOf(partition)}, which was ` +
+        `committed in the middle of a batch: the whole batch, up to ${batchEnd}, counts as ` +
+        'processed. If your code left the batch early, its remaining messages are skipped. To ' +
+        'finish only a part of a batch, call markProcessed(message) in the forEachBatch callback',
     );
     this.#hasWarned = true;
   }

@@ -120,7 +120,7 @@ export class Streams implements Iterable<ConnectorStream> {
     const limit = `rebalance.drain.timeout.ms (${limitMs})`;
     for (const stream of streams) {
       const advice = lateWorkAdvice(this.#context, stream.readsBatches);
-      stream.interrupt(isStopped, `the work has not finished within ${limit}`, advice);
+      stream.interrupt(isStopped, `the callback has not finished within ${limit}`, advice);
       const message = stream.inProgress;
       if (message === null || !isStopped(message.partition)) continue;
       this.#context.logger.warn(

@@ -179,8 +179,9 @@ export class FetchPositions {
     }
     if (doubtful.length > 0) {
       this.#context.logger.warn(
-        `broker ${link.broker} does not know the leader epochs of the positions of ${namesOf(doubtful.map(({ assigned }) => assigned.partition))}, ` +
-          'so reading continues at their offsets. If the logs were truncated or replaced, messages may be skipped',
+        `broker ${link.broker} does not know the leader epochs last read from ` +
+          `${namesOf(doubtful.map(({ assigned }) => assigned.partition))}, so reading continues at the same ` +
+          'offsets without a check for truncation. If the logs were truncated or replaced, messages may be skipped',
       );
     }
     return unfinished;

@@ -65,10 +65,10 @@ export function partitionFailure(
     case UNSUPPORTED_COMPRESSION_TYPE:
       return new ConnectorError(
         'CODEC_UNSUPPORTED',
-        `the broker does not return the messages of ${at}, because they are compressed with zstd and need Fetch v10. All brokers with ` +
-          'zstd (Kafka 2.1 and later) support that version, and the client uses it if the broker reports it. So something hides the ' +
-          'versions of the broker (ApiVersions): a proxy, or a broker that did not respond in time. nextOffset skips one message, but the ' +
-          'error is the same up to the end of the compressed batch',
+        `the broker does not return the messages of ${at}, because they are compressed with zstd and need Fetch ` +
+          'v10. Kafka 2.1 and later support that version, but this broker has not reported it. Check whether a ' +
+          'proxy hides its versions (ApiVersions), or whether that request timed out. Seeking to nextOffset skips ' +
+          'only one message, so the error repeats until the end of the compressed batch',
         skip,
       );
     case UNSUPPORTED_VERSION:

@@ -8,7 +8,7 @@ import type { StartEvidence } from '../stream/partition/startOf';
 
 export const COPY_TO_KAFKA =
   'stop the group, and copy the offsets with "zkconsumer export-offsets --offsets-storage zookeeper" and "import-offsets ' +
-  '--offsets-storage kafka" (the full commands are under "A stopped group" in docs/reference/migrating.md)';
+  '--offsets-storage kafka" (see "A stopped group" in docs/reference/migrating.md)';
 
 /**
  * Warns if a member of a coordinator group still has `zookeeper.connect`, and finds no offsets for its topics. Call it
@@ -27,10 +27,10 @@ export async function warnOfChangedMembership(
     return;
   cluster.setUpWarnings.warn(
     'group.membership',
-    `group ${excerpt(config['group.id'])} has no offsets in Kafka for ${shortList(topics.map((topic) => `"${topic}"`))}, and ` +
-      'group.membership=coordinator ignores zookeeper.connect. If the group is new, or its offsets have already been moved to ' +
-      'Kafka, just remove zookeeper.connect. If this was a ZooKeeper group and they were never moved, it may skip or repeat ' +
-      `messages: ${COPY_TO_KAFKA}`,
+    `group ${excerpt(config['group.id'])} has no offsets in Kafka for ` +
+      `${shortList(topics.map((topic) => `"${topic}"`))}, and group.membership=coordinator ignores ` +
+      'zookeeper.connect. If this was a ZooKeeper group whose offsets were never moved to Kafka, ' +
+      `it may skip or repeat messages: ${COPY_TO_KAFKA}. Otherwise, just remove zookeeper.connect`,
   );
 }
 
@@ -45,11 +45,12 @@ export function skippedBacklogWarning(
   return (topic) =>
     setUpWarnings.warn(
       'auto.offset.reset',
-      `auto.offset.reset is not set, so unless you seek, group ${excerpt(group)} starts after the existing messages wherever it has ` +
-        `no offset, as in topic "${topic}". If that is fine, set auto.offset.reset=latest to silence this warning. ` +
-        'If the group has read the topic before, see "Changed settings" in docs/reference/delivery.md. Otherwise, to read ' +
-        'those messages, stop the group and run "zkconsumer reset-offsets --to-earliest --execute", adding the address of your cluster, ' +
-        '--group, and a --topic for each new topic. Restarting with auto.offset.reset=earliest has no effect once the group has committed offsets',
+      `auto.offset.reset is not set, so group ${excerpt(group)} skips the existing messages in topic ` +
+        `"${topic}" and wherever else it has no offset, unless you seek. If that is intended, set ` +
+        'auto.offset.reset=latest. If the group has read the topic before, see "Changed settings" in ' +
+        'docs/reference/delivery.md. Otherwise, to read those messages, stop the group and run "zkconsumer ' +
+        `reset-offsets --to-earliest --execute" with your cluster's address, --group, and a --topic for each new ` +
+        'topic. Restarting with auto.offset.reset=earliest has no effect once the group has committed offsets',
     );
 }
 

@@ -211,7 +211,7 @@ export class HealthCheck {
             code: 'NO_OWNER',
             subject: `own ${this.#rebalances}`,
             message:
-              'the rebalance has not finished. This member reads on, but partitions that move may be unread',
+              'the rebalance has not finished. This member keeps reading, but partitions that are being reassigned may have no reader',
           };
         }
         if (this.#unowned.length === 0) break;

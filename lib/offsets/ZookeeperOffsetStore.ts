@@ -211,7 +211,7 @@ export class ZookeeperOffsetStore implements OffsetStore {
   ): Promise<void> {
     const path = this.#paths.offset(topic, partition);
     if (!this.#session.isValid) {
-      const text = `the lease of the session that owned ${topic}/${partition} has expired, so nothing is committed`;
+      const text = `the session that owned ${topic}/${partition} was not confirmed in time and may have expired, so nothing is committed`;
       throw new ConnectorError('SESSION_LOST', text, { path, topic, partition });
     }
     const data = encodeOffset(nextOffset);

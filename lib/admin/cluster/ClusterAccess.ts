@@ -56,7 +56,7 @@ export async function withCluster<T>(
   const cluster = new Cluster({ config, logger, events: new Events(logger) }, { connect, serverTimeoutMs });
   let zookeeper: ClusterAccess['zookeeper'] = null;
   const end = (): void => {
-    const text = `the time limit of ${setup.timeoutMs} ms is over; raise timeoutMs (--timeout)`;
+    const text = `the time limit of ${setup.timeoutMs} ms was exceeded; raise timeoutMs (--timeout)`;
     const reason = new ConnectorError('BROKER_UNREACHABLE', text);
     ending.abort(reason);
     cluster.close(reason);

@@ -132,7 +132,7 @@ export async function readStoppedGroup(access: ClusterAccess, group: string): Pr
   if (members.length > 0) {
     const text =
       `group ${excerpt(group)} is active, and its members would overwrite any change: ${shortList(members)}. ` +
-      'Stop them first. A member that has crashed counts until its session has expired';
+      'Stop them first. A crashed member stays in the group until its session has expired';
     throw new ConnectorError('GROUP_ACTIVE', text);
   }
   assertComplete(record);
@@ -146,8 +146,9 @@ export function warnOfUnseenMembers(
 ): void {
   if (!usesZookeeper && kafka?.isManaged === false) {
     logger.warn(
-      `group ${excerpt(group)} only stores its offsets in Kafka. If it is a ZooKeeper group, set zookeeper.connect ` +
-        '(--zookeeper): without it, its offsets in ZooKeeper stay, and members that still run are not seen and undo the change',
+      `group ${excerpt(group)} only stores its offsets in Kafka. If it is a ZooKeeper group, ` +
+        'set zookeeper.connect (--zookeeper). Without it, the offsets in ZooKeeper are not ' +
+        'changed, and running members cannot be detected and will undo the change',
     );
   }
 }

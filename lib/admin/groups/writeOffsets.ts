@@ -35,7 +35,7 @@ export async function writeOffsets(
   const { group } = record;
   const state = record.zookeeper?.migration?.state;
   if (state?.phase === 'coordinator' && !(await holdState(nodesOf(access, group), state))) {
-    const text = `a member of group ${excerpt(group)} still looks after its migration. Stop it, or wait until its session has expired`;
+    const text = `a member of group ${excerpt(group)} is still managing its migration. Stop it, or wait until its session has expired`;
     throw new ConnectorError('GROUP_ACTIVE', text);
   }
   if (stores.includes('kafka')) await writeTo(access, 'Kafka', kafkaStore(access, record), offsets);
@@ -74,7 +74,7 @@ async function writeTo(
       if (error !== undefined) throw error;
       const stored = await store.read(some, signal);
       const wrong = some.filter((at) => orThrow(stored.get(keyOf(at)))?.nextOffset !== at.nextOffset);
-      if (wrong.length > 0) throw new Error(`other offsets were read back for ${namesOf(wrong)}`);
+      if (wrong.length > 0) throw new Error(`the offsets read back for ${namesOf(wrong)} differ from those written`);
       report(some.length);
     }
   } catch (cause) {

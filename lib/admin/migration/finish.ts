@@ -35,8 +35,8 @@ export function finishMigration(setup: AdminSetup, group: string): Promise<Migra
     if (awaited === null) return snapshotOf(access, await readGroup(access, group), 'finished', null).status;
     if (!isOver()) return awaited;
     throw blocked(
-      `the migration of group ${excerpt(group)} still waits for ${awaited}: repeat the command. A member that has ` +
-        'crashed counts until its session has expired',
+      `the migration of group ${excerpt(group)} still waits for ${awaited}: repeat the ` +
+        'command. A crashed member stays in the group until its session has expired',
     );
   });
 }
@@ -59,7 +59,8 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
     );
     if (ahead.length > 0)
       access.logger.warn(
-        `a member in ZooKeeper has got further in ${namesOf(ahead)} than the offsets in Kafka, so the group repeats what it has read`,
+        `a member in ZooKeeper has read ${namesOf(ahead)} beyond the offsets ` +
+          'in Kafka, so the group will receive those messages again',
       );
     if (isEmpty) await markOffsets(access, nodes, record, MARKS.finished);
     await removeGroupNodes(nodes.session, group, zookeeper);

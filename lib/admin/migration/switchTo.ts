@@ -79,7 +79,7 @@ export async function switchTo(
       return reported(access, after);
     if (!waiting.isOver) return awaitedBy(status);
     throw blocked(
-      `${what} is not complete after ${waitMs} ms, and goes on: the group is in the phase "${status.phase}"` +
+      `${what} is not complete after ${waitMs} ms, and continues in the background: the group is in the phase "${status.phase}"` +
         (status.waitingFor === null ? '' : `, and waits for ${status.waitingFor}`),
     );
   });

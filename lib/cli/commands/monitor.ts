@@ -109,7 +109,8 @@ async function accessCheckOf(
   if (isLoopback(address)) return new AccessCheck(address, names, password);
   if (password === null) {
     throw usageError(
-      `--host ${host} lets other machines in, so it needs a password: give --password-file FILE, or set ${PASSWORD_VARIABLE}`,
+      `--host ${host} makes the monitor reachable from other machines, so it needs a ` +
+        `password: give --password-file FILE, or set ${PASSWORD_VARIABLE}`,
     );
   }
   terminal.logger.warn(

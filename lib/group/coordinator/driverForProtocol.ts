@@ -7,8 +7,8 @@ import { ActiveStreams } from './shared/ActiveStreams';
 import { MemberSubscription } from './shared/MemberSubscription';
 
 const HAS_EAGER_LISTENER =
-  'it has a rebalance listener, which would get only the partitions that go or come. Make sure that the listener seeks ' +
-  'only those, then set rebalance.protocol=cooperative';
+  'it has a rebalance listener, which the consumer protocol would call with only the revoked or newly assigned ' +
+    'partitions. Make sure that the listener seeks only those, then set rebalance.protocol=cooperative';
 
 /** Creates the driver for a coordinator group, according to `group.protocol`. */
 export function driverForProtocol(context: Context, given: DriverParts, hooks?: ClassicHooks): Driver {

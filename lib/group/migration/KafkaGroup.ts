@@ -114,7 +114,7 @@ export function isExpiring(group: CoordinatedGroup, versions: BrokerVersions | n
  */
 export const EXPIRY_WARNING =
   "Kafka will delete the group's offsets when offsets.retention.minutes have passed since its last member left the " +
-  'coordinator, whatever is committed until then. To prevent that, grant the members Delete permission for the group, ' +
+  'coordinator, even if the group keeps committing. To prevent that, grant the members Delete permission for the group, ' +
   'run all of them with this release and group.membership=migrating, and repeat "migrate switch" and "migrate back"';
 
 /**

@@ -225,7 +225,7 @@ export class OffsetCopies {
    */
   readonly #assertSteward = (): void => {
     if (!this.#options.nodes.session.isValid)
-      throw new ConnectorError('SESSION_LOST', 'the session was lost before the copy');
+      throw new ConnectorError('SESSION_LOST', 'the session was lost before the offsets were copied');
   };
 
   async #writeToKafka(

@@ -246,7 +246,8 @@ export class PhaseWatch {
     const isRoutine = this.phase === null && isElection(error);
     const text =
       this.phase === 'coordinator'
-        ? 'this member reads on through the coordinator, but cannot follow the migration. If that is finished, set group.membership=coordinator'
+        ? 'this member keeps reading through the coordinator, but cannot follow the ' +
+          'migration. If the migration is finished, set group.membership=coordinator'
         : 'the phase of the migration cannot be read; trying again';
     this.#log.logger[isReported || isRoutine ? 'debug' : 'warn'](text, { error });
     this.#options.onChange();

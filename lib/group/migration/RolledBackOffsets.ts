@@ -100,7 +100,7 @@ export class RolledBackOffsets implements OffsetStore {
       looking && (await new Deadline(WAIT_MS, signal).run(() => looking, late).catch(asRebalanceError));
     if (ConnectorError.is(inKafka)) {
       const error = new NotKnownYet(
-        `the group has none, but a migration may have left one in Kafka: ${inKafka.message}`,
+        `the group has no stored offset, but a migration may have left one in Kafka: ${inKafka.message}`,
       );
       for (const at of missing) positions.set(keyOf(at), error);
     } else if (inKafka === null) await warnOfOffsetsInZookeeper(this.#context, cluster, session, missing);
@@ -142,7 +142,7 @@ export class RolledBackOffsets implements OffsetStore {
       .catch(asRebalanceError);
     if (ConnectorError.is(look)) {
       if (this.#giveUpDeadline?.isOver !== true) return look;
-      const text = `the coordinator does not tell whether ${name} has migrated, so partitions without an offset start as in a new group`;
+      const text = `the coordinator has not reported whether ${name} has migrated, so partitions without an offset start as in a new group`;
       logger.warn(text, { error: look });
     } else if (look !== null) {
       if (this.#group === 'unknown') logger.warn(movedText(name));

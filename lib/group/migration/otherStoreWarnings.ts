@@ -61,10 +61,11 @@ export function warnOfOffsetsInKafka(
   if (ahead.length === 0 || config['offsets.storage'] === 'kafka') return;
   cluster.setUpWarnings.warn(
     'offsets.storage',
-    `the group's highest offsets for ${namesOf(ahead)} are only in Kafka, and this member starts without them. If they are ` +
-      'stale, as after a rewind or an earlier run with the wrong settings, ignore this warning. Otherwise it may skip or repeat messages. ' +
-      'If the group normally has offsets.storage=kafka, restart with offsets.storage=kafka and dual.commit.enabled=false. If it is normally a ' +
-      'coordinator group, set group.membership=coordinator, or see "Going back after finish" in docs/reference/migrating.md',
+    `the group's highest offsets for ${namesOf(ahead)} are only in Kafka, and this member starts without them, ` +
+      'so it may skip or repeat messages. Ignore this warning if they are stale (after a rewind, or a run with ' +
+      'the wrong settings). If the group normally has offsets.storage=kafka, restart with ' +
+      'offsets.storage=kafka and dual.commit.enabled=false. If it is normally a coordinator group, set ' +
+      'group.membership=coordinator, or see "Going back after finish" in docs/reference/migrating.md',
   );
 }
 
@@ -88,8 +89,9 @@ export async function warnOfOffsetsInZookeeper(
   if (ignored.length === 0) return;
   setUpWarnings.warn(
     'offsets.storage',
-    `the group's offsets for ${namesOf(ignored)} are only in ZooKeeper, and with dual.commit.enabled=false this member starts ` +
-      'without them, so it may skip or repeat messages. If no offsets of the group were ever moved to Kafka, ' +
+    `the group's offsets for ${namesOf(ignored)} are only in ZooKeeper, and with ` +
+      'dual.commit.enabled=false this member starts without them, so it may skip or ' +
+      "repeat messages. If you have never moved this group's offsets to Kafka, " +
       COPY_TO_KAFKA,
   );
 }

@@ -75,11 +75,12 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
     const isAhead = (await aheadInZookeeper(nodes, offsets)).length > 0;
     if (!isAhead && !(await nodes.hasOldMembers())) return 'finished';
     const other = isAhead
-      ? 'To keep those in ZooKeeper, and miss what these members have skipped, run "delete-group --offsets-storage kafka"'
+      ? 'To continue from the offsets in ZooKeeper instead, run "delete-group ' +
+        '--offsets-storage kafka"; any messages that these members skipped then stay unread'
       : 'To stay in ZooKeeper, see "Going back after finish" in docs/reference/migrating.md';
     throw blocked(
-      `the migration of ${name} was finished, but members have used ZooKeeper since then. Stop them. To go on at the ` +
-        `offsets in Kafka, so that nothing is lost but what they have read may come again, repeat "migrate finish". ${other}`,
+      `the migration of ${name} was finished, but members have used ZooKeeper since then. Stop them. To continue from ` +
+        `the offsets in Kafka, repeat "migrate finish"; nothing is lost, but messages may be repeated. ${other}`,
     );
   }
   throw blocked(

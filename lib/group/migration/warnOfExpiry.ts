@@ -41,7 +41,7 @@ export async function warnOfExpiry(context: Context, cluster: Cluster): Promise<
 function warningFor(group: string): string {
   return (
     `group ${excerpt(group)} once had members at the coordinator, so Kafka will delete its offsets when ` +
-    'offsets.retention.minutes have passed since the last one left, whatever this connector commits until then. To prevent ' +
+    'offsets.retention.minutes have passed since the last one left, even if this connector keeps committing. To prevent ' +
     'that, stop the group, and run "zkconsumer export-offsets", "delete-group" and "import-offsets", each with --offsets-storage kafka'
   );
 }

@@ -137,9 +137,10 @@ export class BatchLimits {
   #warnOfBlock({ at, size, blockedMs }: MeasuredBatch, limit: number): void {
     this.#warnOnce(
       'blocked',
-      `the event loop was blocked for ${Math.round(blockedMs)} ms during a batch of ${keyOf(at)} (size ${size}), which delays ` +
-        `heartbeats and can cost the session. Batches of this topic are limited to ${limit} or minMessages, whichever is more, ` +
-        'as long as that shortens the blocks. Lower maxMessages, or run the work in a thread with forEachInThread',
+      `the event loop was blocked for ${Math.round(blockedMs)} ms during a batch of ${keyOf(at)} ` +
+        `(size ${size}), which delays heartbeats and can make the session expire. Batches of this topic ` +
+        `are limited to ${limit} or minMessages, whichever is more, as long as that shortens the ` +
+        'blocks. Lower maxMessages, or run the work in a thread with forEachInThread',
     );
   }
 

@@ -214,7 +214,8 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
       if (offsets.length === 0) continue;
       const more = advice !== undefined && work.running.length > 0 ? `. ${advice}` : '';
       this.logger.warn(
-        `processing ${name} at offset ${shortList(offsets)} was interrupted and will be repeated: ${cause}${more}`,
+        `processing ${name} at offset ${shortList(offsets)} was interrupted and ` +
+          `will be repeated by the partition's next owner: ${cause}${more}`,
         error === undefined ? undefined : { error },
       );
     }
@@ -266,8 +267,9 @@ export class ForEachLoop<K, V, Item, Raw> extends Loop<K, V> implements TaskOwne
     this.slots.release(work);
     if (outcome === 'rest' && task === work.oldest && deservesWarning(task)) {
       this.logger.warn(
-        `${keyOf(work.partition)} stands still at offset ${task.offset}, because the work has returned ` +
-          `${task.callsWithoutMark} times without a mark. With autoMark: false, and for the rest of a marked batch, call markProcessed(message)`,
+        `${keyOf(work.partition)} is stuck at offset ${task.offset}: the forEachBatch callback has ` +
+          `returned ${task.callsWithoutMark} times without marking a message. Call markProcessed(message), ` +
+          'which is required with autoMark: false and for the rest of a partly marked batch',
       );
     }
     if (outcome === 'failed') {

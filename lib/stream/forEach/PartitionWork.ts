@@ -154,8 +154,8 @@ export class PartitionWork {
   }
 
   /**
-   * The size limit for the next batch. Every partition can hold the rest of a batch, so those rests are deducted from
-   * the stream's limit. But a partition always gets its equal share, so that others cannot starve it.
+   * The size limit for the next batch. Every partition can hold the unprocessed part of a batch, so those bytes are
+   * deducted from the stream's limit. But a partition always gets its equal share, so that others cannot starve it.
    */
   #batchBytes(): number {
     const { queue } = this.#partition;
@@ -305,11 +305,11 @@ export class PartitionWork {
    */
   whyUnfinished(isStreamPaused: boolean, otherwise: string): string {
     if (this.#oldest?.state === 'waiting' && this.#oldest.needsMarks)
-      return 'the work has not marked it, so the later batches that have overtaken it are repeated';
+      return 'the callback did not call markProcessed for it. Later batches that have already started are repeated too';
     if (this.hasOvertaken && (isStreamPaused || this.#partition.isPaused))
-      return 'its partition is released during a pause, so the later messages that have overtaken it are repeated';
+      return 'the partition was released while paused. Later messages that have already started are repeated too';
     const hasThrown = this.#oldest?.state === 'unfinished';
-    const cause = hasThrown ? 'its work has thrown, and its partition is released' : otherwise;
+    const cause = hasThrown ? 'the callback threw an error, and the partition is being released' : otherwise;
     const overtaken = this.#unfinished().filter((task) => this.#isOvertaken(task));
     if (this.#keys === null || overtaken.length === 0) return cause;
     return (

@@ -55,9 +55,9 @@ export class WorkFailures {
     }
     this.#warnings.set(key, { atMs, omitted: 0 });
     const omitted =
-      last !== undefined && last.omitted > 0 ? ` (and ${last.omitted} more since the last such warning)` : '';
+      last !== undefined && last.omitted > 0 ? ` (similar warnings suppressed since the last one: ${last.omitted})` : '';
     this.#logger.warn(
-      `the message at offset ${at.offset} of ${keyOf(at)} has failed, and ${consequence}${omitted}`,
+      `processing failed for the message at offset ${at.offset} of ${keyOf(at)}, so it ${consequence}${omitted}`,
       { error },
     );
   }

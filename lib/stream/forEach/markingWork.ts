@@ -19,8 +19,8 @@ export function markingWork<K, V>(
     if (hasWarned) return;
     hasWarned = true;
     logger.warn(
-      `markProcessed was ignored, because the work on its batch of ${name} had already ended. ` +
-        'Await everything that the work starts',
+      `markProcessed was ignored, because the callback for its batch of ${name} ` +
+        'had already ended. Await everything that the callback starts',
     );
   };
 

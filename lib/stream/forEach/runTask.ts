@@ -222,7 +222,8 @@ class Attempts<Item, Raw> {
   #warnOfLateError(): void {
     const { offset, lastError: error } = this.#task;
     this.#owner.logger.warn(
-      `the work on ${keyOf(this.#place)} has failed after it had marked its whole batch, so the loop continues at offset ${offset}`,
+      `the callback for ${keyOf(this.#place)} failed after it had marked its ` +
+        `whole batch, so the loop continues at offset ${offset}`,
       { error },
     );
   }

@@ -113,8 +113,10 @@ export class ThreadLoop extends ForEachLoop<Buffer, Buffer, readonly Message[], 
   }
 
   /**
-   * The task keeps running while threads die before they start its first message. If it ended each time, that would look
-   * like progress to the health check and to `max.poll.interval.ms`.
+   * Runs a batch of the task's messages in the worker thread.
+   *
+   * If the thread dies before it starts the first message, the same task continues in a new thread. Ending the task each
+   * time would look like progress to the health check and to `max.poll.interval.ms`.
    */
   async #process(task: Task, work: PartitionWork): Promise<void> {
     for (;;) {

@@ -67,7 +67,8 @@ export class WorkThread {
     this.#worker.on('exit', (code) => this.#onExit(code));
     this.#loadWarning = setTimeout(() => {
       logger.warn(
-        `forEachInThread has been loading ${url} for ${SLOW_LOAD_MS / 1000} s, and messages wait for that`,
+        `forEachInThread has been loading ${url} for ${SLOW_LOAD_MS / 1000} s, and no message is ` +
+          "processed until it has loaded. Check what the module's top level is waiting for",
       );
     }, SLOW_LOAD_MS);
   }

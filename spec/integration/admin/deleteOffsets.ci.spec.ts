@@ -130,7 +130,7 @@ it('warns that it cannot see ZooKeeper without its address', async () => {
   await using cluster = await startCluster();
   await using group = await formerReader(cluster);
   expect((await zkconsumer(`delete-offsets -t old -G g -b ${group.bootstrapServers}`)).stderr).toContain(
-    'its offsets in ZooKeeper stay',
+    'the offsets in ZooKeeper are not changed',
   );
 });
 
@@ -142,7 +142,7 @@ it('says what old brokers cannot do, before it changes anything', async () => {
   expect(stored(group)).toEqual(IN_BOTH);
   expect(await group.run(`${DELETE} --offsets-storage zookeeper`)).toMatchObject({
     code: 0,
-    stderr: containing('in the other store stay'),
+    stderr: containing('in the other store are not deleted'),
   });
   expect(stored(group)).toEqual(['kafka 0', 'kafka 1']);
 });

@@ -209,7 +209,7 @@ describe('switch', () => {
     await group.join();
     refuseJoins(group);
     expect((await group.run('migrate switch --wait --max-wait 0.3s')).stderr).toMatch(
-      /not complete .* goes on/,
+      /not complete .* continues in the background/,
     );
     await group.until('a reason', async () => (await group.status()).waitingFor?.includes('g_member0'));
     expect(await group.run('migrate status')).toMatchObject({

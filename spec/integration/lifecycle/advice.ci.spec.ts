@@ -45,7 +45,7 @@ describe('a coordinator member with zookeeper.connect', () => {
     await moved.leaveBacklog(COORDINATOR);
     const { log } = await added.start({ ...LEFTOVER, 'group.id': moved.name });
     expect(log).toEqual([expect.stringContaining(`no offsets in Kafka for "${added.name}"`)]);
-    expect(log[0]).toMatch(/already been moved to Kafka, just remove.*never moved.*export-offsets/);
+    expect(log[0]).toMatch(/never moved to Kafka.*export-offsets.*Otherwise, just remove/);
   });
 
   it('is silent if only its own partitions have no offsets', async () => {

@@ -51,7 +51,7 @@ async function recovered({ connector }: MonitoredMember): Promise<void> {
 
 it.concurrent.each([
   ['has no loop', 'has no loop'],
-  ['hangs in for await', 'has not finished its current message'],
+  ['hangs in for await', 'has not finished its current message or batch'],
   ['hangs in one call of forEach', 'orders/1 at offset 0'],
 ])('reports a stream that %s', async (how, text) => {
   const gate = new AbortController();

@@ -21,12 +21,12 @@ const NO_CHROOT = {
   },
 };
 
-const ADD_CHROOT = /lacks the brokers' chroot "\/kafka".*normally read with the chroot, add it/;
+const ADD_CHROOT = /lacks the brokers' chroot "\/kafka".*Add the chroot\. But if/;
 const COPY_TO_KAFKA = /If this was a ZooKeeper group/;
 const SET_STORAGE = /restart with offsets\.storage=kafka and dual\.commit\.enabled=false/;
 const SET_MEMBERSHIP = /set group\.membership=coordinator/;
 const NEW_GROUP =
-  /starts after the existing messages.*latest to silence.*read the topic before.*reset-offsets.*--group, and a --topic for each/;
+  /skips the existing messages.*intended, set auto\.offset\.reset=latest.*read the topic before.*reset-offsets.*--group, and a --topic for each/;
 const COPY_ADVICE = /only in ZooKeeper.*stop the group, and copy the offsets/;
 const CONTINUES = { values: ['backlog'], log: [] };
 
@@ -107,7 +107,7 @@ describe('a group with a backlog that restarts', () => {
     await trial.read(KAFKA);
     const run = await trial.start(ZOOKEEPER);
     expect(await trial.untilLogged(run, SET_STORAGE)).toMatch(
-      /wrong settings, ignore this.*If the group normally has/,
+      /Ignore this warning if.*wrong settings.*If the group normally has/,
     );
     expect((await trial.finish(run)).values).toEqual(['backlog']);
   });
@@ -125,7 +125,7 @@ describe('a group with a backlog that restarts', () => {
     await using trial = await SettingsTrial.on(cluster);
     await trial.read(earlier);
     const run = await trial.start(NO_CHROOT);
-    await trial.untilLogged(run, /normally read without it.*copy its offsets before.*"A forgotten chroot"/);
+    await trial.untilLogged(run, /reads these topics without it, first.*copy its offsets.*"A forgotten chroot"/);
     await trial.produce('old');
     await trial.finish(run);
     await trial.produce('backlog');

@@ -213,7 +213,7 @@ it('a decoder that returns a promise gets one warning, and its rejection is hand
   expect(failed).toEqual([7]);
   expect(loggedBy(member)).toEqual([
     expect.stringContaining('value decoder returns a promise'),
-    'the message at offset 7 of t/0 has failed, and goes to onFailure',
+    'processing failed for the message at offset 7 of t/0, so it goes to onFailure',
   ]);
 });
 

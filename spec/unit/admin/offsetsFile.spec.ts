@@ -66,7 +66,7 @@ it.each([
     'no column of committed offsets, only "LOG-END-OFFSET", "LAG"',
   ],
   ['topic,partition,Last offset\norders,0,100', 'no column of committed offsets'],
-  ['topic,partition,Committed,Offset\norders,0,1,2', '"Committed", "Offset". Which one counts?'],
+  ['topic,partition,Committed,Offset\norders,0,1,2', '"Committed", "Offset". Rename the right one'],
   ['topic,partition,Offset,Offset (fixed)\norders,0,1,2', 'names 2 columns of offsets'],
   ['topic,Topic name,partition,offset\na,b,0,1', 'names 2 columns of topics'],
   ['Topic Partition End offset Lag\norders 0 100 90', 'Separate the columns with commas'],

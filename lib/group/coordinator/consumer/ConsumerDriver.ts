@@ -358,7 +358,8 @@ export class ConsumerDriver extends CoordinatorDriver {
     }
     if (unnamed.length > 0) {
       logger.warn(
-        `the coordinator has assigned partitions of the topics with the ids ${unnamed.join(', ')}, which the brokers do not list yet. They start as soon as one does`,
+        `the coordinator has assigned partitions of the topics with the ids ${unnamed.join(', ')}, ` +
+          'which the brokers do not list yet. Reading starts as soon as a broker lists them',
       );
     }
     if (missing === null) logger.warn('the coordinator has not computed the assignment of this member yet');

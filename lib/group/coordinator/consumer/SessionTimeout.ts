@@ -130,8 +130,9 @@ export class SessionTimeout {
     if (this.#doubt === null || this.#hasWarned) return;
     this.#hasWarned = true;
     this.#context.logger[intervalMs < USUAL_INTERVAL_MS ? 'warn' : 'info'](
-      `the coordinator does not tell the group's ${OF_GROUP} (${this.#doubt}), so this member assumes ${this.ms}. If it ` +
-        `is lower, two members may read a partition during an outage: grant DescribeConfigs for the group, or set ${OF_MEMBER} to that value`,
+      `the coordinator does not report the group's ${OF_GROUP} (${this.#doubt}), so this member ` +
+        `assumes ${this.ms}. If it is lower, two members may read a partition during an outage: ` +
+        `grant DescribeConfigs for the group, or set ${OF_MEMBER} to that value`,
     );
   }
 

@@ -94,7 +94,7 @@ export class MemberSubscription {
     const { config, logger } = this.#context;
     logger.warn(
       `no stream of topic "${topic}" has asked for a message within max.poll.interval.ms (${config['max.poll.interval.ms']}): other ` +
-        'members get its partitions until one does. Increase that setting if your messages take longer to process',
+        'members get its partitions until a stream asks again. Increase that setting if your messages take longer to process',
     );
   }
 }

@@ -28,10 +28,10 @@ it('counts failed calls, retries and messages for onFailure, and warns of each k
   expect(totals).toEqual({ failedCalls: 33, retries: 22, failedMessages: 11 });
   expect(warn.mock.calls).toEqual(
     [
-      'the message at offset 0 of orders/0 has failed, and is retried',
-      'the message at offset 0 of orders/0 has failed, and goes to onFailure',
-      'the message at offset 10 of orders/0 has failed, and is retried (and 19 more since the last such warning)',
-      'the message at offset 10 of orders/0 has failed, and goes to onFailure (and 9 more since the last such warning)',
+      'processing failed for the message at offset 0 of orders/0, so it is retried',
+      'processing failed for the message at offset 0 of orders/0, so it goes to onFailure',
+      'processing failed for the message at offset 10 of orders/0, so it is retried (similar warnings suppressed since the last one: 19)',
+      'processing failed for the message at offset 10 of orders/0, so it goes to onFailure (similar warnings suppressed since the last one: 9)',
     ].map((text) => [text, { error }]),
   );
 });
@@ -42,8 +42,8 @@ it('does not let the failures of one topic hide those of another', () => {
   for (const topic of ['orders', 'orders', 'orders.retry'])
     failures.givingUp({ topic, partition: 0, offset: 0 }, error, 1);
   expect(warn.mock.calls.map(([text]) => text)).toEqual([
-    'the message at offset 0 of orders/0 has failed, and goes to onFailure',
-    'the message at offset 0 of orders.retry/0 has failed, and goes to onFailure',
+    'processing failed for the message at offset 0 of orders/0, so it goes to onFailure',
+    'processing failed for the message at offset 0 of orders.retry/0, so it goes to onFailure',
   ]);
 });
 

@@ -226,7 +226,7 @@ describe('forEachBatch with autoMark: false', () => {
     await pass(600);
     expect([started.length, a.reader.processedOffset, await isPending(loop)]).toEqual([5, 0, true]);
     expect(warnings).toEqual([
-      expect.stringMatching(/orders\/0 stands still at offset 0.* 4 times without a mark/),
+      expect.stringMatching(/orders\/0 is stuck at offset 0.* 4 times without marking/),
     ]);
   });
 });
@@ -248,7 +248,7 @@ describe('draining', () => {
       await first.end();
       await rebalanced;
       expect([a.reader.processedOffset, started.length]).toEqual([1, count]);
-      expect(parts.warnings.map((text) => text.includes('has not marked it'))).toEqual(
+      expect(parts.warnings.map((text) => text.includes('did not call markProcessed'))).toEqual(
         order === 'none' ? [true] : [],
       );
       feed(a, 1);

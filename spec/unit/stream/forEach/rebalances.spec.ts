@@ -46,7 +46,7 @@ describe('forEach in a rebalance', () => {
       expect(await calls.finish('0@2', '0@0')).toEqual([]);
       await released;
       expect(member.store.stored.get('orders/0')).toBe(1);
-      expect(member.warnings).toEqual([expect.stringMatching(/orders\/0 at offset 1 .* during a pause/)]);
+      expect(member.warnings).toEqual([expect.stringMatching(/orders\/0 at offset 1 .* while paused/)]);
     },
   );
 
@@ -88,7 +88,7 @@ describe('forEach in a rebalance', () => {
 
   it.each([
     ['takes too long', {}, 'rebalance.drain.timeout.ms (100)'],
-    ['throws', PATIENT, 'its work has thrown, and its partition is released'],
+    ['throws', PATIENT, 'the callback threw an error, and the partition is being released'],
   ])(
     'points to maxAhead if messages wait behind a call with their key that %s',
     async (how, options, cause) => {
@@ -147,7 +147,7 @@ describe('forEach in a rebalance', () => {
     await member.release();
     expect(member.store.stored.get('orders/0')).toBe(0);
     expect(member.warnings).toContainEqual(
-      expect.stringMatching(/offset 0 .* repeated: its work has thrown/),
+      expect.stringMatching(/offset 0 .* repeated by .* owner: the callback threw/),
     );
   });
 });

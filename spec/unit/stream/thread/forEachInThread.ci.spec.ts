@@ -148,7 +148,7 @@ describe('forEachInThread, while a message computes', () => {
     expect(probe.offsets).toEqual([0, 1, 2, 2]);
     expect(probe.aborts).toEqual(aborts);
     expect(warnings).toEqual([
-      'processing orders/0 at offset 2 was interrupted and will be repeated: too slow',
+      "processing orders/0 at offset 2 was interrupted and will be repeated by the partition's next owner: too slow",
     ]);
     expect(onFailure).not.toHaveBeenCalled();
   });
@@ -352,7 +352,7 @@ describe('the arguments of forEachInThread', () => {
       () => [recordingParts({ valueDecoder: decoders.copy }).stream, 'work.mjs'],
     ],
     ['A function cannot move to another thread', () => [plain(), () => undefined]],
-    ['path or file URL of a module second, not', () => [plain(), new URL('data:text/javascript,')]],
+    ['path or file URL of a module as its second argument, not', () => [plain(), new URL('data:text/javascript,')]],
     [
       'Unknown name "concurrency" in the options of forEachInThread',
       () => [plain(), 'work.mjs', { concurrency: 2 }],
