@@ -1,12 +1,9 @@
+import { RandomNumbers } from '../../lib/testing/util/RandomNumbers';
+
 /**
  * Returns a random generator with a seed (mulberry32), so that failures can be repeated, unless they depend on timing.
  */
 export function randomOf(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
+  const numbers = new RandomNumbers(seed);
+  return () => numbers.next();
 }
