@@ -7,12 +7,7 @@ import { LocalMember } from '../../support/members/LocalMember';
 import { ownersOf, rangeOf } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
 import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
-import { waitFor } from '../../support/waitFor';
-
-const LIMIT_MS = 90_000;
-
-const until = (description: string, condition: () => unknown, details?: () => string): Promise<unknown> =>
-  waitFor(condition, { timeoutMs: LIMIT_MS, description, ...(details === undefined ? {} : { details }) });
+import { until } from '../support/until';
 
 describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
   'a JVM member (0.8.2.2) and one of ours with a broker of Kafka $kafka',

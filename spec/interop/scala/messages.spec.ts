@@ -1,32 +1,10 @@
-import type { RealCluster } from '../../support/cluster/RealCluster';
-import { startCluster } from '../../support/cluster/startCluster';
-import type { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { JvmMember, type JvmRelease } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
 import { offsetsIn, range, readOn } from '../../support/members/readOn';
-import { Producer } from '../../support/produce/Producer';
-import { waitFor } from '../../support/waitFor';
+import { until } from '../support/until';
+import { cluster, producer, useCluster, zookeeper } from '../support/useCluster';
 
-const LIMIT_MS = 90_000;
-
-let cluster: RealCluster;
-let zookeeper: ZookeeperAdmin;
-let producer: Producer;
-
-beforeAll(async () => {
-  cluster = await startCluster({ on: 'real', kafka: '1.1.1' });
-  zookeeper = await cluster.zookeeper();
-  producer = new Producer({ brokers: cluster.brokers });
-});
-
-afterAll(async () => {
-  producer.close();
-  await zookeeper.close();
-  await cluster.stop();
-});
-
-const until = (description: string, condition: () => unknown, details?: () => string): Promise<unknown> =>
-  waitFor(condition, { timeoutMs: LIMIT_MS, description, ...(details === undefined ? {} : { details }) });
+useCluster();
 
 const offsetPath = (group: string, topic: string, partition: number): string =>
   `/consumers/${group}/offsets/${topic}/${partition}`;

@@ -9,7 +9,6 @@ import { JvmMember, type JvmRelease } from '../../support/jvm/JvmMember';
 import { LocalMember } from '../../support/members/LocalMember';
 import { ownersOf } from '../../support/ownership';
 import { Producer } from '../../support/produce/Producer';
-import { waitFor } from '../../support/waitFor';
 import {
   checkOffsets,
   exportOffsets,
@@ -17,8 +16,8 @@ import {
   resetOffsets,
   verifyRebalance,
 } from '../support/jvmTools';
+import { until } from '../support/until';
 
-const LIMIT_MS = 90_000;
 const PARTITIONS = 5;
 
 describe.each<{ kafka: string; connectors: readonly JvmRelease[] }>([
@@ -58,11 +57,8 @@ describe.each<{ kafka: string; connectors: readonly JvmRelease[] }>([
     }
   };
 
-  const until = (description: string, condition: () => boolean | Promise<boolean>): Promise<boolean> =>
-    waitFor(condition, { timeoutMs: LIMIT_MS, description });
-
   /** Resolves when every partition of the group's topic is owned, and each of these members owns at least one. */
-  const shared = (group: string, ids: readonly string[]): Promise<boolean> =>
+  const shared = (group: string, ids: readonly string[]): Promise<unknown> =>
     until(`owners of ${group}`, async () => {
       const owners = await ownersOf(zookeeper, group, [group]);
       const names = new Set(
