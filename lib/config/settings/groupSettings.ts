@@ -78,7 +78,7 @@ export const GROUP_SETTINGS = {
     doc: [
       'How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s.',
       '',
-      'With `group.protocol=consumer`, the brokers set the session timeout (45 s by default). The default of `session.timeout.ms` does not shorten it. If you set a lower value yourself, this member only stops delivering messages sooner when its heartbeats fail.',
+      'With `group.protocol=consumer`, the brokers set the session timeout. The default of `session.timeout.ms` does not shorten it. If you set a lower value yourself, this member only stops delivering messages sooner when its heartbeats fail.',
     ].join('\n'),
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },

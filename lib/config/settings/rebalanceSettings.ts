@@ -123,7 +123,7 @@ export const REBALANCE_SETTINGS = {
     doc: [
       "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. If a message is not finished in time, the partition's next owner receives it again. The late call can then finish after newer ones, and so break the order of a key. Set this timeout above the time of your slowest call.",
       '',
-      'If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. By default, a Scala consumer waits only 8 s for another member to release a partition, and then its rebalance fails.',
+      'If some members of a ZooKeeper group run the old Scala consumer, a long timeout can make their rebalances fail. Read docs/reference/jvm-groups.md before you raise it.',
       '',
       "In Kubernetes, keep this timeout below the pod's grace period (30 s by default), to leave time for the final commit. A shutdown can still overrun the grace period if the coordinator does not respond.",
     ].join('\n'),

@@ -40,18 +40,16 @@ lists every invalid value and every conflict between settings.
 - Spaces around a string are ignored, except in secrets.
 - Values are case-sensitive, except for booleans and for
   ${caseInsensitive().join(', ')}.
-- Some settings have a different name in the Java consumer. For example, \`auto.commit.enable\` is \`enable.auto.commit\` there.
-  You can use either name.
-- If you set both \`auto.commit.enable\` and its Java name \`enable.auto.commit\`, a coordinator group uses the Java name, and a
-  ZooKeeper group uses \`auto.commit.enable\`. Different values cause a warning. This holds for every setting with a Java name.
+- Some settings also have a Java name, such as \`enable.auto.commit\` for \`auto.commit.enable\`. You can use either. If you
+  set both, a coordinator group uses the Java name, a ZooKeeper group uses the other, and different values cause a
+  warning.
 - \`session.timeout.ms\` is not a second name for \`zookeeper.session.timeout.ms\`. The first is for coordinator groups, and the
   second is for ZooKeeper groups.
 - Most settings that have no effect cause a warning.
 - An invalid value in an \`ssl.*\` or \`sasl.*\` setting is an error even if you use neither TLS nor SASL. You can leave
   the unused ones empty.
-- A ZooKeeper group ignores the settings marked "Only for coordinator groups", and a coordinator group ignores those
-  marked "Only for ZooKeeper groups". Their values are not checked.
-- A coordinator group ignores the settings for the ZooKeeper connection, such as \`zookeeper.connect\`. It warns only if it has \`zookeeper.connect\` and finds no committed offsets.
+- A setting that is only for one kind of group is ignored by the other kind, which does not check its value.
+- A coordinator group warns of a leftover \`zookeeper.connect\` only if it finds no committed offsets.
 - A properties file may be up to 1 MiB in size, and must not be UTF-16.
 - As in Java, a properties file is read as ISO-8859-1. Write other characters as escapes such as \`\\u8ba2\`, or save the file as
   UTF-8 with a byte order mark (which Java cannot read).
@@ -122,31 +120,48 @@ The following properties are not supported, and cause a warning:
 ${[...NOT_SUPPORTED.keys()].map((name) => `\`${name}\``).join(', ')}.
 
 \`client.dns.lookup=use_all_dns_ips\` causes no warning, because the client always works that way.
+
+## Where the names come from
+
+Unless its entry says otherwise, a setting has the same name as in one of these JVM classes:
+
+${jvmClasses().join('\n')}
 `;
 
 /** The text of docs/reference/configuration.md. */
 export function configurationMarkdown(): string {
-  const subjects = CONFIG_SUBJECTS.flatMap(({ title, settings }) => [
+  return [HEAD, ...CONFIG_SUBJECTS.map(({ title, settings }) => subject(title, settings)), TAIL].join('\n');
+}
+
+/** If all settings of a subject are only for ZooKeeper groups, the page says so once, below the subject's heading. */
+function subject(title: string, settings: Settings): string {
+  const only = 'Only for ZooKeeper groups';
+  const entries = Object.entries<Setting>(settings);
+  const isShared = entries.every(([, setting]) => settingFacts(setting).includes(only));
+  return [
     `## ${title}\n`,
-    ...Object.entries<Setting>(settings).map(([name, setting]) => section(name, setting)),
-  ]);
-  return [HEAD, ...subjects, TAIL].join('\n');
+    ...(isShared ? ['These settings are only for ZooKeeper groups.\n'] : []),
+    ...entries.map(([name, setting]) => section(name, setting, isShared ? [only] : [])),
+  ].join('\n');
 }
 
-function section(name: string, setting: Setting): string {
-  return `### \`${name}\`
-
-${setting.doc.replace(/docs\/reference\/([\w-]+\.md)/g, '[$1]($1)')}
-
-${[...defaultsFirst(withZookeeperLabels(shortFacts(setting))), origin(setting)].join('. ')}.
-`;
+function section(name: string, setting: Setting, sharedFacts: readonly string[]): string {
+  const facts = [
+    ...defaultsFirst(withZookeeperLabels(shortFacts(setting))),
+    ...(setting.source === 'this package' ? ["Not a setting of Kafka's JVM consumers"] : []),
+  ].filter((fact) => !sharedFacts.includes(fact));
+  return [
+    `### \`${name}\`\n`,
+    `${setting.doc.replace(/docs\/reference\/([\w-]+\.md)/g, '[$1]($1)')}\n`,
+    ...(facts.length > 0 ? [`${facts.join('. ')}.\n`] : []),
+  ].join('\n');
 }
 
-/** Says which Java or Scala class defines a setting of the same name, if any does. */
-function origin({ source }: Setting): string {
-  return source === 'this package'
-    ? "Kafka's JVM clients have no consumer setting of this name"
-    : `The setting comes from the JVM class \`${source}\``;
+/** A list item for each Java or Scala class that defines some of the settings. */
+function jvmClasses(): string[] {
+  const sources = new Set(Object.values<Setting>(CONFIG_TABLE).map(({ source }) => source));
+  sources.delete('this package');
+  return [...sources].sort().map((source) => `- \`${source}\``);
 }
 
 /** The facts of the setting's doc comment, without what the page says once for all settings, or what is obvious. */
@@ -161,7 +176,7 @@ function shortFacts(setting: Setting): string[] {
         .replace(/^(Minimum: -?\d+), /, `$1. ${mustBe} `)
         .replace(/^Minimum in coordinator groups: \d+, /, 'In coordinator groups, it must be ')
         .replace(/^Default(.*): none, this setting is required/, 'Required$1')
-        .replace('Name in the Java consumer:', 'You can also set it under its name in the Java consumer,')
+        .replace('Name in the Java consumer:', 'Java name:')
         .replace(/^Allowed:/, 'Allowed values:')
         .replace(/^Allowed in/, 'Allowed values in')
         .replace(/(at least|less than) the value of /, '$1 '),
@@ -189,15 +204,7 @@ function notNeeded(): string {
   const namesByReason = new Map<string, string[]>();
   for (const [name, why] of NOT_NEEDED)
     namesByReason.set(why, [...(namesByReason.get(why) ?? []), `\`${name}\``]);
-  return Array.from(
-    namesByReason,
-    ([why, names]) => `- ${names.join(', ')} ${isSeveral(names) ? 'are' : 'is'} ignored. ${why}`,
-  ).join('\n');
-}
-
-/** A trailing `*` stands for several properties. */
-function isSeveral(quotedNames: readonly string[]): boolean {
-  return quotedNames.length > 1 || quotedNames.some((name) => name.includes('*'));
+  return Array.from(namesByReason, ([why, names]) => `- ${names.join(', ')}: ${why}`).join('\n');
 }
 
 /** Links to the sections of the settings. */

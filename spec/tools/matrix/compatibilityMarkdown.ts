@@ -20,8 +20,7 @@ leaves the group.
 - Whenever a message was delivered twice, the reason was one of the [documented causes](delivery.md).
 - The brokers did not have to convert any message to an older format.
 
-The table shows the compression codecs that were tested, the version of the message format that the brokers sent, and the
-version of the Fetch requests that the connector used.
+The message format is the one that the brokers sent, and the Fetch version is the one that the connector used.
 `;
 
 const REPEAT = `To repeat the tests behind the two tables and update this page, run \`npm run matrix\` in a clone. To test only one
@@ -33,27 +32,21 @@ const RED = '❌';
 /** Shown for what a release does not support, or what is not tested here. */
 const NONE = '–';
 
-const OTHER_TESTS = `## Other tests
+const CLIENTS = `## Other clients
 
-- Coordinator groups are tested with members that hang and with responses that get lost, on Kafka 0.9.0.1, 0.10.2.2, 1.1.1,
-  3.9.1, 4.0.0 and 4.4.0. Failures of the coordinator itself are tested on [embedded brokers](testing.md).
-- Coordinator groups are tested with a mix of clients: this package, Java consumers from Kafka 0.9.0.1 to 4.4.0, kcat and
-  kafkajs. Each of these clients is also tested as the group leader, which computes the assignment.
-- Members with \`group.protocol=consumer\` are tested in a group with Java consumers, on Kafka 4.0.0 and 4.4.0. The tests
-  cover changing the group protocol in a rolling restart, a coordinator that moves to another broker, and missing
-  permissions.
-- Moving from kafka-node is tested by replacing the members of a running group one at a time. This covers \`ConsumerGroup\`
-  of kafka-node 5.0.0 on Kafka 0.10.2.2 and 3.9.1, and \`HighLevelConsumer\` of kafka-node 2.6.1 on Kafka 0.8.2.2.
-- The tests move Kafka 3.9.1 brokers to KRaft, and then upgrade them to 4.4.0. ZooKeeper groups and
-  [migrating groups](migrating.md) keep consuming throughout.
+These clients are tested as members of the same group as this package:
 
-## Kafka 0.9.0.1
+- **Coordinator groups:** Java consumers from Kafka 0.9.0.1 to 4.4.0, kcat, kafkajs, and \`ConsumerGroup\` of kafka-node 5.0.0.
+  [Share a group with other clients](groups.md#share-a-group-with-other-clients) has the settings, also for Sarama and franz-go.
+- **With \`group.protocol=consumer\`:** Java consumers, on Kafka 4.0.0 and 4.4.0.
+- **ZooKeeper groups:** [Scala connectors](jvm-groups.md), and \`HighLevelConsumer\` of kafka-node 2.6.1.
+`;
 
-With Kafka 0.9.0.1, avoid starting many members at the same time. Each start can make the broker log an error and drop
-requests from other clients.
+const KAFKA_0_9 = `## Kafka 0.9.0.1
 
-If a 0.9.0.1 broker drops a request to join the group, the member tries again after 35 s. With a \`session.timeout.ms\` above
-30 s, it waits for that timeout plus 5 s.
+Avoid starting many members at the same time. Each start can make the broker log an error and drop requests from other
+clients. If it drops a request to join the group, the member tries again after 35 s, or later with a
+\`session.timeout.ms\` above 30 s.
 `;
 
 const GROUPS = `## Coordinator groups
@@ -62,8 +55,7 @@ Coordinator groups are tested with each release in the table below, on two real 
 continuously while members join, leave and are killed. ✅ means that every message arrived, and that the only repeated
 messages were those that a killed member had not committed.
 
-The column "ZooKeeper group" shows the same test for a ZooKeeper group on Kafka 4, with a separate ZooKeeper server. For
-earlier releases, see [ZooKeeper groups](#zookeeper-groups).
+The column "ZooKeeper group" shows the same test for a ZooKeeper group on Kafka 4, with a separate ZooKeeper server.
 `;
 
 const KIPS = `## Supported KIPs
@@ -88,9 +80,8 @@ need. With older brokers, the package works without that feature.
 - **2.3:** [static members](groups.md#static-members) (KIP-345)
 - **2.4:** [detecting log truncation](delivery.md#truncated-log) with leader epochs (KIP-320), fetching from a nearby replica
   with \`client.rack\` (KIP-392), and the flexible encoding of requests (KIP-482)
-- **2.5:** offsets that are committed in a transaction (KIP-447). A partition's new owner waits for that transaction to end
-  before it starts reading.
-- **2.8:** [topic ids](delivery.md#recreated-topic) (KIP-516), which reveal that a topic was deleted and created again
+- **2.5:** offsets that are committed in a transaction (KIP-447)
+- **2.8:** [topic ids](delivery.md#recreated-topic) (KIP-516)
 - **3.1:** topic ids in fetch requests (KIP-516)
 - **3.2:** a static member stays the group leader after a restart (KIP-814)
 - **3.6:** tiered storage (KIP-405). When you [read a topic to its end](offsets.md#read-to-the-end-and-stop), the
@@ -106,17 +97,15 @@ Coordinator groups work on a KRaft cluster without any special settings.
 A ZooKeeper group also works with KRaft brokers, but it still needs ZooKeeper for its membership, and for any offsets that
 it stores there. Keep ZooKeeper running until you have [migrated the group](migrating.md) to Kafka's group coordinator.
 
-A ZooKeeper group needs \`bootstrap.servers\` to find KRaft brokers. Add that setting
-[before the brokers move to KRaft](migrating.md#a-cluster-that-moves-to-kraft). Without it, a member cannot fetch any
-messages, and emits \`fetch:failed\`.
+Such a group has these limits:
 
-Kafka's old Scala connector finds brokers only through ZooKeeper, so it cannot read from KRaft brokers at all.
-
-If you add a partition to a topic on a KRaft cluster, a ZooKeeper group may stop reading that topic until all members have
-noticed the change. This can take up to \`metadata.max.age.ms\`.
-
-On a KRaft cluster, a member of a ZooKeeper group must connect to one of its \`bootstrap.servers\` to start. If it cannot,
-\`createMessageStreams\` rejects with \`BROKER_UNREACHABLE\` or \`BROKER_ERROR\`.
+- Its members need \`bootstrap.servers\`, so add that setting
+  [before the brokers move to KRaft](migrating.md#a-cluster-that-moves-to-kraft). Without it, they read nothing, and
+  emit \`fetch:failed\`. If a starting member cannot connect to any of those addresses, \`createMessageStreams\` rejects
+  with \`BROKER_UNREACHABLE\` or \`BROKER_ERROR\`.
+- Kafka's old Scala connector finds brokers only through ZooKeeper, so it cannot read from KRaft brokers at all.
+- If you add a partition, the group may stop reading that topic until all members have noticed the change. This can take
+  up to \`metadata.max.age.ms\`.
 `;
 
 /** The text of docs/reference/compatibility.md; `releases` are those with available jars. */
@@ -132,7 +121,7 @@ export function compatibilityMarkdown(results: MatrixResults, releases: readonly
     ...lacks.map((lack) => `${lack}: no run covers it`),
   ];
   if (wrong.length > 0) parts.push('## Failures\n', wrong.map((text) => `- ${RED} ${text}\n`).join(''));
-  parts.push(GROUPS, table([GROUP_COLUMNS, ...groupRows(groups)]), REPEAT, OTHER_TESTS, KRAFT, KIPS);
+  parts.push(GROUPS, table([GROUP_COLUMNS, ...groupRows(groups)]), REPEAT, KRAFT, CLIENTS, KAFKA_0_9, KIPS);
   return parts.join('\n');
 }
 
