@@ -39,11 +39,11 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
   ['sasl.login.read.timeout.ms', 'Getting a token from the endpoint has a fixed timeout of 9 s in total.'],
   [
     'sasl.login.refresh.*',
-    'When the client logs in, it requests a new OAuth token if 80% of the lifetime of the current token has passed.',
+    'When the client logs in, it requests a new OAuth token if the current one is close to expiry.',
   ],
   [
     'sasl.login.retry.*',
-    'A request for a token is retried up to five times, with a backoff that starts at 100 ms and doubles.',
+    'A request for a token is retried with a built-in backoff.',
   ],
   [
     'sasl.oauthbearer.*',

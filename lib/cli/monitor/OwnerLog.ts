@@ -4,7 +4,10 @@ import { keyOf, without } from '../../common/partitionNames';
 import { HISTORY_MS } from './Curve';
 import type { Move, OwnerChange } from './views';
 
-/** The size limits for one entry of a group's `OwnerLog` and for the whole log, in characters of JSON. */
+/**
+ * The size limits for one entry of a group's `OwnerLog` and for the whole log, in characters of JSON. They bound the
+ * memory that the monitor needs for a large group that keeps rebalancing.
+ */
 const CHANGE_CHARS = 4_000;
 const LOG_CHARS = 20_000;
 

@@ -14,6 +14,7 @@ import { firstToConnect } from './firstToConnect';
 
 /** If an address has not responded after this time, the host's next address is tried in parallel. */
 const HEAD_START_MS = 250;
+/** While one attempt is still pending, unreachable addresses are retried with this backoff, in case they recover. */
 const RETRY_BACKOFF = { firstMs: 1_000, maxMs: 4_000 };
 
 export interface AnyAddressOptions {
