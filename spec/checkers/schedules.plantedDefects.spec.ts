@@ -21,7 +21,7 @@ it.each(PLANTED)('the schedules of CI find the defect "$name"', async (defect) =
   expect(CI_SEEDS).toContain(results.find(isFound)?.seed);
 });
 
-it('a seed that spins says where', async () => {
+it('a schedule that gets stuck in a busy loop reports the function that blocks the event loop', async () => {
   const defect = DEFECTS.find(({ rule }) => rule === 'the event loop turns');
   const [result] = await runSeeds({ cluster: 'embedded', seeds: [1], parallel: 1, defect });
   expect(result?.violations.map(({ text }) => text)).toEqual([

@@ -40,7 +40,7 @@ describe('node-zookeeper-client', () => {
   });
 });
 
-it("the monitor's page imports no package but uPlot, whose licence its bundle carries", () => {
+it('the monitor page imports only one package, uPlot, whose licence is included in the bundle', () => {
   const page = 'lib/cli/monitor/page';
   const imported = readdirSync(path.join(ROOT, page), { recursive: true, encoding: 'utf8' })
     .filter((file) => /\.(ts|css)$/.test(file))

@@ -55,7 +55,7 @@ it('reports a rejected token as a refused login if `oauthBearer` is from another
 describe('the decoders of another copy', () => {
   const { decoders } = otherCopyOf('stream/decoders') as typeof Decoders;
 
-  it('report a mistake in the decoder as such, and not as a bad message', async () => {
+  it('report a faulty decoder as CONFIG_INVALID, not as a bad message', async () => {
     const { stream } = streamOf({ valueDecoder: decoders.borrowing((bytes) => bytes) });
     feed(infoOf(stream.queue), 1);
     await expect(stream.messages().next()).rejects.toMatchObject({ code: 'CONFIG_INVALID' });

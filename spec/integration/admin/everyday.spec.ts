@@ -53,7 +53,7 @@ describe('during an election', () => {
   });
 });
 
-it('names the missing permission for a group that the brokers do not list', async () => {
+it('zkconsumer names the missing permission for a group that the brokers do not list', async () => {
   expect(await zkconsumer(`describe ${brokers} -G g`)).toMatchObject({
     stderr: containing('GROUP_NOT_FOUND'),
   });
@@ -72,7 +72,7 @@ it('names the missing permission for a group that the brokers do not list', asyn
   expect(await zkconsumer(`describe ${zookeeper} -G g`)).toMatchObject({ code: 0 });
 });
 
-it('fits its tables into a terminal, and cuts neither names nor numbers', async () => {
+it('zkconsumer fits its tables to the terminal width without truncating names or numbers', async () => {
   const group = 'payments-settlement-service';
   await using member = await LocalMember.start({
     zookeeperConnect: cluster.zookeeperConnect,
@@ -101,7 +101,7 @@ it('fits its tables into a terminal, and cuts neither names nor numbers', async 
   expect(piped.stdout).toContain(`${member.connector.consumerId}-0`);
 });
 
-it('reads offsets from standard input, and warns if they are of another group', async () => {
+it('import-offsets reads standard input, and warns if the offsets belong to another group', async () => {
   const command = `import-offsets ${zookeeper} -G copy --from-file -`;
   const stdin = Readable.from([Buffer.from('billing,orders,0,1\n')]);
   expect(await zkconsumer(command, { stdin })).toMatchObject({
@@ -113,7 +113,7 @@ it('reads offsets from standard input, and warns if they are of another group', 
   expect(await startZkconsumer(command, { stdin: new PassThrough() }).stop()).toBe(130);
 });
 
-it('fails to consume a missing topic to its end, and leaves no group behind', async () => {
+it('consume -e fails if a topic does not exist, and leaves no group behind', async () => {
   for (const address of [zookeeper, brokers]) {
     expect(await zkconsumer(`consume ${address} -G debug -t orders,ordres --from-beginning -e`)).toEqual({
       code: 1,
@@ -125,7 +125,7 @@ it('fails to consume a missing topic to its end, and leaves no group behind', as
   expect([...cluster.znodes().keys()].filter((node) => /debug|ordres/.test(node))).toEqual([]);
 });
 
-it('prints its version', async () => {
+it('zkconsumer prints its version', async () => {
   const manifest = readFileSync(path.join(__dirname, '../../../package.json'), 'utf8');
   const { version } = JSON.parse(manifest) as { version: string };
   expect(await zkconsumer('--version')).toEqual({ code: 0, stdout: `${version}\n`, stderr: '' });

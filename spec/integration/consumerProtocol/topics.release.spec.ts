@@ -143,7 +143,7 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     },
   );
 
-  it('gives up a topic that is deleted, and reads the other on', async () => {
+  it('releases a deleted topic, and keeps reading the other topic', async () => {
     await using group = await TestGroup.on(cluster, consumerGroup({ load: false, partitions: 2 }));
     const deleted = await addTopic(group, 2);
     const member = await group.join({ topics: { [group.topic]: 1, [deleted]: 1 } });
@@ -167,7 +167,7 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     expect([await group.flaws(), goneFrom(member, 'released')]).toEqual([FLAWLESS, released]);
   });
 
-  it('hands over a topic whose stream is silent for max.poll.interval.ms, and reads the other on', async () => {
+  it('hands over a topic whose stream is silent for max.poll.interval.ms, and keeps reading the other', async () => {
     await using group = await TestGroup.on(cluster, consumerGroup({ partitions: 2 }));
     const unread = await addTopic(group, 2);
     const member = await group.join({

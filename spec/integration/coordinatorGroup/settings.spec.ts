@@ -44,7 +44,7 @@ value.deserializer=org.apache.kafka.common.serialization.StringDeserializer
 group.protocol=classic
 `;
 
-it("joins a coordinator group with a Java consumer's properties file, without a warning", async () => {
+it("a member joins a coordinator group with a Java consumer's properties file, without a warning", async () => {
   const file = path.join(folder, 'consumer.properties');
   await writeFile(file, consumerProperties());
   const values = Array.from({ length: 30 }, (_, n) => `order ${n}`);
@@ -78,7 +78,7 @@ it("joins a coordinator group with a Java consumer's properties file, without a 
   expect(cluster.committedOffsets(GROUP).get('orders')?.size).toBe(3);
 });
 
-it('continues where a ZooKeeper group stopped that stored its offsets in Kafka', async () => {
+it('a coordinator group resumes at the offsets that a ZooKeeper group stored in Kafka', async () => {
   cluster.createTopic('payments', { partitions: 3 });
   cluster.produce('payments', ['1', '2', '3']);
   const group = { 'group.id': 'moving', 'auto.offset.reset': 'earliest' } as const;

@@ -33,7 +33,7 @@ describe('shutdown', () => {
     });
   });
 
-  it('closes once if work calls it again when it is told to drain', async () => {
+  it('closes the connector only once if a handler calls it again from its draining signal', async () => {
     const connector = new ZookeeperConsumerConnector(configOf(newGroup()), SILENT);
     const onClosed = jest.fn();
     connector.on('connector:closed', onClosed);

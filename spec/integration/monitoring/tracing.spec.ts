@@ -107,7 +107,7 @@ describe.each(['zookeeper', 'coordinator'] as const)(
       ]);
     });
 
-    it('marks a commit that fails, and still rejects it', async () => {
+    it('sets the error status on the span of a failed commit, and the commit still rejects', async () => {
       const named = await spansOf('failing', async (stream) => {
         await stream.forEach(() => undefined, { until: 'end' });
         if (membership === 'zookeeper')

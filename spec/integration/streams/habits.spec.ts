@@ -6,7 +6,7 @@ import { startCluster } from '../../support/cluster/startCluster';
 
 const AT = { topic: 'orders', partition: 0 };
 
-describe('a habit from another client', () => {
+describe('code written as if for another Kafka client', () => {
   const warnings: string[] = [];
   let cluster: EmbeddedCluster;
   let connector: ZookeeperConsumerConnector;
@@ -53,11 +53,11 @@ describe('a habit from another client', () => {
     ['offset in a commit', () => connector.commitOffsets([{ ...AT, offset: '3' }] as never), 'only offset'],
     ['a start offset in partitions', () => create({ partitions: [{ ...AT, nextOffset: 7 }] }), 'call seek'],
     ['a short duration', () => newConnector({ 'auto.offset.reset': 'by_duration:10m' }), '"by_duration:10m"'],
-  ])('gets an error that helps: %s', async (_, mistake, advice) => {
+  ])('gets a helpful error for %s', async (_, mistake, advice) => {
     await expect(Promise.resolve().then(mistake)).rejects.toThrow(advice);
   });
 
-  it('ends at the last seek, also if an earlier one still looks up its offset', async () => {
+  it('ends up at the last of two concurrent seeks, even if the first is still looking up its offset', async () => {
     cluster.produce('orders', ['a', 'b', 'c']);
     await Promise.all([
       connector.seek({ ...AT, nextOffset: new Date(0) }),
@@ -66,7 +66,7 @@ describe('a habit from another client', () => {
     expect(connector.ownedPartitions()).toMatchObject([{ nextOffset: 2 }]);
   });
 
-  it('gets a warning: milliseconds in seek', async () => {
+  it('gets a warning if it passes a timestamp to seek as an offset', async () => {
     await connector.seek({ ...AT, nextOffset: Date.now() - 60_000 });
     expect(warnings).toContainEqual(expect.stringContaining('pass a Date'));
   });

@@ -12,7 +12,7 @@ describe('a filter', () => {
     [true, ['t/0']],
     [false, ['marked/0', 't/0']],
   ])(
-    "follows the broker's mark of internal topics (exclude.internal.topics=%s)",
+    "recognizes internal topics by the flag in the broker's metadata (exclude.internal.topics=%s)",
     async (isExcluding, owned) => {
       await using cluster = await startCluster({ kafka: '3.9', taps: true });
       await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1, marked: 1 } });
@@ -60,7 +60,7 @@ describe('a filter', () => {
     },
   );
 
-  it.concurrent('in a ZooKeeper group causes no further rebalances over them', async () => {
+  it.concurrent('in a ZooKeeper group does not release its partitions because of internal topics that it does not read', async () => {
     const topics = { t: 1, __share_group_state: 1 };
     await using cluster = await startCluster({ kafka: '3.9' });
     await using group = await TestGroup.on(cluster, {

@@ -5,7 +5,7 @@ import { startCluster } from '../../support/cluster/startCluster';
 import { range } from '../../support/members/readOn';
 
 describe.each(['zookeeper', 'coordinator', 'none'] as const)('with group.membership=%s', (membership) => {
-  it('a shutdown commits the marks of a batch that stops early, and the next member gets the rest in one batch', async () => {
+  it('a shutdown commits the messages marked as processed in an unfinished batch, and the next member gets the rest in one batch', async () => {
     await using cluster = await startCluster({ topics: { t: 1 } });
     // Each chunk has only a few of them.
     for (const n of range(0, 30)) cluster.produce('t', [String(n)]);

@@ -6,7 +6,7 @@ import { KINDS_OF_TIER } from '../support/kindsOfTier';
 import { committedTo, storedIn } from '../support/storedOffsets';
 
 describe('forEachInThread', () => {
-  it.each(KINDS_OF_TIER)('follows a pause and a seek, reads to the end and commits: %s', async (kind) => {
+  it.each(KINDS_OF_TIER)('obeys pause and seek, reads to the end and commits: %s', async (kind) => {
     await using cluster = await startCluster({ kafka: kind === 'consumer' ? '4' : '3.9' });
     await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
     using probe = new ThreadProbe();

@@ -8,8 +8,8 @@ import { addressOf, newName, Reader, topicWith, write } from '../support/Reader'
 
 useCluster({ kafka: '3.9.1' });
 
-describe.each(['bootstrap.servers', 'zookeeper.connect'] as const)('without a group, with %s', (address) => {
-  it('gives every connector all messages, and leaves no trace', async () => {
+describe.each(['bootstrap.servers', 'zookeeper.connect'] as const)('a connector without a group, using %s', (address) => {
+  it('gets all messages even if another connector reads them too, and stores nothing', async () => {
     const topic = await topicWith('ab', 'c', 'd');
     const before = await zookeeper.tree('/');
     await using one = new Reader(address);
@@ -29,7 +29,7 @@ describe.each(['bootstrap.servers', 'zookeeper.connect'] as const)('without a gr
     expect([connector.metrics()['commit-total'], one.warnings]).toEqual([0, []]);
   });
 
-  it('reads new partitions and topics from their first message, and tells the listener only of these', async () => {
+  it('reads new partitions and topics from their first message, and passes only the new ones to the listener', async () => {
     const topic = await topicWith('x');
     await using reader = new Reader(address, { 'auto.offset.reset': 'largest' });
     const calls: string[] = [];
@@ -179,8 +179,8 @@ describe.each(['bootstrap.servers', 'zookeeper.connect'] as const)('without a gr
   );
 });
 
-describe('without a group, in ZooKeeper', () => {
-  it('follows offsets.storage', async () => {
+describe('a connector without a group that uses ZooKeeper', () => {
+  it('reads and commits offsets in the store that offsets.storage selects', async () => {
     const [topic, group] = [await topicWith('ab'), newName()];
     const settings = { 'group.id': group, 'offsets.storage': 'kafka', 'dual.commit.enabled': false } as const;
     const offsets = new GroupOffsets(cluster.brokers, group);
@@ -216,7 +216,7 @@ describe('without a group, in ZooKeeper', () => {
     expect(String((await zookeeper.get(`/consumers/${group}/offsets/${topic}/0`))?.data)).toBe('2');
   });
 
-  it('releases a deleted topic, and reads its successor from the first message', async () => {
+  it('releases a deleted topic, and reads it from the first message once it is recreated', async () => {
     const topic = await topicWith('a', 'b');
     await using reader = new Reader('zookeeper.connect');
     const released: ConnectorEvents['partitions:released'][] = [];

@@ -138,7 +138,7 @@ it('a member reads each of 400 messages in two gzip sets once', async () => {
   expect(offsetsIn(member.messages, 1)).toEqual(range(0, 200));
 });
 
-it('next() returns decoded text without a check for more messages before it', async () => {
+it('next() returns decoded text, and needs no prior check that a message is available', async () => {
   await cluster.createTopic('decoded', { partitions: 2 });
   const produced = await sendMessages(producer, 'decoded', { count: 2, text: 'tëxt', gzip: true });
   await using member = await LocalMember.start(

@@ -244,7 +244,7 @@ describe('on Kafka 0.8.2.2', () => {
       for (const partition of [2, 3]) expect(offsetsIn(b.messages, partition)).toEqual(range(5, 10));
     });
 
-    it('at shutdown follows a commit, a release and the end of the session, and continues at the committed offsets', async () => {
+    it('caused by a shutdown resumes at the committed offsets, and the leaving member commits, releases and ends its session in that order', async () => {
       await using group = await TestGroup.on(cluster, { partitions: 4 });
       const a = await joinTraced(group, 'a');
       const b = await joinTraced(group, 'b');

@@ -84,7 +84,7 @@ describe('a broken connection', () => {
     expect(await zookeeper.children('/test')).toEqual(['e']);
   });
 
-  it('never removes a node that another session created after the removal of the first one', async () => {
+  it('during a removal does not remove the node that another session has since created at that path', async () => {
     const session = await open();
     await session.createWithParents('/test/owner', null, 'ephemeral');
     proxy.blackHole('responses');

@@ -37,7 +37,7 @@ it('a recreated node has the new data, fires the watch on its parent, and ends w
   expect(await zookeeper.exists(PATH)).toBe(false);
 });
 
-it('nobody finds the node missing', async () => {
+it('other sessions never see a node missing while it is recreated', async () => {
   const [session, other] = [await withNode(), await open(MINUTE)];
   const seen = new Set<string>();
   for (let round = 0; round < 20; round += 1) {
@@ -50,7 +50,7 @@ it('nobody finds the node missing', async () => {
   expect(await replacements()).toBe(20);
 });
 
-it('a node that is missing, persistent or of another session is absent, and stays as it is', async () => {
+it('recreate() returns "absent" and changes nothing if the node is missing, persistent or owned by another session', async () => {
   await withNode();
   const session = await open();
   await session.create(`${PARENT}/persistent`, OLD, 'persistent');
@@ -63,7 +63,7 @@ it('a node that is missing, persistent or of another session is absent, and stay
   expect(watches).toEqual([]);
 });
 
-it('a node that is deleted just before the transaction is absent', async () => {
+it('recreate() returns "absent" if the node is deleted just before the transaction', async () => {
   await using tap = await ZookeeperTap.start(cluster);
   const session = await withNode({ servers: tap.proxy.address });
   const hold = tap.hold(({ op }) => op === 'exists');
@@ -77,7 +77,7 @@ it('a node that is deleted just before the transaction is absent', async () => {
   await session.close();
 });
 
-it('the new node gets the ACL of a created one', async () => {
+it('a recreated node gets the same ACL as a newly created one', async () => {
   const credentials = { scheme: 'digest', auth: Buffer.from('user:password') } as const;
   const session = await withNode({ credentials, accessOf: (path) => (path === PATH ? 'creator' : 'open') });
   const created = await aclOf(cluster, PATH);
@@ -87,7 +87,7 @@ it('the new node gets the ACL of a created one', async () => {
   expect(await aclOf(cluster, PATH)).toEqual(created);
 });
 
-it('the old node stays if the new one is refused', async () => {
+it('recreate() keeps the old node if the new one is refused', async () => {
   let access: 'open' | 'creator' = 'open';
   const session = await withNode({ accessOf: () => access });
   const refused = { code: 'NO_AUTH', context: { path: PATH } };
@@ -124,7 +124,7 @@ describe('if the connection breaks', () => {
     await session.close();
   });
 
-  it('and another session takes the path, its node stays', async () => {
+  it('and another session creates a node at the path, that node is kept', async () => {
     await using tap = await ZookeeperTap.start(cluster);
     const session = await withNode({ servers: tap.proxy.address });
     const hold = tap.hold(({ op }) => op === 'recreate');

@@ -25,7 +25,7 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
     fault: 'the fetchers go on with a partition that has stopped',
     edits: [edit('consumption/Consumption', 'this.#fetchers?.remove(stopping);', '')],
     spec: spec('unit/consumption/Consumption.sets')(
-      'Consumption, with some of its partitions no longer looks for the leader of one that has stopped',
+      'Consumption, in a rebalance of only some partitions, stops looking for the leader of a stopped partition',
     ),
   },
   {

@@ -20,7 +20,7 @@ export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'forEach leaves overtaken messages unfinished in a rebalance',
     edits: [{ file: WORK, find: 'Math.min(this.#startedIndex, this.#unfinishedIndex)', replace: '0' }],
-    spec: inRebalance('finishes running and overtaken messages, so that none is repeated'),
+    spec: inRebalance('finishes messages in flight and earlier ones that are still queued, so that none is repeated'),
   },
   {
     fault: 'forEach counts the results of interrupted work',
@@ -31,7 +31,7 @@ export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
         replace: 'for (const task of this.#running) task.abort(reason);',
       },
     ],
-    spec: inRebalance('aborts and names work that takes too long, and never commits its result'),
+    spec: inRebalance('aborts and logs a call that takes too long, and never commits its result'),
   },
   {
     fault: 'forEach does not abort work when the session is lost',

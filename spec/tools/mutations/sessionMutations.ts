@@ -30,7 +30,7 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
     ],
     spec: {
       file,
-      test: 'a session that is lost while no server is available is ended by the first available server, however long that takes',
+      test: 'a session that is lost while no server is available is closed on the first server that comes back, however long that takes',
     },
   },
   {
@@ -44,7 +44,7 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
     ],
     spec: {
       file,
-      test: 'a server that was silent is found when it is available again, although the running attempt would have had much more time',
+      test: 'a server that was silent is reconnected to once it is back, without waiting for the pending attempt to time out',
     },
   },
 ];

@@ -33,7 +33,7 @@ export const SPECS = {
     'a rebalance also commits initial positions, so that the next owner delivers no older messages',
   ),
   shutdown: order(
-    'a rebalance at shutdown follows a commit, a release and the end of the session, and continues at the committed offsets',
+    'a rebalance caused by a shutdown resumes at the committed offsets, and the leaving member commits, releases and ends its session in that order',
   ),
   inFlight: inFlight(
     'a message being processed when a rebalance starts delays the rebalance, counts as processed, and is not repeated by the next owner',
@@ -163,7 +163,7 @@ export const SPECS = {
   },
   foreignBroker: unit(
     'cluster/Cluster.spec.ts',
-    'another cluster is never connected to, and not followed while one of our brokers responds',
+    'another cluster has its brokers rejected, and does not replace ours while one of our brokers responds',
   ),
   olderEpochs: unit(
     'cluster/KnownTopic.spec.ts',
@@ -179,7 +179,7 @@ export const SPECS = {
   ),
   copiedOffsets: unit(
     'offsets/ZookeeperOffsetStore.spec.ts',
-    'an offset of a topic that may have been copied counts with a warning, if no topic was ever deleted',
+    'an offset of a topic that may have been copied is used with a warning, if no topic was ever deleted',
   ),
   stableOffsets: unit(
     'offsets/KafkaOffsetStore.errors.spec.ts',
@@ -187,7 +187,7 @@ export const SPECS = {
   ),
   validation: unit(
     'fetch/FetchPositions.spec.ts',
-    'the validation of a position comes before the first fetch from each leader epoch, which the fetches then name',
+    'the validation of a position runs before the first fetch in each leader epoch, and later fetches carry that epoch',
   ),
   epochInCommit: unit(
     'consumption/OffsetCommits.spec.ts',
@@ -195,6 +195,6 @@ export const SPECS = {
   ),
   periodicReview: unit(
     'fetch/ConsumerFetcherManager.spec.ts',
-    'ConsumerFetcherManager leaves a deposed leader at the next review, even during a fetch, and ignores its response',
+    'ConsumerFetcherManager switches to a new leader at the next metadata refresh, even during a fetch, and ignores the response of the old one',
   ),
 } as const satisfies Readonly<Record<string, NamedSpec>>;

@@ -24,11 +24,11 @@ it.each<[string, () => unknown]>([
   ['waitMs: got 0', () => admin.switchToCoordinator('g', { waitMs: 0 })],
   ['"wait"', () => admin.migrationStatus('g', { wait: true } as never)],
   ['nextOffset of t/0', () => admin.importOffsets('g', [{ topic: 't', partition: 0, offset: 1 } as never])],
-])('refuses wrong arguments before it connects: %s', async (text, call) => {
+])('GroupAdmin rejects invalid arguments before it connects: %s', async (text, call) => {
   await expect(Promise.resolve().then(call)).rejects.toThrow(text);
 });
 
-it('hides a password that was entered as offsets.storage, and shows a typo', () => {
+it('the error for an invalid offsets.storage hides a value that may be a password, but shows a typo', () => {
   const create = (storage: string) => () =>
     new GroupAdmin({ ...SETTINGS, 'offsets.storage': storage as never });
   expect(create('correct-horse-7')).toThrow(/offsets\.storage: .*hidden/);

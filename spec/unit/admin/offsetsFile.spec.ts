@@ -45,7 +45,7 @@ it.each<[string, string | Buffer]>([
     'ExportZkOffsets of another group',
     '/consumers/old/offsets/orders/0:12\n/consumers/old/offsets/orders/1:0\n',
   ],
-])('reads %s', async (_, content) => {
+])('an offsets file is read correctly: %s', async (_, content) => {
   expect(await load(content)).toEqual(OFFSETS);
 });
 
@@ -95,7 +95,7 @@ it.each([
   ['[{"topic":"t","partition":0,"nextOffset":1}][]', 'the JSON is malformed after entry 1'],
   ['[]', 'it contains no offsets'],
   ['[null]', 'entry 1: expected { topic, partition, nextOffset }'],
-])('refuses %j', async (content, reason) => {
+])('an invalid offsets file is rejected with the reason: %j', async (content, reason) => {
   await expect(load(content)).rejects.toThrow(reason);
 });
 
@@ -119,7 +119,7 @@ it.each([
     'billing orders 0 12 - - - kafka - unowned,out-of-range (no leader)',
   ],
   ['TOPIC PART OFFSET END LAG OWNER LAG-S MARKS', 'orders 0 12 100 88 - 5 unowned,out-of-range'],
-])('understands each column of %j', async (header, row) => {
+])('every column of the header %j is recognized', async (header, row) => {
   const warn = jest.fn();
   expect(await load(`${header}\n${row}`, warn)).toEqual(OFFSETS.slice(0, 1));
   expect(warn).not.toHaveBeenCalled();
@@ -141,26 +141,26 @@ it.each([
   'billing,orders,0,12\nbilling,orders,1,0\nTotal,1,12',
   'Topic Partition Offset Lag\norders 0 12 1\norders 1 0 1\nTotal 12 2',
   ',topic,partition,offset\n0,orders,0,12\n1,orders,1,0\nTotal,ordersorders,1,12',
-])('skips the total in %j with a warning', async (content) => {
+])('the row of totals in %j is skipped with a warning', async (content) => {
   const warn = jest.fn();
   expect(await load(content, warn)).toEqual(OFFSETS);
   expect(warn.mock.calls.join()).toContain('1 row is left out: 1 with a total');
 });
 
-it('skips a total of zeros', async () => {
+it('a row of totals is skipped even if all offsets are zero', async () => {
   expect(await load('orders,0,0\norders,1,0\nTotal,1,0.0')).toHaveLength(2);
 });
 
-it('skips subtotals', async () => {
+it('rows of subtotals are skipped', async () => {
   const rows = 'a,0,1\na,1,2\nSubtotal,1,3\nb,0,4\nb,1,5\nSubtotal,1,9\nTotal,2,12';
   expect(await load(rows)).toMatchObject([1, 2, 4, 5].map((nextOffset) => ({ nextOffset })));
 });
 
-it('reads a topic that is called 1.0', async () => {
+it('a topic named "1.0" is not mistaken for a number', async () => {
   expect(await load('1.0,0.0,5.0')).toEqual([{ topic: '1.0', partition: 0, nextOffset: 5 }]);
 });
 
-it('reads a topic that is called total', async () => {
+it('a topic named "total" is not mistaken for a row of totals', async () => {
   expect(await load('orders,0,5\ntotal,0,5')).toHaveLength(2);
   expect(await load('orders,0,5\ntotal,0,5\ntotal,1,10')).toHaveLength(3);
 });
@@ -185,7 +185,7 @@ it.each([
     ],
   ],
   [CLEAN, []],
-])('warns of what it leaves out, or takes from another group: %j', async (content, expected) => {
+])('skipped rows, unknown columns and offsets of another group cause warnings: %j', async (content, expected) => {
   const warnings: string[] = [];
   await load(content, (message) => warnings.push(message));
   expect(warnings).toEqual(expected);
@@ -199,6 +199,6 @@ it.each([
   ['[', 'entry 1: expected'],
   ['{"level":30}\n', 'it contains a JSON object'],
   ['a,', 'line 1 is too long'],
-])('refuses a large file of %j at its start', async (piece, reason) => {
+])('a large file that repeats %j is rejected at its first line or entry', async (piece, reason) => {
   await expect(load(piece.repeat(1000) + 'x'.repeat(100_000))).rejects.toThrow(reason);
 });

@@ -4,7 +4,7 @@ import { GROUP_ID_NOT_FOUND, NONE } from '../../../lib/kafka/protocol/errorCodes
 import type { KafkaRequest } from '../../../lib/kafka/protocol/wire';
 
 // The embedded brokers have no such groups. spec/real/adminRefusals.spec.ts shows that Kafka responds like this.
-it('names the type of groups that a coordinator lists, but does not describe', async () => {
+it('the error for a share or streams group, which the coordinator lists but does not describe, names its type', async () => {
   const groups = ['queue', 'app', 'absent'];
   const responses: Record<string, unknown> = {
     DescribeGroups: groups.map((group) => ({ group, errorCode: NONE, state: 'Dead' })),

@@ -30,19 +30,19 @@ const run = (steadyCpuMicros = 1, messagesPerSecond = 100, memory = 1): Run => (
 });
 const pair = (...now: Run[]): Pair => ({ ...SUBJECT, before: now.map(() => run()), now });
 
-describe('the ratio to a commit', () => {
+describe('the performance ratio against a baseline commit', () => {
   it('compares the runs of each round, so that a drifting machine adds no error', () => {
     const drifting = { ...pair(run(2), run(6)), before: [run(1), run(3)] };
     expect(meanRatioOf([drifting], processorTime)).toEqual({ value: 2, error: 0 });
   });
 
-  it('is a geometric mean in which a cell with more rounds weighs no more than another', () => {
+  it('is a geometric mean that weights all benchmark cases equally, however many rounds they have', () => {
     const ratio = meanRatioOf([pair(run(1), run(4)), pair(run(8), run(8), run(8), run(8))], processorTime);
     expect(ratio?.value).toBeCloseTo(4);
     expect(ratio?.error).toBeCloseTo(Math.LN2 / 2);
   });
 
-  it('has the processor time of live traffic, but not its speed', () => {
+  it('includes the processor time of live traffic, but not its speed', () => {
     const pairs: Pair[] = [pair(run(1, 50)), { ...pair(run(4)), cell: LIVE }];
     expect(meanRatioOf(pairs, speed)?.value).toBeCloseTo(0.5);
     expect(meanRatioOf(pairs, processorTime)?.value).toBeCloseTo(2);
@@ -58,22 +58,22 @@ describe('the ratio to a commit', () => {
   });
 });
 
-describe('the verdict on a loop', () => {
+describe('the regression check of a consumer loop', () => {
   it.each<[string, Pair[], string[]]>([
     ['passes just within 10%', [pair(run(1.099, 90.1, 1.099))], []],
     ['passes an improvement', [pair(run(0.5, 200))], []],
-    ['passes one bad cell if the mean holds', [pair(run(1.2)), pair(run(0.9))], []],
+    ['passes one bad case if the mean is within the limit', [pair(run(1.2)), pair(run(0.9))], []],
     ['fails for processor time', [pair(run(1.101))], [COSTLIER]],
     ['fails for speed', [pair(run(1, 89.9))], [SLOWER]],
     ['fails for peak memory', [pair(run(1, 100, 1.101))], [LARGER]],
     [
-      'is not helped by another loop',
+      'fails even if another loop has improved',
       [pair(run(1.2)), { ...pair(run(0.5)), client: 'connector-batches' }],
       [COSTLIER],
     ],
     ['fails if a run has failed', [pair(run()), pair(run(), RED)], [SLOWER, COSTLIER, LARGER]],
     [
-      'fails if a run of the commit has failed',
+      'fails if a run of the baseline has failed',
       [{ ...pair(run()), before: [RED] }],
       [SLOWER, COSTLIER, LARGER],
     ],
@@ -84,9 +84,9 @@ describe('the verdict on a loop', () => {
   });
 });
 
-describe('the rounds of a loop', () => {
+describe('the benchmark rounds of a consumer loop', () => {
   it.each([
-    ['swap the order of the sides', run(), 'before now now before before now'],
+    ['alternate which version runs first', run(), 'before now now before before now'],
     ['end after a failed run', RED, 'before now'],
   ])('%s', async (_, now, order) => {
     const sides: Side[] = [];

@@ -35,7 +35,7 @@ describe('the comparison with other clients', () => {
     ],
   }));
 
-  it('has franz-go and Java in each backlog, and the Node clients in the uncompressed ones', () => {
+  it('includes franz-go and Java in every backlog case, and the Node clients in the uncompressed ones', () => {
     const cellsOf = (client: ClientName): Cell[] =>
       BACKLOGS.filter((cell) =>
         clientsIn(cell, { clients: null, isCore: false }).some(({ name }) => name === client),
@@ -49,12 +49,12 @@ describe('the comparison with other clients', () => {
     ['--core', ['workloads', 'throughput']],
     ['--clients=hot-key', ['workloads']],
     ['--cells=backlog,old', ['throughput', 'brokers']],
-  ])('runs only the parts that have work for %s', (option, parts) => {
+  ])('runs only the parts of the benchmark that %s applies to', (option, parts) => {
     const options = readOptions([option]);
     expect(options !== 'help' && new Set(options.parts)).toEqual(new Set(parts));
   });
 
-  it('has a mean without gzip, and fails no run for a missed goal', () => {
+  it('reports a mean without gzip, and does not fail the run for a missed goal', () => {
     const checks = throughputChecksOf(cells);
     expect(checks.find(({ title }) => title.includes('without gzip'))?.value).toBeCloseTo(0.1);
     expect(new Set(checks.map(verdictOf))).toEqual(new Set(['goal not reached']));

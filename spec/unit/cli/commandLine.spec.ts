@@ -21,7 +21,7 @@ it.each([
   'migrate back',
   'migrate finish',
   'consume',
-])('explains %s with examples that use its own options', async (name) => {
+])('the help for %s has examples that use only the options of that command', async (name) => {
   expect(await zkconsumer('--help')).toMatchObject({ code: 0, stdout: containing(`zkconsumer ${name} --`) });
   const [options = '', examples = ''] = (await zkconsumer(`${name} --help`)).stdout.split('Examples:');
   expect(examples.match(/--[a-z-]+/g)?.filter((option) => !options.includes(`${option} `))).toEqual([]);

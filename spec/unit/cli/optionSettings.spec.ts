@@ -10,7 +10,7 @@ it.each([
     'Check zookeeper.connect. Give zookeeper.connect a chroot',
     'Check zookeeper.connect (--zookeeper). Give zookeeper.connect a chroot',
   ],
-])('names the option once in: %s', (error, expected) => {
+])('withOptionNames adds the command-line option once per setting in: %s', (error, expected) => {
   expect(withOptionNames(error)).toBe(expected);
 });
 
@@ -20,6 +20,6 @@ it.each([
   'group "bootstrap.servers" was not found',
   '/consumers/zookeeper.connect is malformed',
   'topic bootstrap.servers.log has no leader',
-])('does not change: %s', (error) => {
+])('withOptionNames does not change: %s', (error) => {
   expect(withOptionNames(error)).toBe(error);
 });

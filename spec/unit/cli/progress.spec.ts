@@ -5,7 +5,7 @@ import { Terminal } from '../../../lib/cli/Terminal';
 beforeEach(() => jest.useFakeTimers({ doNotFake: ['nextTick'] }));
 afterEach(() => jest.useRealTimers());
 
-it('a log gets a line of progress every 3 s, until there is output', async () => {
+it('redirected stderr gets a progress line every 3 s, until the command prints its output', async () => {
   const stderr = new PassThrough({ encoding: 'utf8' });
   const terminal = new Terminal({ stdin: new PassThrough(), stdout: new PassThrough(), stderr });
 

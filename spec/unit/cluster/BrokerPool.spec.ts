@@ -42,7 +42,7 @@ describe('look-ups', () => {
     await asking;
   });
 
-  it('do not end a slow one that they wait behind', async () => {
+  it('do not abort a slow look-up that is ahead of them on the connection', async () => {
     const { network, ask } = poolOf();
     network.setAll({ respondMs: 20_000 });
     const slow = ask();
@@ -59,7 +59,7 @@ describe('look-ups', () => {
   });
 
   it.each([{ connectMs: NEVER }, { respondMs: NEVER }])(
-    'of a client that lives for one call wait for a broker only once: %j',
+    'of a short-lived client fail immediately for a broker that has already timed out: %j',
     async (behaviour) => {
       const { network, ask } = poolOf(500);
       Object.assign(network.node(1), behaviour);
@@ -72,7 +72,7 @@ describe('look-ups', () => {
 });
 
 describe('the pool', () => {
-  it('hands a connection that was given back to one next owner, for the same broker', async () => {
+  it('reuses a returned connection for only one caller, and only for the same broker', async () => {
     const { pool, take } = poolOf();
     const first = await take();
     pool.giveBack(first);
@@ -95,7 +95,7 @@ describe('the pool', () => {
     expect(network.open).toEqual([]);
   });
 
-  it('lets go of brokers that are no longer needed, after their requests', async () => {
+  it('disconnects from brokers that are no longer needed, once their requests have finished', async () => {
     const { network, pool, ask } = poolOf();
     network.setAll({ respondMs: 500 });
     const asking = Promise.all([ask(1), ask(2)]);

@@ -21,7 +21,7 @@ async function reading(brokers = 1) {
 }
 
 describe('another cluster', () => {
-  it('is never connected to, and not followed while one of our brokers responds', async () => {
+  it('has its brokers rejected, and does not replace ours while one of our brokers responds', async () => {
     const { network, cluster, events, leader } = await reading(2);
     Object.assign(network.node(1), { clusterId: 'other', topics: [topicOf('B', [9])] });
     await expect(cluster.pool.take(network.node(1).endpoint, signal)).rejects.toThrow(
@@ -34,7 +34,7 @@ describe('another cluster', () => {
     expect(events).toEqual([]);
   });
 
-  it('replaces ours if it has all its addresses: connections are closed, and topics are gone', async () => {
+  it('replaces ours if it responds at all our addresses: connections are closed, and topics count as gone', async () => {
     const { network, cluster, events, onReplaced, leader, identity } = await reading(2);
     await cluster.pool.take(network.node(1).endpoint, signal);
     await pass(1);
@@ -45,7 +45,7 @@ describe('another cluster', () => {
     expect(await leader()).toMatchObject({ epoch: 0, topic: { isGone: false, isRecreated: false } });
   });
 
-  it('behind the bootstrap server replaces ours only after that has been away for 10 s', async () => {
+  it('behind the bootstrap server replaces ours only after ours has been unreachable for 10 s', async () => {
     const { network, events, leader } = await reading();
     network.setAll({ isDown: true });
     network.hosts.set('bootstrap', Object.assign(new FakeNode(1, [1]), { clusterId: 'other' }));
@@ -66,7 +66,7 @@ describe('the leader of a partition', () => {
     expect([network.connections.length, network.open.sort()]).toEqual([connections, ['b1', 'b2']]);
   });
 
-  it('does not count if it is older than the position, until the brokers have insisted for 10 s', async () => {
+  it("is rejected if its epoch is older than the position's, until the brokers have reported it for 10 s", async () => {
     const { leader } = await reading();
     expect(await leader(6)).toMatchObject({
       retriable: true,
@@ -76,13 +76,13 @@ describe('the leader of a partition', () => {
     expect(await leader(6)).toMatchObject({ epoch: 5 });
   });
 
-  it('counts at once in a topic that was created again, whatever the epoch of the position', async () => {
+  it('is accepted immediately in a recreated topic, whatever the epoch of the position', async () => {
     const { network, leader } = await reading();
     network.setAll({ topics: [topicOf('B', [0])] });
     expect(await leader(5)).toMatchObject({ epoch: 0, topic: { isRecreated: true } });
   });
 
-  it('is a retriable error if the brokers do not know the topic', async () => {
+  it('is returned as a retriable error if the brokers do not know the topic', async () => {
     const { network, leader } = await reading();
     network.setAll({ topics: [] });
     expect(await leader()).toMatchObject({ retriable: true, context: { ...T0, brokerCode: 3 } });
@@ -93,7 +93,7 @@ describe('the partitions of topics', () => {
   it.each([
     [29, 'BROKER_ERROR', /TOPIC_AUTHORIZATION_FAILED .*"u": .*Describe and Read permission/],
     [5, 'BROKER_UNREACHABLE', /LEADER_NOT_AVAILABLE .*"u"/],
-  ])('are an error only for a topic with error %d, while it lasts', async (errorCode, code, text) => {
+  ])('are returned for other topics while one topic has error %d, and for all once it recovers', async (errorCode, code, text) => {
     const [t, u] = [topicOf('A', [0]), { ...topicOf('B', [0]), name: 'u' }];
     const network = new FakeNetwork(1, [t, { ...u, errorCode, partitions: [] }]);
     const { cluster } = viewOf(network);
@@ -113,7 +113,7 @@ describe('the partitions of topics', () => {
 });
 
 describe('the check of topics before a commit', () => {
-  it('finds one that was created again, but asks only if no broker has just confirmed it', async () => {
+  it('detects a recreated topic, but skips a topic that a broker has just confirmed', async () => {
     const { network, identity, confirm } = await reading();
     network.setAll({ topics: [topicOf('B', [0])] });
     await confirm();
@@ -134,7 +134,7 @@ describe('the check of topics before a commit', () => {
 });
 
 it.each([{ respondMs: NEVER }, { isDown: true }, { brokers: [] }])(
-  'closing the cluster ends a look-up and leaves nothing: %j',
+  'closing the cluster aborts a look-up and leaves no connection or timer: %j',
   async (behaviour) => {
     const { network, cluster, leader } = await reading(2);
     network.setAll(behaviour);

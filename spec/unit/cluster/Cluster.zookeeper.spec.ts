@@ -70,7 +70,7 @@ describe('the brokers', () => {
     await expect(none).rejects.toThrow(/chroot.*KRaft\. Only in the last case, set bootstrap\.servers/);
   });
 
-  it('are only those of bootstrap.servers while none is registered, and then all of them', async () => {
+  it('come from bootstrap.servers alone until a broker registers, and then from both sources', async () => {
     const zookeeper = zookeeperOf();
     const { cluster } = await viewIn(zookeeper, undefined, BOOTSTRAP);
     expect(await cluster.brokers.all()).toMatchObject([{ host: 'b1' }]);
@@ -112,7 +112,7 @@ it('partitions are read from the brokers while none is registered in ZooKeeper, 
   expect(await cluster.existingTopics(['t'])).toMatchObject([{ name: 't', state: 'to be deleted' }]);
 });
 
-it('a topic whose deletion ends between two reads is gone, so that no request creates it again', async () => {
+it('a topic whose deletion finishes between two reads counts as deleted, so that no request recreates it', async () => {
   const zookeeper = zookeeperOf(BROKER);
   putTopic(zookeeper);
   zookeeper.put('/admin/delete_topics/t', '', '0x0');
@@ -152,7 +152,7 @@ describe('a topic in ZooKeeper', () => {
     [null, null],
     ['A', null],
     ['A', 'B'],
-  ])('with id %s was created again if it has a new node with id %s', async (before, after) => {
+  ])('with id %s counts as recreated if it has a new node with id %s', async (before, after) => {
     const { cluster, events, identity, recreate } = await reading(before);
     recreate(after);
     await pass(1_000);
@@ -163,8 +163,8 @@ describe('a topic in ZooKeeper', () => {
 
   it.each([
     ['for a second', false],
-    ['until it responds, if the topic is suspect', true],
-  ])('is confirmed by a commit that waits for ZooKeeper %s', async (_, mayBeDeleted) => {
+    ['until it responds, if the topic may have been deleted', true],
+  ])('is checked before a commit, which waits for ZooKeeper %s', async (_, mayBeDeleted) => {
     const { cluster, zookeeper, identity, recreate } = await reading(null);
     const exists = zookeeper.exists.bind(zookeeper);
     const connected = new Promise((resolve) => setTimeout(resolve, 4_000));
@@ -177,7 +177,7 @@ describe('a topic in ZooKeeper', () => {
   });
 
   it.each(['kept', 'deleted'])(
-    'gets no commits while it is suspect and ZooKeeper cannot be asked (%s)',
+    'gets no commits while it may have been deleted and ZooKeeper is unreachable (%s)',
     async (fate) => {
       const { cluster, zookeeper, identity } = await reading(null);
       const exists = zookeeper.exists.bind(zookeeper);
@@ -196,7 +196,7 @@ describe('a topic in ZooKeeper', () => {
   it.each([
     ['A', false],
     ['B', true],
-  ])('is compared by its id (%s) if its last node is unknown', async (id, isGone) => {
+  ])('is compared by its id (%s) if its previous node is unknown', async (id, isGone) => {
     const { cluster, leader, identity, recreate } = await reading('A');
     cluster.metadata.forgetNodes();
     recreate(id);
@@ -204,14 +204,14 @@ describe('a topic in ZooKeeper', () => {
     expect(identity.isGone).toBe(isGone);
   });
 
-  it('is the same if its new node has its id', async () => {
+  it('does not count as recreated if its new node has the same id', async () => {
     const { leader, identity, recreate } = await reading('A');
     recreate('A');
     await leader();
     expect(identity.isGone).toBe(false);
   });
 
-  it("is the same in a copy of ZooKeeper's data", async () => {
+  it("does not count as recreated in a copy of ZooKeeper's data", async () => {
     const { cluster, zookeeper, leader, identity, recreate } = await reading(null);
     zookeeper.delete('/brokers/topics');
     zookeeper.put('/brokers/topics', '', '0x0');
@@ -221,7 +221,7 @@ describe('a topic in ZooKeeper', () => {
     expect(identity.isGone).toBe(false);
   });
 
-  it('is the same if it gets another id in its node, which is logged', async () => {
+  it('does not count as recreated if only the id in its node changes, which is logged', async () => {
     const { network, zookeeper, leader, identity, warnings } = await reading('A');
     putTopic(zookeeper, 'B');
     network.setAll({ topics: [topicOf('B', [0])] });
@@ -231,7 +231,7 @@ describe('a topic in ZooKeeper', () => {
     expect(warnings).toEqual([expect.stringContaining('has a new id')]);
   });
 
-  it('was created again even if the brokers have shown its new id before ZooKeeper', async () => {
+  it('counts as recreated even if the brokers report its new id before ZooKeeper does', async () => {
     const { network, leader, identity, recreate } = await reading('A');
     network.setAll({ topics: [topicOf('B', [0])] });
     await leader();
@@ -243,7 +243,7 @@ describe('a topic in ZooKeeper', () => {
   it.each([
     ['A', false],
     ['B', true],
-  ])('is compared with its first node if a new one with id %s precedes all metadata', async (id, isGone) => {
+  ])('is compared with its original node if a node with id %s replaces that before any metadata arrives', async (id, isGone) => {
     const zookeeper = zookeeperOf(BROKER);
     const network = new FakeNetwork();
     const { cluster } = await viewIn(zookeeper, network);
@@ -260,7 +260,7 @@ describe('a topic in ZooKeeper', () => {
     expect(identity.isGone).toBe(isGone);
   });
 
-  it('is not named to brokers once it is deleted, and its successor is recognized after any time', async () => {
+  it('is not requested from brokers once it is deleted, and its recreation is detected however late', async () => {
     const { cluster, network, zookeeper, leader, identity, recreate } = await reading('A');
     zookeeper.delete(NODE);
     network.asked.length = 0;
@@ -289,7 +289,7 @@ describe('the cluster id in ZooKeeper', () => {
     return zookeeper;
   }
 
-  it('decides which brokers are foreign, until it changes as well', async () => {
+  it('causes brokers with another id to be rejected, until it changes to theirs', async () => {
     const network = new FakeNetwork(1, [topicOf('A', [0])]);
     network.setAll({ clusterId: 'other' });
     const zookeeper = naming('ours');
@@ -310,7 +310,7 @@ describe('the cluster id in ZooKeeper', () => {
     ['other', ['cluster:replaced ours other']],
     ['ours', []],
   ])(
-    'replaces the cluster in a new session only with its brokers (theirs: %s)',
+    'that differs in a new session replaces the cluster only if the brokers agree (their id: %s)',
     async (clusterId, expected) => {
       const network = new FakeNetwork();
       const { cluster, events } = await viewIn(naming('ours'), network);
@@ -320,7 +320,7 @@ describe('the cluster id in ZooKeeper', () => {
     },
   );
 
-  it('replaces nothing if the client stops while it asks the brokers', async () => {
+  it('does not replace the cluster if the client stops while it asks the brokers', async () => {
     const network = new FakeNetwork();
     const { cluster, events } = await viewIn(naming('ours'), network);
     network.setAll({ connectMs: NEVER });

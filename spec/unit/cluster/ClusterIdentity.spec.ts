@@ -28,29 +28,29 @@ function identityOf() {
 }
 
 describe('the cluster of a client', () => {
-  it('is the first with an id, and brokers without one belong to it', () => {
+  it('is identified by the first id that is reported, and includes brokers that report none', () => {
     const identity = new ClusterIdentity();
     for (const id of [null, '', 'ours', null, '', 'ours']) identity.check(A, id);
     expect(identity.id).toBe('ours');
   });
 
-  it('has a successor at once if all its addresses lead there', () => {
+  it('is replaced immediately if all its broker addresses report another cluster id', () => {
     expect(identityOf().successorAfter(1, A, B)).toBe('other');
   });
 
-  it('gets 10 s to come back if only some do', () => {
+  it('is replaced after 10 s if only some addresses report another cluster id', () => {
     const { successorAfter } = identityOf();
     expect([1, 9_999, 1].map((ms) => successorAfter(ms, A, BOOTSTRAP))).toEqual([null, null, 'other']);
   });
 
-  it('gets them again each time that one of its brokers responds', () => {
+  it('is kept for another 10 s whenever one of its own brokers responds', () => {
     const { identity, successorAfter } = identityOf();
     successorAfter(1, BOOTSTRAP);
     identity.check(B, 'ours');
     expect(successorAfter(10_000, BOOTSTRAP)).toBeNull();
   });
 
-  it('is not succeeded by one that no longer responds', () => {
+  it('is not replaced by a cluster that has stopped responding', () => {
     const { successorAfter } = identityOf();
     expect([successorAfter(1, A), successorAfter(10_000), successorAfter(1, B)]).toEqual([null, null, null]);
   });

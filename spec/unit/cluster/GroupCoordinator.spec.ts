@@ -44,7 +44,7 @@ describe('the group coordinator', () => {
     expect(lookUps(one, two)).toBeLessThanOrEqual(40 + slowRuns);
   });
 
-  it('is connected to as registered', async () => {
+  it('is connected to with the address and version from its registration', async () => {
     await using broker = await ScriptedCoordinator.start();
     const connected: BrokerEndpoint[] = [];
     using store = kafkaStoreOf(
@@ -69,7 +69,7 @@ describe('the group coordinator', () => {
     ]);
   });
 
-  it('is named by the other brokers if one is unavailable, silent, hangs up or does not know it', async () => {
+  it('is found through other brokers if one is unavailable, silent, hangs up or does not know it', async () => {
     await using silent = await RawServer.start(() => undefined);
     await using right = await ScriptedCoordinator.start({ id: 1 });
     await using wrong = await ScriptedCoordinator.start({ id: 2 });
@@ -89,7 +89,7 @@ describe('the group coordinator', () => {
     }
   });
 
-  it('that nobody names causes an error with the reason, and the next try asks again', async () => {
+  it('that no broker knows causes an error with the reason, and is looked up again at the next attempt', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.findErrorCode = 15;
     using store = kafkaStoreOf([broker.endpoint], { 'offsets.commit.max.retries': 2 });
@@ -120,7 +120,7 @@ describe('the group coordinator', () => {
     expect(lookUps(one, two)).toBe(1);
   });
 
-  it('that a broker does not know yet is a temporary error, even if another server lacks the request', async () => {
+  it('that is not known yet causes a temporary error, even if another server lacks FindCoordinator', async () => {
     await using broker = await ScriptedCoordinator.start({ id: 1 });
     broker.findErrorCode = 15;
     await using controller = await ScriptedCoordinator.start({ id: 2, apis: APIS.slice(0, -1) });
@@ -144,7 +144,7 @@ describe('the group coordinator', () => {
   });
 
   it.each(['the list of brokers', 'a broker'])(
-    'is looked up for at most offsets.channel.socket.timeout.ms without %s',
+    'is looked up for at most offsets.channel.socket.timeout.ms while waiting for %s',
     async (what) => {
       await leavesNothing(async () => {
         await using silent = await RawServer.start(() => undefined);
@@ -212,7 +212,7 @@ describe('the group coordinator', () => {
     },
   );
 
-  it('uses up one attempt if its new connection is lost', async () => {
+  it('fails one commit attempt if a new connection to it is lost', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.fate = (name, nth) => (name === 'OffsetCommit' && nth === 1 ? 'hang up' : 'respond');
     using store = kafkaStoreOf([broker.endpoint]);
@@ -222,7 +222,7 @@ describe('the group coordinator', () => {
     await expect(store.write(AT, ONCE)).resolves.toEqual(new Map());
   });
 
-  it('cannot be used if its version lacks these requests', async () => {
+  it('cannot be used without a common version of OffsetCommit or OffsetFetch', async () => {
     await using broker = await ScriptedCoordinator.start({
       apis: [
         [1, 0, 3],
@@ -254,7 +254,7 @@ describe('the group coordinator', () => {
     });
   });
 
-  it('is found by a later try if connecting to a 0.9 broker takes longer than a try may', async () => {
+  it('is found by a later attempt if connecting to a 0.9 broker outlasts the first one', async () => {
     await using broker = await ScriptedCoordinator.start();
     let isKnown = false;
     const silence = gate();
@@ -299,7 +299,7 @@ describe('connecting to the group coordinator', () => {
 
   // The first connection is that of the look-up.
   it.each([1, 2])(
-    'goes on after the request has given up at connection %d, and serves the next',
+    'continues after a request has timed out waiting for connection %d, so that the next one succeeds',
     async (held) => {
       await using broker = await ScriptedCoordinator.start();
       const { connect, release, signals } = heldAttempts((nth) => nth === held);
@@ -321,7 +321,7 @@ describe('connecting to the group coordinator', () => {
     expect(signals[held - 1]?.aborted).toBe(true);
   });
 
-  it('is not undone by a request that has had only the rest of its time', async () => {
+  it('keeps the connection open when a request times out after spending part of its timeout on connecting', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.fate = (name) => (name === 'OffsetCommit' ? 'silence' : 'respond');
     const held = heldAttempts((nth) => nth === 2);
@@ -340,7 +340,7 @@ describe('connecting to the group coordinator', () => {
     await waitFor(() => connections[1]?.closed, { description: 'the end of the silent connection' });
   });
 
-  it('names the address at which the coordinator is silent', async () => {
+  it('includes the IP address in the error if the coordinator does not respond', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.fate = (name) => (name === 'OffsetCommit' ? 'silence' : 'respond');
     using resolver = new StandInResolver();

@@ -42,12 +42,12 @@ describe('the leaders of a topic', () => {
     expect(epochsOf(topic)).toEqual([6, 5]);
   });
 
-  it('follow the last report if there are no epochs', () => {
+  it('follow the latest metadata if there are no epochs', () => {
     const topic = knownAs(topicOf(null, [5], 1), topicOf(null, [NO_EPOCH], 2));
     expect(topic.partitions.get(0)?.leader).toBe(2);
   });
 
-  it('are former ones if a position has a later epoch', () => {
+  it('count as outdated if a position has a later epoch', () => {
     const topic = new KnownTopic();
     topic.expectEpoch(0, 6);
     tell(topic, [topicOf('A', [5, 5])]);
@@ -55,9 +55,9 @@ describe('the leaders of a topic', () => {
   });
 
   it.each<[string, TopicMetadata, Partial<TopicReports>, number]>([
-    ['go back when all brokers have insisted for 10 s', topicOf('A', [2]), {}, 2],
-    ['do not go back if one has agreed meanwhile', topicOf('A', [5]), {}, 5],
-    ['do not go back if one has not responded', topicOf('A', [2]), { isComplete: false }, 5],
+    ['revert to an older epoch when all brokers have reported it for 10 s', topicOf('A', [2]), {}, 2],
+    ['do not revert to an older epoch if a broker confirms the newer one', topicOf('A', [5]), {}, 5],
+    ['do not revert to an older epoch if a broker has not responded', topicOf('A', [2]), { isComplete: false }, 5],
   ])('%s', (_, between, more, epoch) => {
     const topic = knownAs(topicOf('A', [5]), topicOf('A', [2]));
     jest.advanceTimersByTime(9_999);
@@ -68,7 +68,7 @@ describe('the leaders of a topic', () => {
     expect(epochsOf(topic)).toEqual([epoch]);
   });
 
-  it('are not doubted again for the position that all brokers have overruled', () => {
+  it("are not doubted again because of a position's epoch that all brokers have contradicted for 10 s", () => {
     const topic = knownAs(topicOf('A', [2]));
     const isDoubted = (epoch: number): boolean => {
       topic.expectEpoch(0, epoch);
@@ -81,14 +81,14 @@ describe('the leaders of a topic', () => {
     expect([isDoubted(5), isDoubted(6)]).toEqual([false, true]);
   });
 
-  it('become fewer only without an id, because then it may be a new topic', () => {
+  it('are dropped for missing partitions only if the topic has no id, since it may have been recreated', () => {
     const after = (id: string | null): number[] => epochsOf(knownAs(topicOf(id, [0, 0]), topicOf(id, [0])));
     expect([after('A'), after(null)]).toEqual([[0, 0], [0]]);
   });
 });
 
-describe('a topic that brokers do not describe', () => {
-  it('exists if one of them does, but is not confirmed', () => {
+describe('a topic that is missing from metadata', () => {
+  it('exists, but is not confirmed, if another broker reports it', () => {
     const topic = new KnownTopic();
     tell(topic, [undefined, topicOf('A', [0])]);
     expect([topic.errorCode, topic.identity.isConfirmed]).toEqual([NONE, false]);
@@ -114,7 +114,7 @@ describe('a topic that brokers do not describe', () => {
     expect([epochsOf(topic), topic.identity.isGone]).toEqual([[0], false]);
   });
 
-  it('keeps its partitions if they list it with an error', () => {
+  it('keeps its partitions if brokers report an authorization error for it', () => {
     const topic = knownAs(topicOf('A', [5]), failing(TOPIC_AUTHORIZATION_FAILED));
     jest.advanceTimersByTime(60_000);
     tell(topic, [failing(TOPIC_AUTHORIZATION_FAILED)]);
@@ -148,7 +148,7 @@ describe('the id of a topic', () => {
     expect([tell(topic, [topicOf('B', [7]), topicOf('A', [0])]), epochsOf(topic)]).toEqual([null, [0]]);
   });
 
-  it('changes on the word of one broker only if the others stay silent for 3 s', () => {
+  it('changes after a report from a single broker only if the others stay silent for 3 s', () => {
     const topic = knownAs(topicOf('A', [0]));
     const alone = (): TopicChange => tell(topic, [topicOf('B', [0])], { isComplete: false });
     expect([alone(), topic.errorCode, topic.identity.isConfirmed]).toEqual([
@@ -160,7 +160,7 @@ describe('the id of a topic', () => {
     expect(alone()).toBe('recreated');
   });
 
-  it('is contested by one broker with a new id, until another reports ours, but not by one with a former id', () => {
+  it('is contested from when a broker reports a new id until one reports ours; former ids are ignored', () => {
     const topic = knownAs(topicOf('A', [0]), topicOf('B', [0]));
     const isContestedAfter = (id: string): boolean => {
       tell(topic, [topicOf(id, [0])], { isComplete: false });
@@ -176,14 +176,14 @@ describe('the id of a topic', () => {
     expect(topic.identity.isContested).toBe(false);
   });
 
-  it('becomes a former one again only if all brokers insist for 10 s', () => {
+  it('reverts to a former id only if all brokers report former ids for 10 s', () => {
     const topic = knownAs(...['A', 'B', 'C'].map((id) => topicOf(id, [0])));
     expect(tell(topic, [topicOf('A', [0]), topicOf('B', [0])])).toBeNull();
     jest.advanceTimersByTime(10_000);
     expect(tell(topic, [topicOf('A', [0])])).toBe('recreated');
   });
 
-  it('is not taken from its predecessor if ZooKeeper has none yet', () => {
+  it('is not taken from stale metadata after the topic was recreated in ZooKeeper without an id', () => {
     const topic = knownAs(topicOf('A', [5]));
     topic.recreate(null);
     tell(topic, [topicOf('A', [5])], { hasSameNode: true });
@@ -195,7 +195,7 @@ describe('the id of a topic', () => {
   });
 });
 
-it('a report is a surprise if it lacks the topic or a partition, or has another id or an older epoch', () => {
+it('metadata contradicts a known topic if it lacks it or a partition, or has another id or an older epoch', () => {
   const topic = knownAs(topicOf('A', [5, 5]));
   const surprises = [undefined, topicOf('A', [5]), topicOf('B', [5, 5]), topicOf('A', [6, 4])];
   expect(surprises.filter((report) => !topic.isContradictedBy(report))).toEqual([]);
@@ -205,7 +205,7 @@ it('a report is a surprise if it lacks the topic or a partition, or has another 
   ]).toEqual([false, false]);
 });
 
-it('whichever brokers lag, each id of a topic counts once, its epochs never go back, and it ends up as it is', () => {
+it('with any lagging brokers, a topic never reverts to an old id or epoch, and converges on the true state', () => {
   /** Something happens, and then brokers respond: each with the state of some steps ago, or with nothing. */
   const step = fc.record({
     event: fc.constantFrom('none', 'election', 'election', 'more partitions', 'recreation'),

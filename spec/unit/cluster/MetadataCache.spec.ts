@@ -20,7 +20,7 @@ async function cacheOf(brokers: number, ...topics: TopicMetadata[]) {
 }
 
 describe('the metadata cache', () => {
-  it('asks one broker, two at first or if it is thorough, and three if it is surprised', async () => {
+  it('normally asks one broker, two in the first or a thorough refresh, and three after a contradiction', async () => {
     const { network, refresh, atFirst } = await cacheOf(4, topicOf('A', [5]));
     expect([atFirst, await refresh(), await refresh(true)]).toEqual([2, 1, 2]);
     network.setAll({ topics: [topicOf('A', [4])] });
@@ -35,7 +35,7 @@ describe('the metadata cache', () => {
     expect(network.open).toEqual(['b2']);
   });
 
-  it('keeps a topic that a broker does not know for a moment, and recognizes its successor after any time', async () => {
+  it('keeps a topic that is briefly missing, and detects the recreation of a deleted one however late', async () => {
     const { network, metadata, refresh } = await cacheOf(1, topicOf('A', [0, 0]));
     const { identity } = metadata.topic('t');
     network.setAll({ topics: [] });
@@ -57,7 +57,7 @@ describe('the metadata cache', () => {
     expect(metadata.topic('t').identity).toMatchObject({ isRecreated: true, isRecreationAssumed: false });
   });
 
-  it('remembers a limited number of deleted topics, and then takes each new one for a successor', async () => {
+  it('remembers a limited number of deleted topics, and beyond that assumes that new topics are recreated', async () => {
     const named = (name: string, id: string) => ({ ...topicOf(id, [0]), name });
     const { network, metadata, refresh } = await cacheOf(1, topicOf('A', [0]));
     const lasting = named('lasting', 'L');
@@ -98,7 +98,7 @@ describe('the metadata cache', () => {
     expect(events).toEqual(['topic:recreated t']);
   });
 
-  it('drops a response from before it was cleared', async () => {
+  it('discards the response to a request that was sent before the cache was cleared', async () => {
     const { network, metadata, refresh } = await cacheOf(1, topicOf('A', [5]));
     network.setAll({ respondMs: 100 });
     setTimeout(() => {

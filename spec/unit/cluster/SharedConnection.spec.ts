@@ -30,7 +30,7 @@ describe('a shared connection', () => {
     expect([shared.isUsable, shared.isIdle]).toEqual([true, true]);
   });
 
-  it('gets no new callers while a response that nobody waits for is overdue', async () => {
+  it('is unusable while the response to an abandoned request is overdue', async () => {
     const { shared, giveUpAfter } = sharedWith({ respondMs: 2_000 });
     await giveUpAfter(100);
     expect([shared.isUsable, shared.isIdle]).toEqual([true, false]);
@@ -47,7 +47,7 @@ describe('a shared connection', () => {
     expect([shared.isUsable, network.open, network.asked]).toEqual([true, ['b1'], []]);
   });
 
-  it('opens although each caller gives up sooner', async () => {
+  it('eventually opens even if every caller gives up before then', async () => {
     const { network, ask, giveUpAfter } = sharedWith({ connectMs: 5_500 });
     for (let caller = 0; caller < 5; caller += 1) await giveUpAfter(1_000);
     await pass(500);
@@ -83,7 +83,7 @@ describe('a shared connection', () => {
   });
 
   it.each([{ connectMs: NEVER }, { respondMs: NEVER }])(
-    'fails its callers and leaves nothing when it is closed: %j',
+    'rejects its callers and leaves no socket or timer when it is closed: %j',
     async (behaviour) => {
       const { network, shared, ask } = sharedWith(behaviour);
       const asking = ask();

@@ -63,13 +63,13 @@ describe('the check whether brokers accept this client', () => {
     await expect(checking).resolves.toBeUndefined();
   });
 
-  it('is skipped if nothing can be wrong, and fails if no listener fits', async () => {
+  it('makes no connection with PLAINTEXT, and fails if no listener matches security.protocol', async () => {
     const connect = refusing(new FakeNetwork());
     await expect(check(connect, { 1: registration('PLAINTEXT://b1:1') })).resolves.toEqual([]);
     await expect(check(connect, SECURED)).rejects.toThrow(/no PLAINTEXT listener/);
   });
 
-  it('fails if no server of bootstrap.servers accepts the client, because nobody else knows the partitions', async () => {
+  it('fails if no broker is registered and no server of bootstrap.servers accepts the client', async () => {
     const settings = { 'bootstrap.servers': 'b1:1' };
     await expect(check(new FakeNetwork().connect, {}, settings)).resolves.toEqual([]);
     await expect(check(new FakeNetwork(0).connect, {}, settings)).rejects.toMatchObject({

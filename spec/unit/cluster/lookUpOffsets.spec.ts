@@ -31,7 +31,7 @@ async function clientOf() {
   return { network, lookUp };
 }
 
-describe('offsets in logs', () => {
+describe('log offsets', () => {
   it('are requested from the known leaders, with their epochs', async () => {
     const { network, lookUp } = await clientOf();
     await lookUp();
@@ -55,7 +55,7 @@ describe('offsets in logs', () => {
     ['is above 2^53', { offset: Infinity }, { code: 'OFFSET_INVALID' }, 1],
     ['does not exist', { offset: -1 }, { context: { brokerCode: 0 } }, 1],
     ['is refused', { errorCode: FENCED_LEADER_EPOCH }, { context: { brokerCode: FENCED_LEADER_EPOCH } }, 2],
-  ])('are an error only for the partition whose offset %s', async (_, listed, error, tries) => {
+  ])('are returned for other partitions, with an error for the one whose offset %s', async (_, listed, error, tries) => {
     const { network, lookUp } = await clientOf();
     network.node(1).listed = (partition) => (partition === 0 ? listed : { offset: 10 });
     expect(await lookUp()).toMatchObject([[error], [10]]);

@@ -44,7 +44,7 @@ describe('metadata', () => {
     expect(network.connections).toHaveLength(1);
   });
 
-  it('without topics is believed only at the fourth response, if it is the first of a client', async () => {
+  it("without topics is requested four times before it is accepted, but only in a client's first look-up", async () => {
     const network = new FakeNetwork();
     const ask = clientOf(network);
     await ask({ isFirst: true });
@@ -81,19 +81,19 @@ describe('metadata', () => {
     },
   );
 
-  it('of a broker that the others no longer list is left out', async () => {
+  it('is ignored if it comes from a broker that the others no longer list', async () => {
     const network = new FakeNetwork(2, TOPICS);
     network.node(2).brokers = [2];
     expect(await clientOf(network)({ wanted: () => 2 })).toMatchObject({ from: ['b2'] });
   });
 
-  it('of a bootstrap server under another name does not count as a second opinion', async () => {
+  it('counts only once if a bootstrap server is a broker under another name', async () => {
     const network = new FakeNetwork(2, TOPICS);
     network.hosts.set('balancer', network.node(1));
     expect(await clientOf(network, ['balancer'])({ wanted: () => 2 })).toMatchObject({ from: ['b1', 'b2'] });
   });
 
-  it('comes from a broker that is slow to connect the next time, on the same connection', async () => {
+  it('is incomplete while a broker is slow to connect, and the next request uses that connection', async () => {
     const network = new FakeNetwork(2, TOPICS);
     network.node(2).connectMs = 1_200;
     const ask = clientOf(network);

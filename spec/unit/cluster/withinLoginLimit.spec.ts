@@ -21,7 +21,7 @@ function refusing(times: number, refusal: Error, serverTimeoutMs?: number) {
   return { triedMs, take: (ending = signal) => cluster.pool.take(network.node(1).endpoint, ending) };
 }
 
-describe('a login that is refused because the broker gets too many', () => {
+describe('a login that is refused by the rate limit of a broker', () => {
   it('is repeated after pauses of 1 to 2 s', async () => {
     const { triedMs, take } = refusing(3, TOO_MANY);
     await expect(settled(take())).resolves.toMatchObject({ closed: false });
@@ -32,7 +32,7 @@ describe('a login that is refused because the broker gets too many', () => {
   it.each([
     ['a connector', undefined, 30_000],
     ['a GroupAdmin', 5_000, 5_000],
-  ])('is reported when %s has no time left', async (_, serverTimeoutMs, limitMs) => {
+  ])('fails when the timeout of %s is used up', async (_, serverTimeoutMs, limitMs) => {
     const { triedMs, take } = refusing(Infinity, TOO_MANY, serverTimeoutMs);
     await expect(settled(take())).rejects.toBe(TOO_MANY);
     const tookMs = Math.max(...triedMs) - Math.min(...triedMs);
@@ -40,7 +40,7 @@ describe('a login that is refused because the broker gets too many', () => {
     expect(tookMs).toBeLessThanOrEqual(limitMs);
   });
 
-  it('is reported at once if the attempt is aborted', async () => {
+  it('fails immediately if the attempt is aborted', async () => {
     const ending = new AbortController();
     const taking = refusing(Infinity, TOO_MANY).take(ending.signal);
     await pass(100);

@@ -17,7 +17,7 @@ describe('work with a deadline', () => {
     });
   });
 
-  it('rejects when the time is over, and its signal is aborted', async () => {
+  it('rejects when the deadline passes, and its signal is aborted', async () => {
     let told: AbortSignal | undefined;
     const work = (signal: AbortSignal): Promise<never> => {
       told = signal;
@@ -41,10 +41,10 @@ describe('work with a deadline', () => {
   });
 });
 
-describe('a deadline that is shorter than a block of the event loop', () => {
+describe('a deadline that is shorter than a stall of the event loop', () => {
   const [LIMIT_MS, BLOCK_MS] = [80, 90];
 
-  it('lasts for several waits in a row that each cost a block', async () => {
+  it('does not expire during several consecutive waits that each include a stall', async () => {
     const deadline = new Deadline(LIMIT_MS);
     const blocked = async (): Promise<void> => {
       blockEventLoop(BLOCK_MS);
@@ -61,15 +61,15 @@ describe('a deadline that is shorter than a block of the event loop', () => {
     expect(await amidBlocks(BLOCK_MS, retry(new Deadline(LIMIT_MS), count, { pauseMs }))).toBe(2);
   });
 
-  it('follows the clock while nothing waits under it', () => {
+  it('expires during a stall if no wait is in progress', () => {
     const deadline = new Deadline(LIMIT_MS);
     blockEventLoop(BLOCK_MS);
     expect(deadline.isOver).toBe(true);
   });
 });
 
-describe('a deadline with two waits under it', () => {
-  it('is over as soon as one of them has timed out', async () => {
+describe('a deadline shared by two waits', () => {
+  it('expires as soon as one of them has timed out', async () => {
     const deadline = new Deadline(400);
     await deadline.during(async () => {
       // The outer timer's first step of 50 ms is nearly over when the inner timer starts. So the second block uses up
@@ -84,7 +84,7 @@ describe('a deadline with two waits under it', () => {
 });
 
 describe('retry', () => {
-  it('returns the first result that is final', async () => {
+  it('returns the first result that needs no retry', async () => {
     const onRetry = jest.fn();
     const pauseMs = (result: number): number | null => (result === 2 ? null : 1);
     expect(await retry(new Deadline(60_000), count, { pauseMs, onRetry })).toBe(2);
@@ -99,7 +99,7 @@ describe('retry', () => {
     expect(await retry(new Deadline(600_000), count, { pauseMs })).toBe(1);
   });
 
-  it('ends a pause with the reason of the signal', async () => {
+  it('rejects with the reason of the signal if it is aborted during a pause', async () => {
     const ending = new AbortController();
     const policy = { pauseMs: () => 600_000, onRetry: () => ending.abort(LATE) };
     await expect(retry(new Deadline(Infinity, ending.signal), count, policy)).rejects.toBe(LATE);

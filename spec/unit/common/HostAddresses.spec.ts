@@ -35,7 +35,7 @@ async function after(ms: number): Promise<unknown[]> {
 }
 
 describe('the order of the addresses', () => {
-  it('has those that have failed last, the latest at the end, until they respond', async () => {
+  it('puts failed addresses last, in the order of their failures, until they respond again', async () => {
     expect(await lookUp()).toEqual([A, B, C]);
     addresses.failed({ ...SERVER, address: B });
     addresses.failed({ ...SERVER, address: A });
@@ -53,7 +53,7 @@ describe('the order of the addresses', () => {
   });
 });
 
-describe('a look-up', () => {
+describe('a DNS look-up', () => {
   it('is not needed for an IP address', async () => {
     expect(await lookUp({ host: '::1', port: 1 })).toEqual([undefined]);
   });
@@ -64,7 +64,7 @@ describe('a look-up', () => {
     expect(await lookUp()).toEqual([C]);
   });
 
-  it('serves all who wait, even if the first caller has given up', async () => {
+  it('is shared by all waiting callers, even if the first one has given up', async () => {
     name.delayMs = 5_000;
     const first = new AbortController();
     const abandoned = lookUp(SERVER, first.signal);
@@ -74,7 +74,7 @@ describe('a look-up', () => {
     expect([one, other, name.lookUps]).toEqual([[A, B, C], [A, B, C], 1]);
   });
 
-  it('serves all clients of the process, each of which keeps the answer', async () => {
+  it('is shared by all clients of the process, each of which caches the answer', async () => {
     name.delayMs = 5_000;
     const other = new HostAddresses();
     const { signal } = new AbortController();
@@ -85,7 +85,7 @@ describe('a look-up', () => {
     expect([name.lookUps, warnings.length]).toEqual([2, 1]);
   });
 
-  it('that is slow gets 200 ms in all, and its answer serves the next attempt', async () => {
+  it('that is slow falls back to the known addresses after 200 ms, and its answer is used next time', async () => {
     await lookUp();
     Object.assign(name, { answer: [C], delayMs: 5_000 });
     expect(await after(200)).toEqual([A, B, C]);
@@ -102,7 +102,7 @@ describe('a look-up', () => {
 });
 
 describe('the last known addresses', () => {
-  it('serve for ten minutes from the first failed look-up, with one warning', async () => {
+  it('are used for ten minutes after the first failed look-up, with one warning', async () => {
     await lookUp();
     jest.advanceTimersByTime(600 * MINUTE_MS);
     name.answer = 'EAI_AGAIN';

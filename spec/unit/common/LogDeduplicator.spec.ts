@@ -24,7 +24,7 @@ it('a repeated problem is logged once, and again if it comes back after a round 
   expect(lines).toEqual(['warn: a', 'warn: b', 'warn: a']);
 });
 
-it('a failed round ends no problem, because one that it did not reach may persist', () => {
+it('a problem is not logged again after a failed round, which may have stopped before reaching it', () => {
   const { faults, lines } = parts();
   round(faults, ['a']);
   round(faults, ['b'], false);
@@ -33,7 +33,7 @@ it('a failed round ends no problem, because one that it did not reach may persis
   expect(lines).toEqual(['warn: a', 'warn: b', 'warn: b']);
 });
 
-it('a problem stays the same if only numbers in its error change, unlike one about something else', () => {
+it('errors that differ only in numbers are logged once, but errors about different paths separately', () => {
   const { faults, lines } = parts();
   const fail = (text: string, path: string): void =>
     faults.logger.error('failed', { error: new ConnectorError('NO_AUTH', text, { path }) });
@@ -43,7 +43,7 @@ it('a problem stays the same if only numbers in its error change, unlike one abo
   expect(lines).toHaveLength(2);
 });
 
-it('all messages of the lower levels are logged', () => {
+it('info messages are not deduplicated', () => {
   const { faults, lines } = parts();
   faults.logger.info('a');
   faults.logger.info('a');

@@ -8,7 +8,7 @@ import { blockEventLoop } from '../../support/blockEventLoop';
 describe('a timer for a response', () => {
   afterEach(() => void jest.useRealTimers());
 
-  it.each([1, 100, 3_333, 2 ** 35])('ends after its limit of %d ms if nothing blocks', async (limitMs) => {
+  it.each([1, 100, 3_333, 2 ** 35])('expires after %d ms if the event loop is not blocked', async (limitMs) => {
     jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
     const over = jest.fn();
     const timer = new ResponseTimer(limitMs, over);
@@ -20,7 +20,7 @@ describe('a timer for a response', () => {
     expect([timer.leftMs, over.mock.calls.length]).toEqual([0, 1]);
   });
 
-  it.each([0, 50, 100])('leaves nothing behind if it is cleared after %d of 100 ms', (ms) => {
+  it.each([0, 50, 100])('never fires if it is cleared after %d of 100 ms', (ms) => {
     jest.useFakeTimers();
     const over = jest.fn();
     const timer = new ResponseTimer(100, over);
@@ -30,7 +30,7 @@ describe('a timer for a response', () => {
     expect(over).not.toHaveBeenCalled();
   });
 
-  it('outlasts several blocks that are each longer than its limit, and ends if more follow', async () => {
+  it('survives several event loop stalls that each exceed its timeout, but expires if they continue', async () => {
     const over = jest.fn();
     await nextTurn();
     new ResponseTimer(40, over);
@@ -44,7 +44,7 @@ describe('a timer for a response', () => {
     expect(blocks).toBeLessThanOrEqual(9);
   });
 
-  it('lets a response be read that has arrived during a block in its last step', async () => {
+  it('does not fire before a response is read that arrived while the event loop was blocked', async () => {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
     const client = connect((server.address() as AddressInfo).port, '127.0.0.1');

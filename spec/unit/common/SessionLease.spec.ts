@@ -9,8 +9,8 @@ function leaseOf(timeoutMs: number): SessionLease {
   return lease;
 }
 
-describe('a lease that has expired during a block', () => {
-  it('is invalid at once, and is decided by the response that renews it', async () => {
+describe('a lease that has expired while the event loop was blocked', () => {
+  it('is invalid immediately, and untilDecided resolves when a response renews it', async () => {
     const lease = leaseOf(5);
     blockEventLoop(10);
     expect(lease.isValid).toBe(false);
@@ -21,7 +21,7 @@ describe('a lease that has expired during a block', () => {
     lease.end();
   });
 
-  it('is decided by its end if there is no such response', async () => {
+  it('ends if no response renews it, and untilDecided then resolves', async () => {
     const lease = leaseOf(5);
     blockEventLoop(10);
     await lease.untilDecided();

@@ -23,7 +23,7 @@ describe('Wakeup', () => {
     expect(await isPending(wakeup.wait(never))).toBe(true);
   });
 
-  it('ends a wait after its time, and leaves no wake-up behind', async () => {
+  it('ends a wait at its timeout, and the next wait still blocks', async () => {
     const wakeup = new Wakeup();
     await wakeup.wait(never, 5);
     expect(await isPending(wakeup.wait(never))).toBe(true);

@@ -18,7 +18,7 @@ describe('backoff', () => {
     expect(pausesWith(1)).toEqual([100, 160, 320, 640, 800, 800]);
   });
 
-  it('also spreads pauses that do not grow', () => {
+  it('also adds jitter to pauses that do not grow', () => {
     jest.spyOn(Math, 'random').mockReturnValue(1);
     expect(backoff(3, { firstMs: 500, maxMs: 500 })).toBe(400);
   });

@@ -12,7 +12,7 @@ function written(write: () => void): { warn: unknown[][]; error: unknown[][]; ot
 
 const PREFIX = '[zookeeper-consumer-connector] group billing:';
 
-it('writes only warnings and errors', () => {
+it('consoleLogger writes only warnings and errors', () => {
   const logger = consoleLogger('billing');
   const { warn, error, others } = written(() => {
     logger.debug('one');
@@ -25,7 +25,7 @@ it('writes only warnings and errors', () => {
   expect(others).toEqual([]);
 });
 
-it('writes the message and the code of an error in the same line, without its stack', () => {
+it('consoleLogger writes the message and code of an error on one line, without its stack', () => {
   const error = new ConnectorError('CONFIG_INVALID', 'two faults:\n- this\n- that');
   const logger = consoleLogger('billing');
   const { warn } = written(() => {

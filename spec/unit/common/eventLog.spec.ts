@@ -33,7 +33,7 @@ function parts(membership: 'zookeeper' | 'coordinator' = 'zookeeper'): {
 const at = { topic: 'orders', partition: 0 };
 
 describe('the log', () => {
-  it('reports positions that are no longer in the log at a higher level than new ones', () => {
+  it('reports an offset reset as a warning if the offset was out of range, and as info if there was none', () => {
     const { events, lines } = parts();
     events.emit('offset:reset', { ...at, from: null, to: 0, why: 'none' });
     events.emit('offset:reset', { ...at, from: 5, to: 9, why: 'out-of-range' });
@@ -41,7 +41,7 @@ describe('the log', () => {
   });
 
   it.each(['zookeeper', 'coordinator'] as const)(
-    'blames ZooKeeper only if the group is there: %s',
+    'mentions ZooKeeper in session events only for a ZooKeeper group: %s',
     (kind) => {
       const { events, lines } = parts(kind);
       events.emit('session:suspended', { sessionId: 's' });

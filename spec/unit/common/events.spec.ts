@@ -74,7 +74,7 @@ describe('Events', () => {
     expect(error.context.faults).toEqual([expect.stringMatching(/listener.*function.*undefined/)]);
   });
 
-  it('ends even if a listener adds itself again each time', () => {
+  it('calls a listener once per event, even if it removes and adds itself each time', () => {
     const { events } = parts();
     let told = 0;
     let off = (): void => undefined;

@@ -38,23 +38,23 @@ it.each([
   ['pino', [Symbol.for('pino.serializers')], [FIELDS, MESSAGE]],
   ['bunyan', ['addSerializers', 'reopenFileStreams'], [FIELDS, MESSAGE]],
   ['winston', ['configure', 'query', 'startTimer'], [{ ...FIELDS, message: MESSAGE }]],
-])('gives %s the fields where it expects them, and an error that JSON shows', (_, members, expected) => {
+])('%s receives the fields where it expects them, with an error that serializes to JSON', (_, members, expected) => {
   const args = argumentsFor(members);
   expect(asJson(args)).toMatchObject(expected);
   expect(args[0]).toHaveProperty('error', expect.any(ConnectorError));
 });
 
-it('keeps a console from taking the message for a format', () => {
+it('a console does not interpret the message as a format string', () => {
   expect(format(...argumentsFor(['dirxml', 'groupCollapsed'], { a: 1 }))).toBe(`${MESSAGE} { a: 1 }`);
 });
 
-it('gives any other logger the message and the error itself', () => {
+it('any other logger receives the message and the original error', () => {
   const [message, fields] = argumentsFor([]);
   expect(message).toBe(MESSAGE);
   expect((fields as { error: unknown }).error).toBe(error);
 });
 
-it('logs an error that is its own cause', () => {
+it('an error that is its own cause can be logged', () => {
   const circular = new Error('again');
   circular.cause = circular;
   expect(asJson(argumentsFor([Symbol.for('pino.serializers')], { error: circular }))).toMatchObject([

@@ -6,7 +6,7 @@ const LATE = new Error('late');
 const never = (): Promise<never> => new Promise(() => undefined);
 
 describe('untilAborted', () => {
-  it('settles like the result, and removes its listener', async () => {
+  it('settles like the given promise, and removes its listener', async () => {
     const { signal } = new AbortController();
     await expect(untilAborted(Promise.resolve(5), signal)).resolves.toBe(5);
     await expect(untilAborted(Promise.reject(LATE), signal)).rejects.toBe(LATE);

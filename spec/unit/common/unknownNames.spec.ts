@@ -19,7 +19,7 @@ describe('an unknown name', () => {
   });
 
   it.each(['', 'x', 'sig', 'isgnla', 'abort', 'decoder', 'constructor'])(
-    'such as %j is similar to no other',
+    'such as %j gets no suggestion',
     (name) => {
       expect(nearestName(name, NAMES)).toBeUndefined();
       expect(didYouMean(name, NAMES)).toBeUndefined();

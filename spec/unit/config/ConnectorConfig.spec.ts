@@ -35,7 +35,7 @@ const isSame: [Same<ConnectorConfig, FromTable>, Same<Required<ConnectorConfig>,
 ];
 
 describe('ConnectorConfig', () => {
-  it('has the properties of the table and no others, with their types', () => {
+  it('has exactly the properties and types of CONFIG_TABLE', () => {
     expect(isSame).toEqual([true, true]);
   });
 

@@ -23,7 +23,7 @@ describe("librdkafka's names", () => {
       'Event Hubs',
       { 'metadata.broker.list': ADDRESS, 'socket.keepalive.enable': true, 'enable.auto.commit': false },
     ],
-  ])('are accepted as %s gives them', (_, settings) => {
+  ])('are accepted in the settings for %s', (_, settings) => {
     expect(resolveConfig({ ...COMMON, ...settings })).toMatchObject({
       config: { 'bootstrap.servers': ADDRESS },
       security: {
@@ -33,7 +33,7 @@ describe("librdkafka's names", () => {
     });
   });
 
-  it('yield to our own, with a warning', () => {
+  it('are overridden by our own names, with a warning', () => {
     expect(
       resolveConfig({ ...COMMON, 'bootstrap.servers': ADDRESS, 'sasl.mechanism': 'SCRAM-SHA-256' }),
     ).toMatchObject({
@@ -48,7 +48,7 @@ describe("librdkafka's names", () => {
     );
   });
 
-  it("do not lead a ZooKeeper group to the brokers of Scala's producer", () => {
+  it('do not make a ZooKeeper group use metadata.broker.list as bootstrap.servers', () => {
     const settings = { 'group.id': 'g', 'metadata.broker.list': ADDRESS };
     expect(
       resolveConfig({ ...settings, 'zookeeper.connect': 'zk' }).config['bootstrap.servers'],
@@ -57,7 +57,7 @@ describe("librdkafka's names", () => {
   });
 });
 
-it('the recipe for MSK signs once for all logins', async () => {
+it('the documented MSK example generates one token for all logins', async () => {
   const generateAuthToken = jest.fn(() =>
     Promise.resolve({ token: 'made-up', expiryTime: Date.now() + 900_000 }),
   );

@@ -26,23 +26,23 @@ describe("kafkajs's options", () => {
     ['partitionsConsumedConcurrently', 3, 'concurrency'],
     ['partitionAssigners', [], 'cooperative-sticky'],
     ['sasl', false, 'sasl.username'],
-  ])('%s gets a warning that names ours', (name, value, ours) => {
+  ])('cause a warning that names our equivalent: %s', (name, value, ours) => {
     const { warnings } = resolveConfig({ ...REQUIRED, [name]: value });
     expect(warnings).toEqual([expect.stringMatching(`"${name}".*${ours}`)]);
   });
 
-  it.each(['ssl', 'sslOptions'])('%s points to the trust store if TLS is on', (name) => {
+  it.each(['ssl', 'sslOptions'])('cause a warning that points to the trust store if TLS is on: %s', (name) => {
     const settings = { ...REQUIRED, 'security.protocol': 'SSL', [name]: { rejectUnauthorized: false } };
     expect(resolveConfig(settings).warnings).toEqual([expect.stringContaining('ssl.truststore.location')]);
   });
 
-  it('lead to the right kind of group if they are all that is given', () => {
+  it('cause an error that suggests a coordinator group if only brokers and groupId are given', () => {
     const problems = problemsOf({ brokers: ['kafka1:9092'], groupId: 'g' });
     expect(problems).toMatch(/group\.id: is missing \(found "groupId"/);
     expect(problems).toMatch(/group\.membership=coordinator.*bootstrap\.servers.*"brokers"/);
   });
 
-  it('are an error if the login would be lost, which names our settings and not the password', () => {
+  it('cause an error if a login would be ignored; it names our settings and hides the password', () => {
     const problems = problemsOf({
       ...REQUIRED,
       sasl: { mechanism: 'plain', username: 'alice', password: 'hunter22' },
@@ -60,7 +60,7 @@ describe('sasl.username and sasl.password', () => {
     });
   });
 
-  it('yield to sasl.jaas.config, with a warning', () => {
+  it('are overridden by sasl.jaas.config, with a warning', () => {
     const jaas =
       'org.apache.kafka.common.security.plain.PlainLoginModule required username="bob" password="x";';
     expect(resolveConfig({ ...REQUIRED, ...LOGIN, ...USER, 'sasl.jaas.config': jaas })).toMatchObject({

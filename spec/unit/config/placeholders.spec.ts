@@ -81,7 +81,7 @@ describe('placeholders', () => {
     expect(resolve({ ...PROVIDERS, ...COORDINATED, 'group.id': value }).config['group.id']).toBe(group);
   });
 
-  it('do not matter in properties that have no effect', () => {
+  it('are ignored in properties that have no effect', () => {
     const unused = ['external.key', 'ssl.truststore.password', 'group.instance.id', 'value.deserializer'];
     const settings = Object.fromEntries(unused.map((name) => [name, '${vault:a:b}']));
     expect(resolve({ ...PROVIDERS, ...settings }).config['group.id']).toBe('g');
@@ -115,7 +115,7 @@ describe('placeholders', () => {
     ['${GROUP}', PROVIDERS],
     ['${GROUP}', {}],
     ['${env:SPEC_GROUP}', {}],
-  ])('stay with a warning if there is no provider for %s', (value, providers) => {
+  ])('are left unchanged, with a warning, if there is no provider for %s', (value, providers) => {
     const { config, warnings } = resolve({ ...providers, ...COORDINATED, 'group.id': value });
     expect(config['group.id']).toBe(value);
     expect(warnings).toEqual([
@@ -123,11 +123,11 @@ describe('placeholders', () => {
     ]);
   });
 
-  it('are explained if they make a value invalid', () => {
+  it('cause an error that mentions config.providers if they are not replaced and the value is invalid', () => {
     expect(problemsOf({ 'group.id': '${GROUP}' })).toEqual([expect.stringContaining('config.providers')]);
   });
 
-  it('leave a password alone that only looks like one, and do not show it', () => {
+  it('are not replaced in a password that only resembles one, and the warning hides the password', () => {
     const { config, warnings } = resolve({ ...PROVIDERS, 'zookeeper.auth': 'digest:app:${hush:hush}' });
     expect(config['zookeeper.auth']).toBe('digest:app:${hush:hush}');
     expect(warnings).toEqual([expect.stringContaining('zookeeper.auth contains ${…}, which')]);
@@ -137,7 +137,7 @@ describe('placeholders', () => {
     expect(problemsOf({ ...PROVIDERS, 'group.id': '${env:SPEC_WORD}' }).join()).not.toContain('a$&b');
   });
 
-  it('cannot multiply a file without limit', () => {
+  it('are refused if their values add up to more than 4 MiB', () => {
     const path = files.text('');
     writeFileSync(path, 'x'.repeat(1 << 20));
     const value = `\${dir:${files.folder}:${basename(path)}}`.repeat(1000);

@@ -46,7 +46,7 @@ describe('backslashes in a properties file', () => {
     expect(explained.map((fault) => fault.split(':')[0])).toContain(line.split('=')[0]);
   });
 
-  it('cause a warning without the value if it is accepted', async () => {
+  it('cause a warning that hides the value, if the value is still valid', async () => {
     const { warnings } = resolveConfig(await load(String.raw`zookeeper.auth=digest:app:hush\hush`));
     expect(warnings).toEqual([expect.stringContaining('line 3: as in Java, a backslash')]);
     expect(warnings.join()).not.toContain('hush');
@@ -65,7 +65,7 @@ describe('a large properties file', () => {
     expect(resolveConfig(await load(`external=a${' #'.repeat(500_000)}"`)).warnings).toEqual([]);
   });
 
-  it('has its misspelt security setting found among many unknown names', async () => {
+  it('is refused for a misspelt security setting, even among many unknown names', async () => {
     const names = Array.from({ length: 500 }, (_, index) => `ssl.some.property.${index}=1\n`);
     const settings = await load(`${names.join('')}security.protocl=SSL`);
     expect(connectorErrorOf(() => resolveConfig(settings)).context.faults).toEqual([

@@ -23,12 +23,12 @@ describe('The settings of the consumer protocol', () => {
     expect(config['group.remote.assignor']).toBeUndefined();
   });
 
-  it('refuse another protocol, and name the two', () => {
+  it('refuse an unknown group.protocol, and list the valid values', () => {
     const error = connectorErrorOf(() => resolveConfig({ ...COORDINATOR, 'group.protocol': 'share' }));
     expect(error.context.faults).toEqual([withKeywords('group.protocol: … share … classic … consumer')]);
   });
 
-  it('cause no warning beside rebalance.protocol, and those that the fallback to classic needs', () => {
+  it('cause no warning with rebalance.protocol=cooperative or the settings for the fallback to classic', () => {
     const others = {
       'rebalance.protocol': 'cooperative',
       'partition.assignment.strategy': 'range',
@@ -41,7 +41,7 @@ describe('The settings of the consumer protocol', () => {
     });
   });
 
-  it('explain a value of rebalance.protocol as group.protocol', () => {
+  it('refuse group.protocol=cooperative, and suggest cooperative-sticky', () => {
     const error = connectorErrorOf(() => resolveConfig({ ...COORDINATOR, 'group.protocol': 'cooperative' }));
     expect(error.context.faults).toEqual([
       withKeywords('group.protocol: … "cooperative" … cooperative-sticky'),

@@ -51,19 +51,19 @@ describe('A coordinator group', () => {
     ]);
   });
 
-  it('is the way out if only the brokers are given', () => {
+  it('is suggested if bootstrap.servers is given without zookeeper.connect', () => {
     expect(problemsOf({ 'group.id': 'g', 'bootstrap.servers': 'h:9092' })).toEqual([
       withKeywords('zookeeper.connect: … missing … group.membership=coordinator'),
     ]);
   });
 
-  it('causes one problem if its name is wrong', () => {
+  it('is suggested in a single error if group.membership is invalid', () => {
     expect(problemsOf({ 'group.id': 'g', 'group.membership': 'kafka' })).toEqual([
       withKeywords('group.membership: … "kafka" … "zookeeper" … "coordinator"'),
     ]);
   });
 
-  it('ignores what is left over from ZooKeeper, even if it is wrong', () => {
+  it('ignores leftover ZooKeeper settings, even invalid ones', () => {
     const leftover = {
       'zookeeper.connect': 'zk:x',
       'zookeeper.session.timeout.ms': 'long',
@@ -104,7 +104,7 @@ describe('A coordinator group', () => {
     expect(resolve({ 'session.timeout.ms': 45_000 })['heartbeat.interval.ms']).toBe(3000);
   });
 
-  it('leaves time to join after the last messages are finished', () => {
+  it('requires a drain timeout below max.poll.interval.ms, and has a suitable default', () => {
     expect(resolve({ 'max.poll.interval.ms': 6000 })['rebalance.drain.timeout.ms']).toBe(2000);
     expect(resolve({ 'rebalance.drain.timeout.ms': 60_000 })['rebalance.drain.timeout.ms']).toBe(60_000);
     expect(problemsOf({ ...COORDINATOR, 'rebalance.drain.timeout.ms': 300_000 })).toEqual([
@@ -148,7 +148,7 @@ describe("The properties of Java's consumer", () => {
     expect(warnings(properties)).toEqual([]);
   });
 
-  it('include client.dns.lookup, whose default is what the client does', () => {
+  it('include client.dns.lookup, which causes a warning unless it is use_all_dns_ips', () => {
     expect(warnings({ 'client.dns.lookup': 'use_all_dns_ips' })).toEqual([]);
     expect(warnings({ 'client.dns.lookup': 'resolve_canonical_bootstrap_servers_only' })).toEqual([
       expect.stringContaining('always works as with use_all_dns_ips'),
@@ -163,7 +163,7 @@ describe("The properties of Java's consumer", () => {
     expect(resolve({ 'connections.max.idle.ms': given })['connections.max.idle.ms']).toBe(ms);
   });
 
-  it('are all known, and cause no warning unless something is missing without them', () => {
+  it('are all recognized, and only those of unsupported features cause a warning', () => {
     const alarming = JAVA_CONSUMER_PROPERTIES.filter((name) => !(name in CONFIG_TABLE) && !isJavaName(name))
       .filter((name) => warnings({ [name]: 'x' }).length > 0)
       .sort();
@@ -296,7 +296,7 @@ describe('partition.assignment.strategy', () => {
   it.each([
     ['com.example.Own,range', 'com.example.Own'],
     ['range,rondrobin', 'rondrobin'],
-  ])('is left with the supported ones, with a warning if another one is missed: %s', (given, missed) => {
+  ])('keeps the supported strategies, and warns about the others: %s', (given, missed) => {
     expect(strategies(given)).toEqual(['range']);
     expect(warnings({ 'partition.assignment.strategy': given })).toEqual([
       withKeywords(`partition.assignment.strategy: … "${missed}" … not supported`),
@@ -307,11 +307,11 @@ describe('partition.assignment.strategy', () => {
     ['cooperative-sticky', true],
     ['cooperative-sticky,range', false],
     ['sticky', false],
-  ])('makes a member cooperative only without an eager one: %s', (given, expected) => {
+  ])('makes a member cooperative only if it lists no eager strategy: %s', (given, expected) => {
     expect(isCooperative(resolve({ 'partition.assignment.strategy': given }))).toBe(expected);
   });
 
-  it('decides instead of rebalance.protocol, with a warning if that says otherwise', () => {
+  it('overrides rebalance.protocol, with a warning if they disagree', () => {
     const cooperative = { 'rebalance.protocol': 'cooperative' };
     expect(isCooperative(resolve(cooperative))).toBe(false);
     expect(warnings(cooperative)).toEqual([
@@ -320,7 +320,7 @@ describe('partition.assignment.strategy', () => {
     expect(warnings({ ...cooperative, 'partition.assignment.strategy': 'cooperative-sticky' })).toEqual([]);
   });
 
-  it('points to rebalance.protocol in a ZooKeeper group', () => {
+  it('refuses cooperative-sticky in a ZooKeeper group, and suggests rebalance.protocol', () => {
     expect(problemsOf({ ...ZOOKEEPER, 'partition.assignment.strategy': 'cooperative-sticky' })).toEqual([
       withKeywords('group.membership=coordinator … rebalance.protocol=cooperative'),
     ]);
@@ -331,13 +331,13 @@ describe('partition.assignment.strategy', () => {
     ['', 'expected "range", "roundrobin"'],
     [[], 'expected "range", "roundrobin"'],
     [['range', 5], 'expected "range", "roundrobin"'],
-  ])('cannot be %j, which has none that is supported', (given, why) => {
+  ])('cannot be %j, which is not a list of supported strategies', (given, why) => {
     expect(problemsOf({ ...COORDINATOR, 'partition.assignment.strategy': given })).toEqual([
       expect.stringContaining(why),
     ]);
   });
 
-  it('is a single one in a ZooKeeper group', () => {
+  it('must be a single strategy in a ZooKeeper group', () => {
     expect(problemsOf({ ...ZOOKEEPER, 'partition.assignment.strategy': 'range,roundrobin' })).toEqual([
       withKeywords('partition.assignment.strategy: … "range,roundrobin" … "range" or "roundrobin"'),
     ]);

@@ -101,7 +101,7 @@ describe('resolveConfig', () => {
     });
   });
 
-  it('returns every setting of the table', () => {
+  it('returns every setting of CONFIG_TABLE', () => {
     expect(Object.keys(resolve({})).sort()).toEqual(
       [...Object.keys(CONFIG_TABLE), 'given', 'ignored'].sort(),
     );

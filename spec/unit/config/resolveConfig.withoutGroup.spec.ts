@@ -8,7 +8,7 @@ describe('group.membership=none', () => {
     [BROKERS, 'kafka', 5_000],
     [ZOOKEEPER, 'zookeeper', 60_000],
     [{ ...BROKERS, ...ZOOKEEPER }, 'zookeeper', 60_000],
-  ])('takes its defaults from the address in %j', (settings, storage, intervalMs) => {
+  ])('chooses its defaults by whether zookeeper.connect is set: %j', (settings, storage, intervalMs) => {
     expect(resolveConfig({ ...settings, 'group.id': 'g' })).toMatchObject({
       warnings: [],
       config: {
@@ -34,11 +34,11 @@ describe('group.membership=none', () => {
     [{ ...BROKERS, 'enable.auto.commit': true }, /enable.auto.commit: is true, but there is no group.id/],
     [{ ...BROKERS, 'group.id': '' }, /group.id: .*it is empty/],
     [{ 'bootstrap.servers': 'h:9092' }, /or group.membership=none, to read without a group/],
-  ])('explains %j', (settings, text) => {
+  ])('explains what is wrong with %j', (settings, text) => {
     expect(() => resolveConfig(settings)).toThrow(text);
   });
 
-  it('warns of the settings of members, and is not limited by them', () => {
+  it('warns about settings that apply only to group members, and does not validate others against them', () => {
     const settings = { 'max.poll.interval.ms': 1, 'partition.assignment.strategy': 'sticky' };
     expect(
       resolveConfig({ ...BROKERS, ...settings, 'rebalance.drain.timeout.ms': 600_000 }).warnings,
@@ -47,7 +47,7 @@ describe('group.membership=none', () => {
     ]);
   });
 
-  it('secures its connections to ZooKeeper', () => {
+  it('supports TLS to ZooKeeper', () => {
     expect(resolveConfig({ ...ZOOKEEPER, 'zookeeper.ssl.client.enable': true }).zookeeper.tls).toBeDefined();
   });
 });

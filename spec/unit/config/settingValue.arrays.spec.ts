@@ -5,7 +5,7 @@ import { withKeywords } from '../../support/keywords';
 const SERVERS = CONFIG_TABLE['bootstrap.servers'];
 
 describe('An array for a list of servers', () => {
-  it('counts as its items with commas', () => {
+  it('is joined with commas', () => {
     expect(readSettingValue(SERVERS, ['a:1', '[::1]:2'])).toEqual({ value: 'a:1,[::1]:2' });
   });
 
@@ -18,7 +18,7 @@ describe('An array for a list of servers', () => {
     expect(readSettingValue(SERVERS, given)).toEqual({ problem: withKeywords(why) });
   });
 
-  it('is refused for other texts', () => {
+  it('is refused by a setting that takes a plain string', () => {
     expect(readSettingValue(CONFIG_TABLE['client.rack'], ['a'])).toEqual({
       problem: withKeywords('not a string'),
     });

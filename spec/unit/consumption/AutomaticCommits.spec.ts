@@ -26,7 +26,7 @@ function memberOf(
 }
 
 it.each([true, false])(
-  'no message is skipped that is produced after createMessageStreams has resolved, with auto.commit.enable=%s',
+  'messages produced after createMessageStreams has resolved are never skipped, with auto.commit.enable=%s',
   async (isAutomatic) => {
     await using cluster = await startCluster({ kafka: '1.1', topics: { t: 3 } });
     cluster.produce('t', ['before', 'before', 'before']);
@@ -75,7 +75,7 @@ it('a partition without a leader delays the start by only a few seconds, is logg
   await waitFor(() => member.messages.length === 2, { timeoutMs: LIMIT_MS, description: 'both messages' });
 });
 
-it('a first position that a commit drops, because its topic was created again, is not committed over and over', async () => {
+it('the commit of an initial position is not retried if the topic was recreated', async () => {
   const info = infoOf(queueOf(), { stored: null });
   const topic = new TopicIdentity();
   info.bind(topic);
@@ -98,7 +98,7 @@ it('a first position that a commit drops, because its topic was created again, i
   expect(commits).toBe(1);
 });
 
-it('a first position that a commit leaves unstored is tried again, after the event loop has had a turn', async () => {
+it('the commit of an initial position that was not stored is retried after yielding to the event loop', async () => {
   const info = infoOf(queueOf(), { stored: null });
   info.seek(5);
   const context = contextOf();

@@ -66,7 +66,7 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tok
     ['the offsets show a recreation', false, ({ cluster }) => cluster.foundRecreated('t')],
     ['the cluster was replaced', false, ({ partitions }) => partitions.forgetPositions()],
   ] satisfies [string, boolean, (scene: ReturnType<typeof released>) => void][])(
-    'whose offset is missing, and %s, must store it again: %s',
+    'and has no stored offset, when %s, needs its offset stored again: %s',
     (_, isMissing, happen) => {
       const scene = released({ hasFetched: false });
       happen(scene);
@@ -75,14 +75,14 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tok
     },
   );
 
-  it('has none either if that topic was deleted before its first fetch', () => {
+  it('has no position if its topic was recreated before the first fetch', () => {
     const { claim, cluster } = released({ hasFetched: false });
     expect(claim(null, token).fetch.offset).toBe(5);
     cluster.metadata.topic('t').recreate(null);
     expect(claim(null, token).fetch.offset).toBeNull();
   });
 
-  it('forgets a position that the store lacks, if it notices only after the claim that the topic is new', () => {
+  it('drops a position that is not in the store if the topic is found to be recreated only after the claim', () => {
     const { claim, cluster } = released({ hasFetched: false });
     const info = claim(null, token);
     const known = cluster.metadata.topic('t');
@@ -91,13 +91,13 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tok
     expect(info).toMatchObject({ fetch: { offset: null }, reader: { processedOffset: null } });
   });
 
-  it('starts in such a topic at the position that another member has stored', () => {
+  it('starts at the position that another member has stored if its topic was recreated', () => {
     const { claim, topic } = released();
     topic.report('replaced');
     expect(claim(2, token).fetch.offset).toBe(2);
   });
 
-  it.each([5, null])('knows only what the store has (%s) after the cluster was replaced', (stored) => {
+  it.each([5, null])('uses only the stored offset (%s) after the cluster was replaced', (stored) => {
     const { partitions, claim, topic } = released();
     topic.report('replaced');
     partitions.forgetPositions();

@@ -24,9 +24,9 @@ function end(broker: ScriptedBroker, how: 'commit' | 'abort'): void {
   log.appendRaw(log.end, controlBatch(log.end, PRODUCER, how));
 }
 
-describe('manual commits before offsets without messages', () => {
+describe('manual commits followed by transaction markers or aborted messages', () => {
   it.each(['batches', 'forEachBatch', 'messages', 'forEach'] as const)(
-    'reach the end of the log by the release: %s',
+    'are advanced to the end of the log by the time the partition is released: %s',
     async (loop) => {
       await using broker = await ScriptedBroker.start({ kafka: '2.1' });
       for (const how of ['commit', 'abort'] as const) {
@@ -75,7 +75,7 @@ describe('manual commits before offsets without messages', () => {
   });
 });
 
-it('a replay that ends just before a marker, where the stored offset is, leaves nothing to store', async () => {
+it('a replay commits nothing if only a transaction marker lies between its end and the stored offset', async () => {
   await using broker = await ScriptedBroker.start({ kafka: '2.1' });
   send(broker);
   end(broker, 'commit');

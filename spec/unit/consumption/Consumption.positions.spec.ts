@@ -28,7 +28,7 @@ describe('Consumption, commits', () => {
     expect(member.store.writes).toEqual([]);
   });
 
-  it('finish before the claim ends', async () => {
+  it('waits for a commit in flight before it releases the partition', async () => {
     await using broker = await brokerWith(5);
     await using member = new MemberUnderTest(clusterOf([broker]));
     member.store.stored.set('orders/0', 0);
@@ -88,7 +88,7 @@ describe('Consumption, commits', () => {
     await loop.return?.();
   });
 
-  it('may go back after a seek, even if the partition has moved to another thread in between', async () => {
+  it('can commit a lower offset after a seek, even if the partition has moved to another thread in between', async () => {
     await using broker = await brokerWith(10);
     await using member = new MemberUnderTest(clusterOf([broker]), {
       threads: 2,
@@ -212,7 +212,7 @@ describe('Consumption, pause and seek', () => {
     await loop.return?.();
   });
 
-  it('keeps a seek that is made while it stops', async () => {
+  it('commits the position of a seek made while the partition is draining, and resumes there', async () => {
     await using broker = await brokerWith(10);
     await using member = new MemberUnderTest(clusterOf([broker]));
     await member.claim([0]);
@@ -231,7 +231,7 @@ describe('Consumption, pause and seek', () => {
     await loop.return?.();
   });
 
-  it('follows the partition into its next claim if a rebalance starts before the offset is known', async () => {
+  it('applies a seek after the rebalance if that starts while the offset is being looked up', async () => {
     await using broker = await brokerWith(10);
     await using member = new MemberUnderTest(clusterOf([broker]));
     member.store.stored.set('orders/0', 5);
@@ -342,7 +342,7 @@ describe('Consumption, stopped partitions', () => {
   });
 });
 
-it('with manual commits, a release restores an offset that has disappeared, if that has failed so far', async () => {
+it('with manual commits, a stored offset that has disappeared is restored on release if earlier attempts failed', async () => {
   await using broker = await brokerWith(5);
   await using member = new MemberUnderTest(clusterOf([broker]), {
     settings: { 'auto.commit.enable': false },

@@ -5,7 +5,7 @@ import { isPending } from '../stream/support/parts';
 
 const PATIENT = { 'rebalance.drain.timeout.ms': 3_600_000 };
 
-describe('Consumption, with some of its partitions', () => {
+describe('Consumption, in a rebalance of only some partitions,', () => {
   it('stops, commits, releases and claims them, while the others are read', async () => {
     await using broker = await brokerWith(3, 2);
     await using member = new MemberUnderTest(clusterOf([broker]));
@@ -34,7 +34,7 @@ describe('Consumption, with some of its partitions', () => {
     expect(reader.seen.sort()).toEqual([...range(0, 0, 4), ...range(1, 0, 3)]);
   });
 
-  it('no longer looks for the leader of one that has stopped', async () => {
+  it('stops looking for the leader of a stopped partition', async () => {
     await using broker = await brokerWith(1);
     await using member = new MemberUnderTest(clusterOf([broker]));
     const { consumption } = member;
@@ -44,7 +44,7 @@ describe('Consumption, with some of its partitions', () => {
     expect(consumption.stalls).toEqual([]);
   });
 
-  it('counts them as kept in a rebalance that ends after the shutdown has begun', async () => {
+  it('reports owned partitions as kept if the rebalance ends after the shutdown has begun', async () => {
     await using broker = await brokerWith(0);
     await using member = new MemberUnderTest(clusterOf([broker]));
     await member.claim([0]);

@@ -121,7 +121,7 @@ describe('Consumption, between two claims', () => {
     expect(member.recorded.filter(([event]) => event === 'offset:reset')).toHaveLength(1);
   });
 
-  it('moves a partition to another thread, which receives the message that the old one is still processing again', async () => {
+  it('moves a partition to another thread, and redelivers the message that the old thread is still processing', async () => {
     await using broker = await brokerWith(6);
     await using member = new MemberUnderTest(clusterOf([broker]), { threads: 2 });
     const [first, second] = member.streams.map((stream) => new Reader(stream)) as [Reader, Reader];

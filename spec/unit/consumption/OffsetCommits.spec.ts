@@ -59,7 +59,7 @@ describe('OffsetCommits', () => {
     expect([store.writes.length, recorded.length]).toEqual([1, 1]);
   });
 
-  it('lets a store that has had to wait confirm the topics again, once for all partitions', async () => {
+  it('checks again for recreated topics if the store had to wait, with one check for all partitions', async () => {
     const { commits, store, infos } = parts();
     const confirmTopics = jest.fn(() => Promise.resolve());
     await commits.commit(to(store, confirmTopics), wanted(infos, 11, 12), ONCE);
@@ -100,7 +100,7 @@ describe('OffsetCommits', () => {
     expect(store.writes).toEqual(['orders/0=20', 'orders/0=23']);
   });
 
-  it('stores the position after a seek, not a larger one that waits from before it', async () => {
+  it('stores the position after a seek, not a higher one that was queued before the seek', async () => {
     const { commits, store, infos } = parts();
     const open = store.block();
     const before = [20, 30].map((offset) => commits.commit(to(store), wanted(infos, offset), ONCE));
@@ -139,7 +139,7 @@ describe('OffsetCommits', () => {
     ['succeeds', 'fulfilled', ['orders/0=20', 'orders/0=30']],
     ['fails', 'rejected', ['orders/0=20']],
   ])(
-    'decides on a commit from before the release by the one before it, which %s',
+    'sends a queued commit during a release only if the previous commit succeeds (here it %s)',
     async (how, status, writes) => {
       const { commits, store, infos } = parts();
       if (how === 'fails') store.failing.set('orders/0', new ConnectorError('BROKER_UNREACHABLE', 'away'));
@@ -154,7 +154,7 @@ describe('OffsetCommits', () => {
     },
   );
 
-  it('goes back only after a seek, and an earlier commit does not limit the later ones', async () => {
+  it('commits a lower offset only after a seek, even if commits from before the seek finish later', async () => {
     const { commits, store, infos } = parts();
     const [info] = infos as [PartitionTopicInfo];
     const open = store.block();

@@ -32,7 +32,7 @@ async function warningsOf(work: Work): Promise<string[]> {
 }
 
 describe('the warning about a batch that was left early', () => {
-  it('comes once, when an automatic commit passes a position inside a batch', async () => {
+  it('is logged once when an automatic commit goes past a manual commit in the middle of a batch', async () => {
     const warnings = await warningsOf((member, { partition, first }) => commit(member, partition, first + 3));
     expect(warnings).toEqual([
       withKeywords('automatic commit passes offset 3 of orders/ … up to 5 … markProcessed'),
@@ -47,7 +47,7 @@ describe('the warning about a batch that was left early', () => {
       'a seek',
       (member, { partition, end }) => member.positions.seek({ ...member.at(partition), nextOffset: end }),
     ],
-  ])('does not come if the work ends with %s', async (_, finish) => {
+  ])('is not logged if the handler ends with %s', async (_, finish) => {
     const warnings = await warningsOf(async (member, batch) => {
       await commit(member, batch.partition, batch.first + 3);
       await finish(member, batch);
@@ -55,7 +55,7 @@ describe('the warning about a batch that was left early', () => {
     expect(warnings).toEqual([]);
   });
 
-  it('comes although the next batch has committed before the automatic commit', async () => {
+  it('is logged even if the next batch commits before the automatic commit', async () => {
     await using broker = await brokerWith(10);
     await using member = new MemberUnderTest(clusterOf([broker]));
     await member.claim([0]);
@@ -65,12 +65,12 @@ describe('the warning about a batch that was left early', () => {
     expect(member.warnings).toEqual([withKeywords('passes offset 3 of orders/0 … up to 5')]);
   });
 
-  it('does not come if each batch commits the one before it', async () => {
+  it('is not logged if each batch commits the previous one', async () => {
     expect(await warningsOf((member, { partition, first }) => commit(member, partition, first))).toEqual([]);
   });
 });
 
-describe('the same warning with forEachBatch', () => {
+describe('the warning about a batch that was left early in forEachBatch', () => {
   type Options = Parameters<MemberUnderTest['stream']['forEachBatch']>[1];
 
   /** Each call commits the position after `count` of its messages, and returns. */
@@ -96,16 +96,16 @@ describe('the same warning with forEachBatch', () => {
     return member.warnings.filter((text) => text.includes('automatic commit'));
   }
 
-  it('comes if the work returns early', async () => {
+  it('is logged if the handler returns early', async () => {
     expect(await run(3, { maxMessages: 10 })).toEqual([withKeywords('offset 3 of orders/0 … up to 10')]);
   });
 
-  it('does not come if the work commits each message, also in batches that run at the same time', async () => {
+  it('is not logged if the handler commits each message, even in concurrent batches', async () => {
     expect(await run(5, {})).toEqual([]);
     expect(await run(5, { order: 'none', concurrency: 2 })).toEqual([]);
   });
 
-  it('does not come if the work marks what it has processed', async () => {
+  it('is not logged if the handler calls markProcessed', async () => {
     expect(await run(3, {}, true)).toEqual([]);
   });
 });

@@ -105,7 +105,7 @@ function passMinutes(minutes: number): void {
 afterEach(() => jest.restoreAllMocks().useRealTimers());
 
 describe('with manual commits, a stored offset', () => {
-  it('is renewed as the store has it, in each round without a message or commit, and at the release', async () => {
+  it('is renewed with its stored value in each interval without a message or commit, and on release', async () => {
     await using scene = await sceneOn('2.5');
     expect(await scene.rounds(3)).toEqual([0, 0]);
     await scene.receive();
@@ -128,7 +128,7 @@ describe('with manual commits, a stored offset', () => {
     expect([await scene.rounds(2), await scene.release()]).toEqual([expected, expected]);
   });
 
-  it('is renewed once it has outlasted any transaction', async () => {
+  it('is renewed once it has been unchanged for longer than a transaction can stay open', async () => {
     await using scene = await sceneOn('2.4');
     await scene.rounds(1);
     await scene.receive();
@@ -153,7 +153,7 @@ describe('with manual commits, a stored offset', () => {
     expect(await scene.rounds(0)).toEqual([0, 1]);
   });
 
-  it('is left alone by a connector without a group, until that commits', async () => {
+  it('is not renewed by a connector without a group until that connector has committed', async () => {
     await using scene = await sceneOn('2.5', { 'group.membership': 'none' });
     expect(await scene.rounds(2)).toEqual([]);
     await scene.member.positions.commitExactly([{ ...scene.member.at(0), nextOffset: 1 }]);
@@ -161,7 +161,7 @@ describe('with manual commits, a stored offset', () => {
     expect(await scene.rounds(2)).toEqual([1, 1]);
   });
 
-  it('that cannot be renewed causes one warning, and does not keep the partition', async () => {
+  it('that cannot be renewed causes one warning, and does not block the release of the partition', async () => {
     await using scene = await sceneOn('2.5', { 'offsets.channel.socket.timeout.ms': 100 });
     scene.coordinator.fate = () => 'silence';
     expect([await scene.rounds(4), await scene.release()]).toEqual([[], []]);
@@ -169,8 +169,8 @@ describe('with manual commits, a stored offset', () => {
   });
 });
 
-describe.each(EVERY_LOOP)('a renewal and the work of %s', (loop) => {
-  it('never overlap, however long the partition was quiet and the work takes', async () => {
+describe.each(EVERY_LOOP)('offset renewal and message processing in %s', (loop) => {
+  it('never overlap, no matter how long the partition was idle or the processing takes', async () => {
     await using scene = await sceneOn('2.5', {}, loop);
     scene.stored.offset = 1;
     await scene.rounds(1);
@@ -186,14 +186,14 @@ describe.each(EVERY_LOOP)('a renewal and the work of %s', (loop) => {
     expect(await scene.rounds(2)).toContain(1);
   });
 
-  it('do not overlap at a release that the work has outlasted', async () => {
+  it('do not overlap if the partition is released while a message is still being processed', async () => {
     await using scene = await sceneOn('2.5', {}, loop);
     scene.calls.work = () => new Promise(() => undefined);
     await scene.receive();
     expect(await scene.release()).toEqual([]);
   });
 
-  it('take turns if the partition always has work', async () => {
+  it('alternate if the partition is never idle', async () => {
     await using scene = await sceneOn('2.5', {}, loop);
     const { calls, coordinator } = scene;
     await scene.rounds(1);
@@ -227,7 +227,7 @@ it('a coordinator that does not answer a renewal holds up delivery only briefly'
   expect(scene.calls.started).toBe(2);
 });
 
-it('a message waits a full second for the write of a renewal, however long the read took', async () => {
+it('an offset renewal holds back delivery for up to a second while it writes, however long its read took', async () => {
   await using scene = await sceneOn('2.5', { 'offsets.channel.socket.timeout.ms': 600_000 });
   const { member, coordinator, calls } = scene;
   await scene.rounds(1);
@@ -263,7 +263,7 @@ it('a message waits a full second for the write of a renewal, however long the r
   await until('the delivery', () => calls.started === 2);
 });
 
-it('renewals that fail are tried less and less often', async () => {
+it('failed offset renewals are retried with increasing backoff', async () => {
   await using scene = await sceneOn('2.5');
   await scene.rounds(1);
   scene.coordinator.commitErrorCode = () => GROUP_AUTHORIZATION_FAILED;

@@ -22,7 +22,7 @@ function parts(): { consumption: Consumption; warnings: string[]; end: () => voi
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
 
-it('logs a stream that nobody reads once, and again if it has been read in the meantime', async () => {
+it('an unread stream causes one warning, and another only after it has been read in between', async () => {
   const { consumption, warnings, end } = parts();
   const { stream } = streamParts();
   consumption.streams.add(stream);

@@ -57,7 +57,7 @@ describe.each([
     return { info, store, warn, onPosition, stopping, done };
   }
 
-  it('is logged once, is no error of the stream, and is read when it is known', async () => {
+  it('is logged once without failing the stream, and is used once it can be read', async () => {
     const { info, store, warn, onPosition, done } = waiting();
     await pass(30_000);
     store.rejection = new Error('unavailable');
@@ -91,7 +91,7 @@ describe.each([
   it.each([
     ['can be read', null],
     ['still cannot be read', new Error('unavailable')],
-  ])('leaves a partition alone that has failed after a seek, if the position %s', async (_how, rejection) => {
+  ])('does not restart a partition that has failed after a seek, if the position %s', async (_how, rejection) => {
     const { info, store, onPosition, done } = waiting();
     store.stored.set('orders/0', 7);
     store.rejection = rejection;
@@ -105,7 +105,7 @@ describe.each([
     expect(onPosition).not.toHaveBeenCalled();
   });
 
-  it('is given up when the fetchers stop', async () => {
+  it('is no longer retried once the fetchers stop', async () => {
     const { stopping, done } = waiting();
     stopping.abort();
     await done;

@@ -113,7 +113,7 @@ describe('BrokerFetcher, messages that do not fit', () => {
     expect(broker.fetches.length).toBeLessThan(10);
   });
 
-  it('neither queues messages nor spins if it only receives old ones, and requests more, because the next ones may be larger', async () => {
+  it('raises the fetch size, without queuing or busy-looping, if a response has only messages before the position', async () => {
     await using broker = await ScriptedBroker.start({ kafka: '0.8' });
     await using t = new FetcherUnderTest(broker, SIZES);
     const log = broker.log('orders', 0);

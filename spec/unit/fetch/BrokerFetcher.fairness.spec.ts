@@ -8,7 +8,7 @@ import type { ScriptedBroker } from './support/ScriptedBroker';
 /** Each fetch brings one message. */
 const ONE_MESSAGE = { 'fetch.message.max.bytes': 40 };
 
-describe('the partitions of a fetch together borrow', () => {
+describe('the partitions of one fetch can borrow', () => {
   const MESSAGES = 5;
   /** How the backlog of the other fetcher ends, if it does. */
   type Ending = (other: FetcherUnderTest, broker: ScriptedBroker) => Promise<unknown>;

@@ -81,8 +81,8 @@ describe('BrokerFetcher, large messages in several partitions at once', () => {
   });
 });
 
-describe('BrokerFetcher, batches', () => {
-  it('are followed by the offset after their last one, whatever their first one is', async () => {
+describe('BrokerFetcher, record batches', () => {
+  it('fetches next from the offset after the end of a batch, even if it started in the middle of that batch', async () => {
     await using broker = await ScriptedBroker.start({ kafka: '2.1' });
     await using t = new FetcherUnderTest(broker, SIZES);
     broker.log('orders', 0).appendRaw(9, batch(0, 10));
@@ -149,7 +149,7 @@ describe('a connection that accepts responses of up to 50,000 bytes', () => {
     );
   });
 
-  it('reads the others while one has stopped, and reconnects only once for it', async () => {
+  it('keeps reading other partitions after one fails with MESSAGE_TOO_LARGE, without further reconnects', async () => {
     await using broker = await ScriptedBroker.start({ kafka: '2.1' });
     await using member = new MemberUnderTest(cluster(broker), { settings: SIZES });
     broker.log('orders', 0).appendRaw(99, batch(0, 100, HUGE));

@@ -179,7 +179,7 @@ describe.each(['0.8', '0.10.1'] as const)('BrokerFetcher and a broker of Kafka %
 });
 
 describe('BrokerFetcher, a response with many partitions', () => {
-  it('gives the event loop turns while it is processed', async () => {
+  it('yields to the event loop while it processes the response', async () => {
     await using broker = await ScriptedBroker.start();
     await using t = new FetcherUnderTest(broker);
     const partitions = Array.from({ length: 30 }, (_, partition) => partition);
@@ -226,7 +226,7 @@ describe('BrokerFetcher, the size of requests', () => {
     expect(new Set(lastRound.map(({ partition }) => partition))).toEqual(new Set(partitions));
   });
 
-  it('requests all partitions from version 3 on, the next ones in turn first', async () => {
+  it('requests all partitions from version 3 on, and rotates their order', async () => {
     await using broker = await ScriptedBroker.start();
     await using t = new FetcherUnderTest(broker, SIZES);
     const partitions = [0, 1, 2, 3, 4, 5];
@@ -250,7 +250,7 @@ describe('BrokerFetcher, the size of requests', () => {
     expect([first, second?.slice(0, 5)]).toEqual([partitions, [1, 2, 3, 4, 5]]);
   });
 
-  it('copies the chunks that are still queued when the next response arrives, which are the smaller part', async () => {
+  it('copies small unread chunks out of a large response when the next response arrives', async () => {
     await using broker = await ScriptedBroker.start();
     await using t = new FetcherUnderTest(broker);
     broker.produce('orders', 0, 'small', 'too');
@@ -270,7 +270,7 @@ describe('BrokerFetcher, the size of requests', () => {
     expect(keptBytes(c)).toBeLessThanOrEqual(POOL_BYTES);
   });
 
-  it('also copies them when nothing else is fetched for a while, and when the connection is lost', async () => {
+  it('copies queued chunks out of their response when nothing else is fetched for a while, and when the connection is lost', async () => {
     for (const ends of ['a rest', 'the broker'] as const) {
       await using broker = await ScriptedBroker.start();
       await using t = new FetcherUnderTest(broker);

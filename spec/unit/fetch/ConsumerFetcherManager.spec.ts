@@ -107,7 +107,7 @@ describe('ConsumerFetcherManager', () => {
     expect([t.got, t.manager.stalls]).toEqual([['0@0'], []]);
   });
 
-  it('leaves a deposed leader at the next review, even during a fetch, and ignores its response', async () => {
+  it('switches to a new leader at the next metadata refresh, even during a fetch, and ignores the response of the old one', async () => {
     await using old = await ScriptedBroker.start({ id: 1 });
     await using next = await ScriptedBroker.start({ id: 2 });
     let leader: ScriptedBroker | null = old;

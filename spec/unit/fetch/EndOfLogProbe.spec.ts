@@ -34,7 +34,7 @@ class Loop extends FetcherUnderTest {
 
 describe("a loop with until: 'end' that gets empty responses", () => {
   it.each(['0.8', '0.10.1', '3.9'] as const)(
-    'ends at a compacted tail after several seconds (Kafka %s)',
+    'ends after several seconds if compaction has removed the last offsets (Kafka %s)',
     async (kafka) => {
       await using broker = await ScriptedBroker.start({ kafka });
       await using t = new Loop(broker);
@@ -66,7 +66,7 @@ describe("a loop with until: 'end' that gets empty responses", () => {
   it.each([
     ['in remote storage', END],
     ['a later message', 0],
-  ])('waits, warns once and is stalled while the broker says: %s', async (why, localStart) => {
+  ])('keeps waiting, warns once and reports a stall with the reason "%s"', async (why, localStart) => {
     await using broker = await ScriptedBroker.start({ kafka: '3.9' });
     await using t = new Loop(broker);
     const log = broker.log('orders', 0);

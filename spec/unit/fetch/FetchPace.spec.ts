@@ -29,7 +29,7 @@ describe('under a quota on request time, fetches keep their size', () => {
 });
 
 describe('under a byte quota', () => {
-  it('an older broker is asked for what it delays by a second', () => {
+  it('fetches from an older broker shrink to the size that it throttles for one second', () => {
     expect(limitAfter(DELAYING, [])).toBe(MIB);
     expect(limitAfter(DELAYING, [[8_000, MIB]])).toBe(MIB / 8);
   });
@@ -38,7 +38,7 @@ describe('under a byte quota', () => {
     expect(limitAfter(DROPPING, [[8_000, 0]])).toBe(MAX_BYTES / 4);
   });
 
-  it('a fetch that is just too large for the whole window gets small enough', () => {
+  it('a fetch that slightly exceeds the quota of the whole window shrinks until it fits', () => {
     expect(limitAfter(DROPPING, repeated(10, [1_000, 0]))).toBeLessThan((MAX_BYTES * 10) / 11);
   });
 });

@@ -33,7 +33,7 @@ function truncation(from: number, to: number): unknown {
 }
 
 describe('the validation of a position', () => {
-  it('comes before the first fetch from each leader epoch, which the fetches then name', async () => {
+  it('runs before the first fetch in each leader epoch, and later fetches carry that epoch', async () => {
     await using broker = await ScriptedBroker.start({ kafka: '2.4' });
     await using t = fetcherAt(broker, 2);
     produce(broker, 1, 1, 2);
@@ -54,7 +54,7 @@ describe('the validation of a position', () => {
     ['the position has no epoch', '2.4', -1, 2],
     ['the leader has no epoch', '2.4', 1, -1],
     ['the broker lets only replicas ask', '2.1', 1, 2],
-  ] as const)('is left out if %s', async (_, kafka, epoch, leaderEpoch) => {
+  ] as const)('is skipped if %s', async (_, kafka, epoch, leaderEpoch) => {
     await using broker = await ScriptedBroker.start({ kafka });
     await using t = fetcherAt(broker, leaderEpoch);
     produce(broker, 1, 1);
@@ -77,7 +77,7 @@ describe('the validation of a position', () => {
     expect([2, 3].map((offset) => info.reader.history.epochBefore(offset))).toEqual([1, 2]);
   });
 
-  it('goes back through all epochs that the leader lacks, and moves the position after the queued messages', async () => {
+  it('steps back through all epochs that the leader lacks, and moves the position once the queued messages are delivered', async () => {
     await using broker = await ScriptedBroker.start({ kafka: '2.4' });
     await using t = fetcherAt(broker, 5);
     produce(broker, 1, 1, 3, 3, 5, 5);
@@ -100,7 +100,7 @@ describe('the validation of a position', () => {
     expect(takeAll(t.queue).slice(-2)).toEqual(['0@5', '0>1']);
   });
 
-  it('keeps the offset, drops the epoch and warns if the leader cannot tell', async () => {
+  it('keeps the offset, drops the epoch and warns if the leader does not know that epoch', async () => {
     await using broker = await ScriptedBroker.start({ kafka: '2.4' });
     await using t = fetcherAt(broker, 2);
     produce(broker, 1, 1, 2);
@@ -123,7 +123,7 @@ describe('the validation of a position', () => {
     expect([t.returned, t.unauthorized[0]?.[0], broker.fetches]).toEqual([[fenced], forbidden, []]);
   });
 
-  it('does not undo a seek that comes during it', async () => {
+  it('does not undo a concurrent seek', async () => {
     await using broker = await ScriptedBroker.start({ kafka: '2.4' });
     await using t = fetcherAt(broker, 2);
     produce(broker, 2, 2, 2);
@@ -150,7 +150,7 @@ describe('a position that is out of range', () => {
     expect([t.recorded, broker.listed]).toEqual([[truncation(5, 2)], []]);
   });
 
-  it('is kept if the next fetch finds it', async () => {
+  it('is kept if it is in range at the next fetch', async () => {
     await using broker = await ScriptedBroker.start();
     await using t = fetcherAt(broker, -1);
     broker.log('orders', 0);
@@ -221,7 +221,7 @@ describe('the age of a partition', () => {
   it.each([
     { is: 'out of range', stored: 9, isAdded: false, to: 2 },
     { is: 'known to be added', stored: null, isAdded: true, to: 0 },
-  ])('is not looked up if it is $is', async ({ stored, isAdded, to }) => {
+  ])('is not looked up if the partition is $is', async ({ stored, isAdded, to }) => {
     await using broker = await ScriptedBroker.start({ kafka: '2.4' });
     await using t = fetcherAt(broker, 1);
     produce(broker, 1, 1);

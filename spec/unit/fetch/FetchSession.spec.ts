@@ -86,7 +86,7 @@ describe('a fetch session', () => {
     },
   );
 
-  it('fetches by topic id, which confirms the topic', async () => {
+  it('fetches by topic id, which confirms that the topic was not recreated', async () => {
     await using s = await Sessions.start();
     await using t = s.manager();
     const [info] = t.start(1);
@@ -132,7 +132,7 @@ describe('a fetch session', () => {
     expect(topicsAfterFetching([a1], 15)).toEqual(['a']);
   });
 
-  it('forgets a paused partition, and takes it back', async () => {
+  it('removes a paused partition, and adds it again when it is resumed', async () => {
     await using s = await Sessions.start();
     await using t = s.manager();
     const paused = t.start(PARTITIONS).slice(2, 3);
@@ -160,7 +160,7 @@ describe('a fetch session', () => {
     expect(keysIn(looks)).toEqual(new Set(['t12/0']));
   });
 
-  it('follows the seek and the removal of idle partitions, and a new share of the memory', async () => {
+  it('updates idle partitions after a seek, a removal or a change of their memory share', async () => {
     await using s = await Sessions.start();
     await using t = s.manager();
     s.produce(0);
@@ -177,7 +177,7 @@ describe('a fetch session', () => {
     expect(keysIn(looks)).toEqual(new Set(['t12/0', 't12/1']));
   });
 
-  it('keeps the idle partitions of a full stream until each has brought one chunk', async () => {
+  it('keeps each idle partition of a full stream until a fetch returns data for it', async () => {
     await using s = await Sessions.start();
     await using t = s.manager();
     const full = queueOf({ maxChunks: 1 });
@@ -245,7 +245,7 @@ describe('a fetch session', () => {
     expect(sinceThen.flatMap(({ partitions }) => partitions.map(({ offset }) => offset))).toEqual([1, 1, 1]);
   });
 
-  it('delivers a message again after a seek to the offset that the broker still has', async () => {
+  it('fetches a message again after a seek to the offset that the broker has cached for the session', async () => {
     await using s = await Sessions.start();
     await using t = s.manager();
     const [info] = t.start(1);
@@ -307,7 +307,7 @@ describe('FetchTiming', () => {
     expect(pausesMs(false)).toEqual([0, 0, 30, 125]);
   });
 
-  it('counts the wait at the broker as a pause, and saves it for a short burst', () => {
+  it('deducts time spent waiting at the broker from the pause, and carries the surplus over for a short burst', () => {
     const timing = new FetchTiming(100);
     const tookMs = [500, 0, 0, 0, 0, 0, 0, 0, 0, 4, 10];
     expect(tookMs.map((ms) => timing.pauseMs(true, ms, 1_000))).toEqual([0, 0, 0, 0, 0, 0, 0, 0, 10, 6, 0]);

@@ -53,7 +53,7 @@ describe('ResponseBuffers', () => {
     expect(String(received.map(({ cursor }) => valuesOf(cursor)))).toBe('a,b,c,d');
   });
 
-  it('gives up a buffer that waits for a slow stream, whose chunk keeps its messages', async () => {
+  it('frees a buffer held by a slow stream without losing its unread messages', async () => {
     using clock = new SkippingClock();
     const { budget, buffers, receive } = poolOf();
     const { memory, cursor } = receive('a');
@@ -65,7 +65,7 @@ describe('ResponseBuffers', () => {
     expect([budget.pooledBytes, buffers.isEmpty, String(valuesOf(cursor))]).toEqual([0, true, 'a']);
   });
 
-  it('lets no chunk keep a small response in memory beyond the next one', async () => {
+  it('copies unread chunks out of a small response when the next response arrives', async () => {
     const { budget, buffers, receive } = poolOf();
     const { memory, cursor } = receive('a', 100_000);
     buffers.allocate(100);

@@ -83,12 +83,12 @@ describe.each([1, 7])('lookUpOffset, for the time 100, with ListOffsets v%d', (v
     expect(shared.requests).toEqual(alone.requests);
   });
 
-  it('starts too early rather than read without a limit', async () => {
+  it('returns an earlier offset rather than scanning an unlimited number of messages', async () => {
     const log = new SegmentedLog([EMPTIED, [...Array<number>(99).fill(10), 150]], { version });
     expect(await lookUp(log)).toBe(90);
   });
 
-  it('does not offer to skip to a damaged message', async () => {
+  it('fails on a corrupt message without suggesting a nextOffset', async () => {
     const error = await lookUp(new SegmentedLog([EMPTIED, ['damaged', 150]], { version }));
     expect(error).toMatchObject({ code: 'BROKER_ERROR', cause: { code: 'MESSAGE_CORRUPT' } });
     expect(error).not.toHaveProperty('context.nextOffset');
@@ -104,7 +104,7 @@ describe.each([1, 7])('lookUpOffset, for the time 100, with ListOffsets v%d', (v
     });
   });
 
-  it('does not take a lost leader in any request for a result', async () => {
+  it('returns an error or the correct offset, never a wrong one, if any request finds the leader gone', async () => {
     const lost = new ConnectorError('BROKER_UNREACHABLE', 'no leader', { ...AT, brokerCode: 0 });
     const segments = [Array<number>(12).fill(10), EMPTIED, [150]];
     const healthy = new SegmentedLog(segments, { version });
@@ -126,11 +126,11 @@ describe.each([1, 7])('lookUpOffset, for the time 100, with ListOffsets v%d', (v
   });
 });
 
-it('finds a new message before an old last one, if the broker tells the largest timestamp', async () => {
+it('lookUpOffset finds a message despite out-of-order timestamps if the broker reports the largest timestamp', async () => {
   expect(await lookUp(new SegmentedLog([EMPTIED, [10, 150, 20]], { version: 7 }))).toBe(11);
 });
 
-it('questions of one turn share a request, and a partition that is asked for again goes into a second one', async () => {
+it('simultaneous offset lookups share a request, and a second lookup for the same partition goes into another', async () => {
   const requests: string[][] = [];
   const list = askedTogether<TopicPartition>((questions) => {
     requests.push(Array.from(questions, ([key, { query }]) => `${key} ${query}`));

@@ -4,7 +4,7 @@ import { ScriptedBroker } from './support/ScriptedBroker';
 
 const NOT_LEADER = 6;
 
-describe.each([0, 1])('a leader that is deposed after %i requests for offsets', (answered) => {
+describe.each([0, 1])('a broker that loses leadership after %i offset requests', (answered) => {
   it.each([
     ['does not decide the age of a partition without an offset', 'largest', null],
     ['does not confirm that a position is out of range', 'none', 9],

@@ -74,7 +74,7 @@ describe('the threads that subscribe to a topic', () => {
     expect(await subscribers('static', topic, [topic])).toEqual(['g_m-0']);
   });
 
-  it('are none for a filter without a regex', async () => {
+  it('do not include those of a filter without a regex', async () => {
     expect(await threadsForTopic('t', new Map([['g_w', member('white_list')]]))).toEqual([]);
   });
 
@@ -129,7 +129,7 @@ describe('the input of an assignor', () => {
 });
 
 describe('the evaluation of filters', () => {
-  it('gives the event loop turns', async () => {
+  it('yields to the event loop', async () => {
     using turns = new TurnMeter();
     /** Needs a moment for each topic. */
     class SlowSubscription extends Map<string, number> {

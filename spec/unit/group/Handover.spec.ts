@@ -39,7 +39,7 @@ describe('revoke', () => {
     expect(reader.seen.sort()).toEqual([...range(0, 0, 3), ...range(1, 0, 3)]);
   });
 
-  it('keeps the partitions in a rebalance if ZooKeeper does not take the offsets, but not in a shutdown', async () => {
+  it('keeps the partitions if the commit to ZooKeeper fails in a rebalance, but releases them in a shutdown', async () => {
     await using broker = await brokerWith(3);
     const listener = { beforeReleasingPartitions: jest.fn() };
     await using member = new MemberUnderTest(clusterOf([broker]), { listener });
@@ -105,7 +105,7 @@ describe('assign', () => {
   });
 });
 
-describe('a partition that a second look finds old', () => {
+describe('a partition that seemed newly added, but is found to be old by a later lookup,', () => {
   it.each([
     { isAdded: false, to: 3 },
     { isAdded: true, to: 0 },

@@ -35,7 +35,7 @@ async function start(partlyRead?: ReadonlySet<string>) {
 }
 
 describe('partitions whose leaders have not responded', () => {
-  it('are found old by one later search', async () => {
+  it('are recognized as not newly added by a single later lookup', async () => {
     const { lookUp, areAdded } = await start();
     lookUp.mockClear();
     expect(await areAdded()).toEqual([false, false]);
@@ -43,7 +43,7 @@ describe('partitions whose leaders have not responded', () => {
   });
 
   it.each([true, false])(
-    'stay added only if the member that says so is older (%s)',
+    'count as newly added on the report of another member only if that member has joined before (%s)',
     async (hasJoinedBefore) => {
       const { reports, areAdded } = await start();
       reports.adopt([encodeReport({ known: new Map([['t', 2]]), hasJoinedBefore })]);
@@ -51,20 +51,20 @@ describe('partitions whose leaders have not responded', () => {
     },
   );
 
-  it('stay added if a static leader had not assigned them', async () => {
+  it('still count as newly added if a static group leader had not assigned them', async () => {
     const { reports, areAdded } = await start();
     reports.inherit(new Map([['t', [0, 1]]]));
     expect(await areAdded()).toEqual([false, true]);
   });
 });
 
-it('does not search a topic that is partly read, but notices its commits', async () => {
+it('OldPartitions looks up no log offsets for a partly read topic, but detects its commits', async () => {
   const { old, lookUp } = await start(new Set(['t']));
   expect(old.evidenceFor({ topic: 't', partition: 1 })).toEqual({ isAdded: false, hasCommitted: true });
   expect(lookUp).not.toHaveBeenCalled();
 });
 
-it('with auto.offset.reset=none, is needed only by members that may report to others', () => {
+it('with auto.offset.reset=none, only coordinator and migrating members need OldPartitions', () => {
   const needing = (['zookeeper', 'none', 'coordinator', 'migrating'] as const).filter((membership) => {
     const config = { ...configOf({ 'auto.offset.reset': 'none' }), 'group.membership': membership };
     return new OldPartitions(config, clusterOf([])).isNeeded;

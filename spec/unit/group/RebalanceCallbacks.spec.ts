@@ -87,10 +87,10 @@ describe('the calls of a rebalance listener', () => {
   });
 });
 
-describe('the caller', () => {
+describe('isCaller', () => {
   const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-  it('is the listener for all calls that it causes while we wait for it, and for no others', async () => {
+  it('is true only in code started by the listener, while the listener is awaited', async () => {
     const seen: boolean[] = [];
     const look = (): void => void seen.push(callbacks.isCaller);
     const { callbacks } = callbacksTo({
@@ -110,7 +110,7 @@ describe('the caller', () => {
     expect(seen).toEqual([false, true, false, true, true, false]);
   });
 
-  it('is no longer the listener after we have stopped waiting, and later errors are logged', async () => {
+  it('is false once the listener has timed out, and later errors of the listener are logged', async () => {
     const late: boolean[] = [];
     let end: () => void = () => undefined;
     const { callbacks, warnings } = callbacksTo(

@@ -5,7 +5,7 @@ import { contextOf } from '../fetch/support/parts';
 
 afterEach(() => jest.restoreAllMocks());
 
-it('the attempts during an outage do not lengthen the pauses after later failures', async () => {
+it('rebalance attempts during an outage do not increase the backoff after later failures', async () => {
   jest.spyOn(Math, 'random').mockReturnValue(0); // without jitter
   const failures = (count: number, code: ConnectorError['code']): ConnectorError[] =>
     Array.from({ length: count }, () => new ConnectorError(code, ''));

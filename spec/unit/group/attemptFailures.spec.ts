@@ -7,7 +7,7 @@ const CONFIG = { 'rebalance.backoff.ms': 2000, 'rebalance.max.retries': 4 };
 beforeEach(() => jest.spyOn(Math, 'random').mockReturnValue(0));
 afterEach(() => jest.restoreAllMocks());
 
-it('the pauses grow to half a minute while the group does not settle, and stay below a second while servers are unavailable', () => {
+it('the rebalance backoff grows to half a minute while the group does not settle, and stays below a second while servers are unavailable', () => {
   const pauses = (code: ConnectorError['code']): number[] =>
     [1, 4, 5, 6, 50, 5000].map((attempt) => pauseAfter(new ConnectorError(code, ''), attempt, CONFIG));
   expect(pauses('REBALANCE_FAILED')).toEqual([2000, 2000, 4000, 8000, 30_000, 30_000]);

@@ -144,14 +144,14 @@ describe('writing offsets to both stores', () => {
   });
 });
 
-it('deletes old offsets if Kafka does, and closes both stores', () => {
+it('DualOffsetStore reports that offsets expire if they do in Kafka, and closes both stores', () => {
   const { kafka, zookeeper, dual } = parts();
   expect(dual.forgets).toBe(true);
   dual.close();
   expect([kafka.isClosed, zookeeper.isClosed]).toEqual([true, true]);
 });
 
-it('does not renew the offset of an earlier topic in Kafka', async () => {
+it('DualOffsetStore does not renew an offset in Kafka that dates from before the topic was recreated', async () => {
   let renewed: number[] = [];
   const renew = ([at]: readonly Renewal[]): Promise<void> => {
     renewed = [3, 39].filter((nextOffset) => at?.isDue({ nextOffset, isStable: true }));

@@ -110,7 +110,7 @@ describe('a commit to Kafka', () => {
     expect(commits(broker)).toEqual(['OffsetCommit t/0=5']);
   });
 
-  it('does not follow a coordinator that has moved with a position of a topic that is gone by now', async () => {
+  it('omits a topic that was recreated in the meantime when it retries after the coordinator has moved', async () => {
     await using broker = await ScriptedCoordinator.start();
     const identity = new TopicIdentity();
     broker.commitErrorCode = (_, nth) => {
@@ -190,7 +190,7 @@ describe('a commit to Kafka', () => {
     expect(broker.asked.filter((one) => one === 'FindCoordinator')).toHaveLength(2);
   });
 
-  it('ends after this time in total, including the look-up and the connection', async () => {
+  it('takes at most offsets.channel.socket.timeout.ms in total, including the look-up and connecting', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.fate = (name) => (name === 'OffsetCommit' ? 'silence' : 'respond');
     using store = kafkaStoreOf(
@@ -252,7 +252,7 @@ describe('a commit to Kafka', () => {
     expect(commits(broker)).toHaveLength(1);
   });
 
-  it('does not retry for a topic that was unknown, and is back as a new one', async () => {
+  it('does not retry for a topic that was unknown and has since been recreated', async () => {
     await using broker = await ScriptedCoordinator.start();
     broker.commitErrorCode = (_, nth) => (nth === 1 ? 3 : 0);
     const identity = new TopicIdentity();

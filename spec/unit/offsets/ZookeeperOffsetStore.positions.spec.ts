@@ -15,7 +15,7 @@ function make(): { fake: FakeSession; store: ZookeeperOffsetStore } {
 }
 
 describe('a stored position', () => {
-  it('of 0 is a position', async () => {
+  it('of 0 is not mistaken for a missing one', async () => {
     const { store } = make();
     await store.write([{ ...at, nextOffset: 0 }]);
     expect(await store.read([at])).toEqual(new Map([['t/0', withoutEpoch(0)]]));

@@ -50,7 +50,7 @@ it.each([
   expect(fake.asked).toEqual(requests);
 });
 
-it('stores nothing for a topic that turns out to be gone when the connection is there', async () => {
+it('stores nothing for a topic that is found to be recreated just before the write', async () => {
   const { fake, store } = make();
   const identity = new TopicIdentity();
   const confirmTopics = (): Promise<void> => Promise.resolve().then(() => identity.report('replaced'));
@@ -122,7 +122,7 @@ describe('an offset of a topic', () => {
     return { positions: [read.get('t/0'), read.get('t/1')], reports };
   }
 
-  it('that was created again counts as none, unless it was written since', async () => {
+  it('that was recreated is ignored, unless it was written afterwards', async () => {
     expect(await readAfter('parent topic offset later -topic topic later')).toEqual({
       positions: [null, withoutEpoch(5)],
       reports: ['t recreated'],
@@ -132,14 +132,14 @@ describe('an offset of a topic', () => {
   it.each([
     ['was reassigned', 'parent topic offset other -other topic'],
     ['is deleted', 'parent topic offset -topic'],
-  ])('that %s counts', async (_, history) => {
+  ])('that %s is still used', async (_, history) => {
     expect(await readAfter(history)).toEqual({ positions: [withoutEpoch(5), null], reports: [] });
   });
 
   it.each([
     ['no topic was ever deleted', 'parent offset topic'],
     ['all topics are newer than it', 'offset parent topic other -other'],
-  ])('that may have been copied counts with a warning, if %s', async (_, history) => {
+  ])('that may have been copied is used with a warning, if %s', async (_, history) => {
     expect(await readAfter(history)).toEqual({ positions: [withoutEpoch(5), null], reports: ['t doubted'] });
   });
 });
@@ -159,7 +159,7 @@ describe('a topic that has a new id in KRaft mode', () => {
     return [read.get('t/0'), read.get('t/1')];
   }
 
-  it('has only the offsets since the first member has noticed, also for the others', async () => {
+  it('keeps, for all members, only the offsets written after the first member noticed the new id', async () => {
     const { fake, newStore } = withOldOffsets();
     const [first, late, unaware] = [newStore(), newStore(), newStore()];
     first.topicRecreated('t', 'B');
@@ -172,7 +172,7 @@ describe('a topic that has a new id in KRaft mode', () => {
     expect(await positionsIn(late)).toEqual([null, null]);
   });
 
-  it('gets no mark while brokers are in ZooKeeper, where the other members leave none', async () => {
+  it('is not marked as recreated while brokers are registered in ZooKeeper', async () => {
     const { fake, newStore } = withOldOffsets();
     for (const node of ['/brokers/ids', '/brokers/ids/1']) fake.put(node, '', '0x0');
     const store = newStore();
@@ -180,7 +180,7 @@ describe('a topic that has a new id in KRaft mode', () => {
     expect(await positionsIn(store)).toEqual([withoutEpoch(5), withoutEpoch(5)]);
   });
 
-  it('has no offsets that could be read as long as that cannot be recorded', async () => {
+  it('makes offset reads fail until the new id can be recorded', async () => {
     const { fake, newStore } = withOldOffsets();
     const store = newStore();
     fake.before = (request) => {
@@ -192,7 +192,7 @@ describe('a topic that has a new id in KRaft mode', () => {
     expect(await positionsIn(store)).toEqual([null, null]);
   });
 
-  it('is not suspected because of other data in the node above its offsets', async () => {
+  it('is not inferred from unrelated data in the parent node of the offsets', async () => {
     const { fake, newStore } = withOldOffsets();
     fake.put(MARK, 'a note of some tool', '0x0');
     expect(await positionsIn(newStore())).toEqual([withoutEpoch(5), withoutEpoch(5)]);

@@ -26,7 +26,7 @@ function infosOf(queue: BlockingQueue, count: number): PartitionTopicInfo[] {
 }
 
 describe('BlockingQueue', () => {
-  it('gives the partitions turns in the order in which they got something, and keeps the order within each', () => {
+  it('serves partitions in turn, in the order in which their data arrived, and keeps the order within each', () => {
     const queue = queueOf();
     const [a, b] = infosOf(queue, 2) as [PartitionTopicInfo, PartitionTopicInfo];
     takeAll(queue);

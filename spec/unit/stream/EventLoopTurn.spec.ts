@@ -33,7 +33,7 @@ afterEach(() => {
 });
 
 describe('the event loop', () => {
-  it('turns after a few messages if the application is slow, however many are ready', async () => {
+  it('gets to run after a few messages if the application is slow, however many are ready', async () => {
     const { stream, a } = parts();
     feed(a, 200);
     using turns = new TurnMeter();
@@ -47,7 +47,7 @@ describe('the event loop', () => {
   });
 
   it.each(Object.entries(LOOPS))(
-    'turns after each slow message of four streams, which take turns: %s',
+    'gets to run after each slow message of four streams, which are served in turn: %s',
     async (_, loop) => {
       const turn = new EventLoopTurn();
       const all = Array.from({ length: 4 }, () => parts({ turn }));
@@ -71,7 +71,7 @@ describe('the event loop', () => {
   );
 
   it.each(['an awaited decoder', 'a retry'])(
-    'turns after each slow call that has waited for %s together with others',
+    'gets to run after each slow call when several calls have waited for %s',
     async (cause) => {
       const decoded = sleep(SLOW_MS);
       const valueDecoder = decoders.awaited((bytes) => decoded.then(() => bytes));
@@ -104,7 +104,7 @@ describe('the event loop', () => {
     expect(log).toEqual(['message 0', 'timer', 'message 1']);
   });
 
-  it('need not turn between streams whose work is quick', async () => {
+  it('does not have to run between streams with fast handlers', async () => {
     jest.spyOn(Date, 'now').mockReturnValue(1_000);
     const turn = new EventLoopTurn();
     const all = Array.from({ length: 20 }, () => parts({ turn }));
@@ -118,13 +118,13 @@ describe('the event loop', () => {
 describe('EventLoopTurn', () => {
   const [one, other] = [{}, {}];
 
-  it('admits a stream for 3 ms, or until the clock is set back', () => {
+  it('lets a stream run for 3 ms, or until the clock is set back', () => {
     const turn = new EventLoopTurn();
     const times = [1_000, 1_002, 1_003, 999];
     expect(times.map((nowMs) => turn.admits(one, nowMs, true))).toEqual([true, true, false, false]);
   });
 
-  it('admits a resumed stream once, even if its slice is over by then', async () => {
+  it('lets a resumed stream run once, even if its time slice has already expired', async () => {
     const turn = new EventLoopTurn();
     await new Promise<void>((resolve) => turn.wait(one, resolve));
     const lateMs = Date.now() + 10;

@@ -22,18 +22,18 @@ describe('LogHistory', () => {
     expect(new Set(epochsIn(history(), 9, 21, 25, 31))).toEqual(new Set([NO_EPOCH]));
   });
 
-  it('knows where its epochs end, and nothing about the epoch in which it began', () => {
+  it('returns the end offset of each epoch, and Infinity for epochs before its first one', () => {
     expect([1, 2, 3, 4].map((epoch) => history().endOf(epoch))).toEqual([10, 20, 20, 30]);
     expect(new LogHistory(null, { nextOffset: 10, leaderEpoch: 3 }).endOf(2)).toBe(Infinity);
   });
 
-  it('replaces what is fetched again', () => {
+  it('replaces the epochs of offsets that are fetched again', () => {
     const read = history();
     read.record(12, [{ epoch: 5, firstOffset: 12, nextOffset: 14 }]);
     expect(epochsIn(read, 12, 13, 15, 30)).toEqual([2, 5, NO_EPOCH, NO_EPOCH]);
   });
 
-  it('gives its part before a position, and stays as it is', () => {
+  it('returns the history up to a position without changing the original', () => {
     const read = history();
     const upTo = (nextOffset: number): LogHistory => read.upTo({ nextOffset, leaderEpoch: 0 });
     expect(epochsIn(upTo(12), 10, 12, 13)).toEqual([1, 2, NO_EPOCH]);

@@ -1,7 +1,7 @@
 import { silentLogger } from '../../../lib/common/logger';
 import { MemoryBudget } from '../../../lib/stream/memory/MemoryBudget';
 
-it('a fetch may borrow only half of the free loans while another fetcher has a backlog', () => {
+it('a fetch may borrow only half of the memory available for borrowing while another fetcher has a backlog', () => {
   const budget = new MemoryBudget(8_000_000, silentLogger);
   const [one, other] = [{}, {}];
   budget.setBacklog(one, true);

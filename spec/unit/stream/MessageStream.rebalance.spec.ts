@@ -55,7 +55,7 @@ describe('MessageStream, in a rebalance', () => {
   it.each([
     ['forwards', 3_600_000],
     ['backwards', -3_600_000],
-  ])('gives the event loop a turn if the clock jumps %s between two messages', async (_name, byMs) => {
+  ])('yields to the event loop if the clock jumps %s between two messages', async (_name, byMs) => {
     const { stream, a } = parts();
     const lease = new FakeLease(Number.POSITIVE_INFINITY);
     startStream(stream, lease);

@@ -9,7 +9,7 @@ import { DONE, feedCorrupt, parts, read } from './support/messageStreams';
 import { feed, feedRecords, infoOf, isPending, textOf } from './support/parts';
 
 describe('MessageStream, its loops', () => {
-  it('knows how long it has had none, except during a pause', async () => {
+  it('reports how long no loop has been reading, and 0 while it is paused', async () => {
     jest.useFakeTimers({ doNotFake: ['setImmediate', 'queueMicrotask', 'nextTick'] });
     try {
       const { stream } = parts();
@@ -264,7 +264,7 @@ describe('MessageStream, messages that cannot be delivered', () => {
 });
 
 describe('the options of a loop', () => {
-  it('count as they were when the loop was created', async () => {
+  it('are read when the loop is created, so later changes have no effect', async () => {
     const { stream, a } = parts();
     feed(a, 1);
     const options = { signal: AbortSignal.abort() };

@@ -30,7 +30,7 @@ describe('PartitionTopicInfo', () => {
     expect(keyOf(known)).toBe('orders/0');
   });
 
-  it('counts a message as processed only forwards, and not if a seek has followed its delivery', () => {
+  it('never lowers the position in markProcessed, and ignores a message delivered before a seek', () => {
     const info = infoOf(queue, { stored: 7 });
     info.reader.markProcessed(9);
     info.reader.markProcessed(8);
@@ -41,7 +41,7 @@ describe('PartitionTopicInfo', () => {
     expect(info.reader.processedOffset).toBe(3);
   });
 
-  it('stores no position twice and none that goes back, except after a jump', () => {
+  it('does not commit a position twice, and commits a lower one only after a seek', () => {
     const info = infoOf(queue, { stored: 7 });
     expect([commit(info, 7), commit(info, 6), commit(info, 9), commit(info, 8), commit(info, 9)]).toEqual([
       ...[false, false, true, false, false],
@@ -55,7 +55,7 @@ describe('PartitionTopicInfo', () => {
     ]);
   });
 
-  it('knows which positions may be stored after failed commits, until one succeeds', () => {
+  it('tracks which positions failed commits may have stored, until a commit succeeds', () => {
     const info = infoOf(queue, { stored: 7 });
     info.commits.notStored(9);
     expect([7, 8, 9, null].map((offset) => info.commits.mayHaveStored(offset))).toEqual([
@@ -71,7 +71,7 @@ describe('PartitionTopicInfo', () => {
     expect([info.commits.mayHaveStored(9), info.commits.isAhead]).toEqual([false, false]);
   });
 
-  it('does not let a commit from before a jump limit the later ones', () => {
+  it('allows a lower commit after a seek, even if a commit from before the seek finishes later', () => {
     const info = infoOf(queue, { stored: 7 });
     const { jumps } = info.reader;
     info.seek(3);
@@ -83,7 +83,7 @@ describe('PartitionTopicInfo', () => {
     ]);
   });
 
-  it('clears a failure and earlier resets with a jump', () => {
+  it('clears a failure and earlier offset resets on a seek', () => {
     const info = infoOf(queue);
     info.fail(new ConnectorError('MESSAGE_TOO_LARGE', 'for a spec'));
     info.fetch.refused();
@@ -107,7 +107,7 @@ describe('PartitionTopicInfo', () => {
     expect(info.fetch.offset).toBe(9);
   });
 
-  it('continues after the processed or committed position of an earlier claim, and may go back if that one could', () => {
+  it('resumes at the processed or committed position of an earlier claim, and allows a lower commit after a seek in that claim', () => {
     const positions = ({ fetch, reader }: PartitionTopicInfo): unknown[] => [
       fetch.offset,
       reader.deliveredOffset,

@@ -307,7 +307,7 @@ describe('PullLoop, messages that cannot be delivered', () => {
 });
 
 describe('PullLoop, in batches', () => {
-  it('takes at most this many messages of the next partition', async () => {
+  it('returns at most the requested number of messages, all from one partition', async () => {
     const p = parts();
     feed(p.a, 5);
     feed(p.b, 2);

@@ -45,7 +45,7 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
     return { ...parts, seen, stop, loop };
   }
 
-  it('delivers results in order, and moves no position before that', async () => {
+  it('delivers decoded messages in order, and does not move the position while it waits for them', async () => {
     const { a, seen } = start(slowDecoder((offset) => (offset === 0 ? 100 : 0)));
     feed(a, 2);
     feed(a, 1);
@@ -55,7 +55,7 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
     expect([seen, a.reader.processedOffset]).toEqual([['decoded 0', 'decoded 1', 'decoded 2'], 3]);
   });
 
-  it('rejects with DECODE_FAILED after the messages before a rejection', async () => {
+  it('delivers the earlier messages and then rejects with DECODE_FAILED if the decoder rejects', async () => {
     const { a, seen, loop } = start(slowDecoder(() => 0, 2));
     feed(a, 4);
     expect(await loop).toMatchObject({
@@ -87,7 +87,7 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
     },
   );
 
-  it('does not let a rebalance wait, and ignores the result', async () => {
+  it('does not delay a rebalance while decoding, and discards the result', async () => {
     const parts = start();
     feed(parts.a, 1);
     await pass();
@@ -135,7 +135,7 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
 });
 
 describe('decoders.awaited', () => {
-  it('sends a message that fails to onFailure with its bytes, and the others to the work', async () => {
+  it('passes an undecodable message to onFailure with its raw bytes, and the others to the handler', async () => {
     const { stream, a } = recordingParts({ valueDecoder: slowDecoder(() => 0, 1) });
     const seen: string[] = [];
     void stream.forEachBatch((batch) => seen.push(nameOf(batch)), {
@@ -147,7 +147,7 @@ describe('decoders.awaited', () => {
     expect([seen, a.reader.processedOffset]).toEqual([['0@0', 'failed 1', '0@2,3'], 4]);
   });
 
-  it('lets a message that was overtaken finish before a release', async () => {
+  it('finishes a message before a release if a later message has already been processed', async () => {
     const parts = recordingParts({ valueDecoder: slowDecoder((offset) => (offset === 0 ? 100 : 0)) });
     const seen: number[] = [];
     void parts.stream.forEach(({ offset }) => seen.push(offset), { concurrency: 2, order: 'none' });
@@ -180,7 +180,7 @@ describe('decoders.awaited', () => {
     expect([calls, parts.a.reader.processedOffset]).toEqual([['1, attempt 1', '0, attempt 1'], 0]);
   });
 
-  it('keeps counting the attempts if the session comes into doubt just before a retry', async () => {
+  it('keeps the attempt count if the lease expires just before a retry', async () => {
     let decoded = Promise.resolve();
     const { stream, a } = recordingParts({
       valueDecoder: decoders.awaited((bytes) => decoded.then(() => bytes)),
@@ -206,7 +206,7 @@ describe('decoders.awaited', () => {
     expect([calls.slice(3), a.reader.processedOffset]).toEqual([['1, attempt 2'], 2]);
   });
 
-  it('decodes keys, and does not await the plain decoder beside it', async () => {
+  it('decodes keys, and does not await the result of a plain value decoder', async () => {
     const promise = new Promise(() => undefined);
     const { stream, a } = recordingParts({
       keyDecoder: slowDecoder(() => 0),

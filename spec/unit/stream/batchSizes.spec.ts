@@ -63,7 +63,7 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
     return sizes;
   }
 
-  it('shrinks to half of the dangerous time, with one warning, and stays there', async () => {
+  it('shrinks until a batch blocks for half the time that endangers the session, with one warning, and stays there', async () => {
     expect(await sizesOf(5, (size) => block(10 * size))).toEqual([400, 50, 50, 50, 50]);
     expect(warn.mock.calls).toEqual([
       [expect.stringMatching(/blocked for 4000 ms .* orders\/0 \(size 400\).* limited to 50 .*maxMessages/)],
@@ -76,18 +76,18 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
     expect(warn).toHaveBeenCalledTimes(1);
   });
 
-  it('is restored if a cut does not shorten the block', async () => {
+  it('is restored if smaller batches block the event loop just as long', async () => {
     expect(await sizesOf(5, () => block(1_250))).toEqual([400, 160, 400, 400, 400]);
   });
 
-  it('fits the drain timeout after one step, and one warning names the size', async () => {
+  it('shrinks in one step to fit the drain timeout, with one warning that gives the new size', async () => {
     expect(await sizesOf(4, (size) => sleep(10 * size), {})).toEqual([1_000, 80, 100, 100]);
     expect(warn.mock.calls).toEqual([
       [expect.stringMatching(/took 10000 ms.*drain.*Set maxMessages to 80,/)],
     ]);
   });
 
-  it('is restored if a cut does not shorten the call', async () => {
+  it('is restored if smaller batches take just as long', async () => {
     expect(await sizesOf(5, () => sleep(4_000), {})).toEqual([1_000, 200, 1_000, 1_000, 1_000]);
   });
 
@@ -98,7 +98,7 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
     expect(await sizesOf(3, (size) => block(2_000 * size))).toEqual([400, 1, 1]);
   });
 
-  it('counts computing between two awaits', async () => {
+  it('shrinks if the handler blocks the event loop between two awaits', async () => {
     const sizes = await sizesOf(2, async (size) => {
       await sleep(200);
       block(10 * size);
@@ -124,12 +124,12 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
         idleMs += 5_000;
       },
     ],
-  ])('does not count %s', async (_what, work) => {
+  ])('does not shrink because of %s', async (_what, work) => {
     expect(await sizesOf(2, work)).toEqual([400, 400]);
     expect(warn).not.toHaveBeenCalled();
   });
 
-  it('does not count what another stream computes meanwhile', async () => {
+  it('does not shrink because another stream blocks the event loop', async () => {
     const turn = new EventLoopTurn();
     const other = parts({ turn });
     const computing = other.stream.forEach(() => block(5_000));

@@ -66,7 +66,7 @@ describe('decoders.borrowing', () => {
     return message;
   }
 
-  it('lends the response only to the declared decoder, and never to a message that waits undecoded', () => {
+  it('passes uncopied response bytes only to the borrowing decoder, and never to a message kept undecoded', () => {
     const keeping = (bytes: Buffer): Buffer[] => [bytes];
     const borrowing = decoders.borrowing(keeping);
     const texts = ({ key, value }: Message<unknown, unknown>): string[] => [key, value].map(String);
@@ -81,18 +81,18 @@ describe('decoders.borrowing', () => {
     ['a promise', () => Promise.reject(new Error('too late'))],
     ['a view', decoders.view],
     ['a view', (bytes) => new DataView(bytes.buffer, bytes.byteOffset + 4, 1)],
-  ])('blames the decoder, not the message, for %s', (what, decode) => {
+  ])('throws CONFIG_INVALID if the decoder returns %s', (what, decode) => {
     const reading = (): unknown => read(new MessageDecoder({ valueDecoder: decoders.borrowing(decode) }));
     expect(reading).toThrow(`must not return ${what}`);
     expect(reading).toThrow(expect.objectContaining({ code: 'CONFIG_INVALID' }) as Error);
   });
 
-  it('accepts a copy that lies next to the bytes', () => {
+  it('accepts a result that shares a buffer with the input but does not overlap it', () => {
     const pool = Buffer.from('abab');
     expect(String(decoders.borrowing(() => pool.subarray(2))(pool.subarray(0, 2), AT))).toBe('ab');
   });
 
-  it('takes only a function that does not wait', () => {
+  it('accepts only a synchronous function', () => {
     expect(() => decoders.borrowing(async () => await Promise.resolve(1))).toThrow('use decoders.awaited');
     expect(() => decoders.borrowing(decoders.awaited(String) as never)).toThrow('use decoders.awaited');
     expect(() => decoders.borrowing('utf8' as never)).toThrow('takes a function');

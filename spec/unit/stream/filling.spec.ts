@@ -18,7 +18,7 @@ const LOOPS: Record<string, Loop> = {
 
 useStoppedClock();
 
-it('the loop after one with minMessages passes the offsets without messages that follow the last batch', async () => {
+it('after a loop with minMessages, the next loop moves the position past the offset gap after the last batch', async () => {
   const { stream, a } = recordingParts();
   feedRecords(a, messageSet([{ offset: 0 }]), 3);
   const loop = stream.batches({ minMessages: 1 });
@@ -39,7 +39,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     return { ...parts, loop, after };
   }
 
-  it('fetches on while it waits, and moves no position', async () => {
+  it('keeps fetching while a batch fills, and does not move the position', async () => {
     const { stream, a, after } = start({ minMessages: 6, maxMessages: 7 });
     for (let count = 0; count < 5; count += 1) {
       feed(a, 1);
@@ -92,7 +92,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     expect(await after(1)).toEqual([]);
   });
 
-  it("does not wait at the end of until: 'end'", async () => {
+  it("does not wait for more messages once until: 'end' has reached the end", async () => {
     const parts = recordingParts();
     startStream(parts.stream, VALID_LEASE, {
       lookUpOffsets: async (partitions, { onOffset }) => {
@@ -107,7 +107,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     expect([await after(), await loop, a.reader.processedOffset]).toEqual([['0@0,1'], undefined, 2]);
   });
 
-  it('delivers what comes before an error at once', async () => {
+  it('delivers the messages before an error without waiting', async () => {
     const { a, after, loop, failures } = start();
     feed(a, 2);
     await after();
@@ -117,7 +117,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     expect(failures).toMatchObject([{ code: 'MESSAGE_CORRUPT' }]);
   });
 
-  it('leaves waiting messages to the next owner in a rebalance and at shutdown, and no timer behind', async () => {
+  it('leaves buffered messages to the next owner in a rebalance and at shutdown, and clears its timers', async () => {
     const parts = start();
     const { stream, a, after, loop, warnings } = parts;
     feed(a, 3);
@@ -133,7 +133,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     expect([await after(), a.reader.processedOffset, warnings, jest.getTimerCount()]).toEqual([[], 2, [], 0]);
   });
 
-  it('leaves them to the next loop if it ends', async () => {
+  it('leaves buffered messages to the next loop when it ends', async () => {
     const stop = new AbortController();
     const { stream, a, after, loop } = start({ signal: stop.signal });
     feed(a, 1);
@@ -144,7 +144,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     expect((await stream.batches().next()).value).toMatchObject({ messages: [{ offset: 0 }, { offset: 1 }] });
   });
 
-  it('drops them at a seek', async () => {
+  it('drops buffered messages on a seek', async () => {
     const { a, after } = start();
     feed(a, 3);
     await after();
@@ -154,7 +154,7 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
   });
 
   it.each(['stream', 'partition', 'lease'])(
-    'keeps them beyond maxWaitMs if the %s forbids delivery',
+    'keeps buffered messages beyond maxWaitMs if the %s forbids delivery',
     async (what) => {
       const { stream, a, after } = start();
       const lease = new FakeLease(what === 'lease' ? Date.now() + 100 : Infinity);

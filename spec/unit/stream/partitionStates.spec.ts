@@ -84,7 +84,7 @@ describe('the states of a partition', () => {
     expect(warnings).not.toHaveBeenCalled();
   });
 
-  it('allow a delivery only while it is reading', async () => {
+  it('allow delivery only in the state "reading"', async () => {
     const delivers = async (state: PartitionState): Promise<boolean> => {
       const { stream } = streamOf();
       feed(partitionIn(state, stream.queue), 1);
@@ -93,14 +93,14 @@ describe('the states of a partition', () => {
     expect(await statesWhere(delivers)).toBe('reading');
   });
 
-  it('give it to the fetchers while the listener runs, but let them fetch only while it is reading', async () => {
+  it('assign the partition to a fetcher while the listener runs, but allow fetching only in the state "reading"', async () => {
     expect(await statesWhere((state) => partitionIn(state).isRunning)).toBe(
       'awaitingListener listenerFailed reading',
     );
     expect(await statesWhere((state) => !partitionIn(state).isFetchPaused)).toBe('reading');
   });
 
-  it('accept new commits until it is releasing, and send them until it is released or lost', async () => {
+  it('accept new commits until the state "releasing", and send pending ones until "released" or "lost"', async () => {
     const isSent = async (state: PartitionState): Promise<boolean> => {
       const store = new MemoryOffsetStore();
       const target = { store, cluster: { confirmTopics: () => Promise.resolve() } };
@@ -118,7 +118,7 @@ describe('the states of a partition', () => {
   it.each([
     [true, 'reading'],
     [false, 'listenerFailed'],
-  ])('follow the result (%s) of the latest listener only', async (hasSucceeded, expected) => {
+  ])('depend only on the result (%s) of the latest listener call', async (hasSucceeded, expected) => {
     const partition = partitionIn('claimed');
     partition.start(Promise.resolve(!hasSucceeded));
     partition.enter('draining');

@@ -46,7 +46,7 @@ describe('the options', () => {
     }
   });
 
-  it.each(LOOPS)('of %s can contain a signal, but nothing else in its place', (loop) => {
+  it.each(LOOPS)('of %s accept only an AbortSignal as signal', (loop) => {
     expect(() => assertLoopOptions(loop, {})).not.toThrow();
     expect(() => assertLoopOptions(loop, { signal: AbortSignal.abort() })).not.toThrow();
     expect(() => assertLoopOptions(loop, { signal: 5 as unknown as AbortSignal })).toThrow(

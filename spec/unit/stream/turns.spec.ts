@@ -34,21 +34,21 @@ function partitionsOf(items: Items, count: number, ms: number): Promise<string> 
 }
 
 describe.each(Object.entries(LOOPS))('a partition in %s', (_, itemsOf) => {
-  it('gives way after 100 ms, and reads on when it is alone', async () => {
+  it('yields to another partition after 100 ms, and continues if no other has messages', async () => {
     const { stream, a, b } = parts();
     feed(a, 100);
     feed(b, 4);
     expect(await partitionsOf(itemsOf(stream), 16, 40)).toBe('0001110001000000');
   });
 
-  it('does not lose a turn to a fetch result that it has already read', async () => {
+  it('does not waste its turn on a chunk that it has already read', async () => {
     const { stream, a, b } = parts();
     feed(a, 100);
     for (let chunks = 0; chunks < 3; chunks += 1) feed(b, 1);
     expect(await partitionsOf(itemsOf(stream), 6, 500)).toBe('010101');
   });
 
-  it('counts the time of an asynchronous decoder', async () => {
+  it('counts the time of an asynchronous decoder towards its turn', async () => {
     const valueDecoder = decoders.awaited((bytes) => sleep(60).then(() => bytes));
     const { stream, a, b } = parts({ valueDecoder });
     for (const partition of [a, b]) feed(partition, 100);
@@ -56,7 +56,7 @@ describe.each(Object.entries(LOOPS))('a partition in %s', (_, itemsOf) => {
   });
 });
 
-it('a partition also gives way if each message is read by a new loop', async () => {
+it('a partition yields to another even if each message is read by a new loop', async () => {
   const { stream, a, b } = parts();
   for (const partition of [a, b]) feed(partition, 100);
   let partitions = '';

@@ -97,7 +97,7 @@ describe('in the middle of a chunk, forEach', () => {
     );
   });
 
-  it('lets the event loop turn again after a turn in which no task could start', async () => {
+  it('still yields to the event loop after an iteration in which no task could start', async () => {
     const { stream } = sceneOf();
     feed(infoOf(stream.queue, { partition: 1 }), 1);
     let nowMs = NOW_MS;

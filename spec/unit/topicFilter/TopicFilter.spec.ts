@@ -57,7 +57,7 @@ describe('a topic filter', () => {
     ]);
   });
 
-  it('is recognised by its mark, which a similar object does not have', () => {
+  it('is recognised by isTopicFilter, unlike a plain object with the same fields', () => {
     expect(isTopicFilter(new Blacklist('a'))).toBe(true);
     expect([null, 'a', { regex: 'a', pattern: 'black_list' }].map(isTopicFilter)).toEqual([
       false,

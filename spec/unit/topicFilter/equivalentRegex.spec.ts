@@ -28,7 +28,7 @@ describe('a RegExp in place of a filter', () => {
     [/^(?<kind>a|b)\.\d{1,3}$/, String.raw`(a|b)\.\d{1}(\d?){2}`],
     [/^\p{Nd}$/u, '[0123456789]'],
     [/(a)\1/, null],
-  ])('%s is %s', (regExp, regex) => {
+  ])('%s is translated to %s', (regExp, regex) => {
     expect(equivalentRegex(regExp)).toBe(regex);
   });
 
@@ -50,7 +50,7 @@ describe('a RegExp in place of a filter', () => {
     ['an element', () => subscriptionOf([regExp] as never)],
     ['a key of a Map', () => subscriptionOf(new Map([[regExp as never, 1]]))],
     ['a key of an object', () => subscriptionOf({ [String(regExp)]: 1 })],
-  ])('is refused as %s, with the call to use', (_, subscribe) => {
+  ])('is refused as %s, and the error shows the call to use instead', (_, subscribe) => {
     expect(subscribe).toThrow(String.raw`call createMessageStreamsByFilter(new Whitelist('logs\\..*'))`);
   });
 });

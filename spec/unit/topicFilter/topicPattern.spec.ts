@@ -46,7 +46,7 @@ describe('topicPattern', () => {
     [`'a','b'`, 'b', false],
     ['\t a', 'a', true],
     ['', 'a', false],
-  ])('reads %j, matching %j: %j', (regex, topic, isMatch) => {
+  ])('tests the regex %j against the topic %j: %j', (regex, topic, isMatch) => {
     expect(topicPattern(regex).test(topic)).toBe(isMatch);
   });
 
@@ -58,7 +58,7 @@ describe('topicPattern', () => {
     expect(connectorErrorOf(() => topicPattern('x(a')).context).toEqual({});
   });
 
-  it('rejects the same regex again, which is not cached', () => {
+  it('rejects an invalid regex each time with the current path, instead of caching the error', () => {
     for (const path of [PATH, `${PATH}2`]) {
       expect(connectorErrorOf(() => topicPattern('[', path)).context.path).toBe(path);
     }
@@ -78,7 +78,7 @@ describe('topicPattern', () => {
     expect(error.message).toContain('longer than 500 ms');
   });
 
-  it('spends the time for such a regex only once, not for each member and rebalance', () => {
+  it('waits for a slow regex to time out only once, not for each member and rebalance', () => {
     // The limit is renewed every 10 s, and a busy machine can take that long to use it up.
     jest.spyOn(performance, 'now').mockImplementation(cpuMs);
     const test = (): boolean => topicPattern('(z+z+)+y').test('z'.repeat(100));
@@ -114,7 +114,7 @@ describe('topicPattern', () => {
   });
 });
 
-describe('the filters of the tests in Kafka', () => {
+describe("the filters from Kafka's own tests", () => {
   const allowed = (filter: Whitelist | Blacklist, topics: readonly string[], exclude: boolean): string[] =>
     topics.filter((topic) => filter.isTopicAllowed(topic, exclude));
   const TOPICS = [

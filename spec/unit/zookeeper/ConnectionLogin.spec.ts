@@ -109,7 +109,7 @@ describe('a login to ZooKeeper', () => {
     expect(signals).toHaveLength(1);
   });
 
-  it('ends with the connector, before any request', async () => {
+  it('is aborted when the connector closes, without sending a request', async () => {
     const closing = new AbortController();
     const hanging = loginWith(() => new Promise(() => closing.abort()));
     await expect(open(hanging, { signal: closing.signal })).rejects.toMatchObject({
@@ -124,7 +124,7 @@ describe('a login to ZooKeeper', () => {
     expect((await open(loginWith(), { servers })).state).toBe('connected');
   });
 
-  it('is tried again in an open session, with one warning, and leaves nothing behind', async () => {
+  it('is retried after a reconnect with one warning, and the signal of each failed attempt is aborted', async () => {
     const session = await open(loginWith());
     respond(AUTH_FAILED, AUTH_FAILED);
     server.cut();

@@ -6,7 +6,7 @@ import { SkippingClock } from '../fetch/support/SkippingClock';
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
 
-it('a heartbeat that is sent early after a block does not postpone the one that extends the lease', async () => {
+it('an early heartbeat after an event loop stall does not postpone the one that extends the lease', async () => {
   using clock = new SkippingClock();
   const [sentMs, renewedFromMs]: [number[], number[]] = [[], []];
   const check = (): Promise<number> => Promise.resolve(sentMs.push(performance.now()));

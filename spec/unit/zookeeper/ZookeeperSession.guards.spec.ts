@@ -54,7 +54,7 @@ function until(description: string, condition: () => boolean): Promise<unknown> 
 }
 
 describe('credentials', () => {
-  it('are sent before every request on each connection, even before those that wait for it', async () => {
+  it('are sent first on each connection, even before requests that were waiting for the connection', async () => {
     const session = await open({ credentials: CREDENTIALS });
     await session.exists('/a', { watch: true });
     expect(zookeeper.sentOn(1).slice(0, 2)).toEqual([OP.connect, OP.auth]);
@@ -93,8 +93,8 @@ it('watches that the server refuses to restore on a new connection are reported 
   expect(fired).toEqual(['/a', '/b']);
 });
 
-describe('closing', () => {
-  it('before there is a socket creates none', async () => {
+describe('closing a session', () => {
+  it('before it has a socket opens no connection', async () => {
     const abort = new AbortController();
     const opening = ZookeeperSession.open(options({ signal: abort.signal }));
     abort.abort();
@@ -103,7 +103,7 @@ describe('closing', () => {
     expect(zookeeper.connectionCount).toBe(0);
   });
 
-  it('while the server has not yet accepted the session again ends it on the server as soon as it has', async () => {
+  it('during a reconnect sends the close request as soon as the server accepts the session', async () => {
     const session = await open();
     zookeeper.onConnect = () => 'wait';
     zookeeper.cut();
@@ -118,7 +118,7 @@ describe('closing', () => {
     await until('no connection', () => zookeeper.openCount === 0);
   });
 
-  it('of a session whose server no longer accepts anyone leaves no client that would reconnect', async () => {
+  it('whose server no longer accepts sessions stops all attempts to reconnect', async () => {
     const session = await open();
     zookeeper.onConnect = () => 'wait';
     zookeeper.cut();
@@ -134,7 +134,7 @@ describe('closing', () => {
 
 describe('a server', () => {
   it.each(['hang up', 'let in and cut'] as const)(
-    'that can only %s is not retried without pauses',
+    'that drops every connection (%s) is retried with pauses',
     async (how) => {
       zookeeper.timeoutMs = WAIT_LIMIT_MS;
       const session = await open();
@@ -152,8 +152,8 @@ describe('a server', () => {
   );
 });
 
-describe('missing parents', () => {
-  it('are created, but existing ones, which we may not be allowed to create, are not tried', async () => {
+describe('missing parent nodes', () => {
+  it('are created without trying to create existing ones, for which permission may be missing', async () => {
     const session = await open();
     const nodes = new Set(['', '/consumers']);
     zookeeper.respond = ({ op, path }) => {

@@ -64,7 +64,7 @@ async function lostSessions(): Promise<ZookeeperSession> {
 }
 
 describe('a server that was silent', () => {
-  it('is found when it is available again, although the running attempt would have had much more time', async () => {
+  it('is reconnected to once it is back, without waiting for the pending attempt to time out', async () => {
     const session = await open();
     const before = zookeeper.connectionCount;
     // Requests from the time of its outage never get a response.
@@ -97,7 +97,7 @@ describe('a server that was silent', () => {
 });
 
 describe('a session that is lost while no server is available', () => {
-  it('is ended by the first available server, however long that takes', async () => {
+  it('is closed on the first server that comes back, however long that takes', async () => {
     const session = await lostSessions();
     await new Promise((resolve) => setTimeout(resolve, 3 * session.timeoutMs));
     expect(zookeeper.countOf(OP.close)).toBe(0);
@@ -105,7 +105,7 @@ describe('a session that is lost while no server is available', () => {
     await until('its end', () => zookeeper.countOf(OP.close) === 1);
   });
 
-  it('is ended by the first available server, even if that has lost its data', async () => {
+  it('is closed on the first available server, even if that server has lost its data', async () => {
     zookeeper.timeoutMs = 300;
     const session = await open();
     await session.exists('/a', { watch: true });
@@ -115,14 +115,14 @@ describe('a session that is lost while no server is available', () => {
     expect(states).toEqual(['suspended', 'lost']);
   });
 
-  it('is ended before the next one can be used', async () => {
+  it('is closed before the next session can be used', async () => {
     const opening = open({}, await lostSessions());
     zookeeper.onConnect = () => 'let in';
     await opening;
     expect(zookeeper.countOf(OP.close)).toBe(1);
   });
 
-  it('keeps trying if the next one cannot be opened, until it is closed', async () => {
+  it('keeps trying to reach a server until close is called, even if the next session cannot be opened', async () => {
     const session = await lostSessions();
     await expect(open({ connectionTimeoutMs: 50 }, session)).rejects.toMatchObject({
       code: 'ZOOKEEPER_UNREACHABLE',

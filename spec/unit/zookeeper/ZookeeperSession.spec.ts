@@ -93,7 +93,7 @@ describe('the renewal of the lease', () => {
     await expect(session.exists('/a')).rejects.toMatchObject({ code: 'SESSION_LOST' });
   });
 
-  it('starts at the heartbeat before the last acknowledged one', async () => {
+  it('is counted from the heartbeat before the last acknowledged one', async () => {
     const session = await open();
     let checked = 0;
     for (let beat = 2; beat <= 6; beat += 1) {
@@ -110,7 +110,7 @@ describe('the renewal of the lease', () => {
     expect(checked).toBe(5);
   });
 
-  it.each([NO_NODE, -102])('also follows the error code %i, which only the leader can send', async (code) => {
+  it.each([NO_NODE, -102])('also happens on error code %i, which only the leader can send', async (code) => {
     server.respond = ({ type }) => (type === TYPE.multi ? code : stat());
     const session = await open();
     await until(() => server.of(TYPE.multi).length >= 8);
@@ -118,7 +118,7 @@ describe('the renewal of the lease', () => {
     expect(states).toEqual([]);
   });
 
-  it('does not follow an error that a server can send by itself', async () => {
+  it('does not happen on an error that a server can send without the leader', async () => {
     const session = await open();
     server.respond = ({ type }) => (type === TYPE.multi ? SESSION_MOVED : stat());
     await until(() => states.includes('suspended'));
@@ -134,7 +134,7 @@ describe('the renewal of the lease', () => {
   });
 });
 
-describe('a server with unusual responses', () => {
+describe('an unusual server response', () => {
   it.each([THROTTLED, -13, -12345])('such as the error code %i fails one request', async (code) => {
     const session = await open();
     server.respond = ({ type }) => (type === TYPE.multi ? CHECKED : code);
@@ -157,7 +157,7 @@ describe('a server with unusual responses', () => {
     expect(states).toEqual(['suspended', 'connected', 'suspended', 'connected']);
   });
 
-  it('such as an unknown watch event reports a change', async () => {
+  it('such as an unknown watch event is reported as a change', async () => {
     const session = await open();
     await session.exists('/a', { watch: true });
     server.requests.at(-1)?.socket.write(watchEvent(7, '/a'));
@@ -173,7 +173,7 @@ describe('a server with unusual responses', () => {
     expect(states).toEqual(['lost']);
   });
 
-  it('such as a partial response before a disconnect is understood after the reconnect', async () => {
+  it('such as a partial one before a disconnect is discarded, and the request succeeds after the reconnect', async () => {
     const session = await open();
     let isCut = false;
     server.respond = ({ type, socket }) => {
@@ -189,7 +189,7 @@ describe('a server with unusual responses', () => {
     expect(server.connectionCount).toBe(2);
   });
 
-  it('such as random bytes costs the connection, not the process', async () => {
+  it('such as random bytes causes a reconnect, and does not crash the process', async () => {
     const session = await open();
     for (const garbage of [
       framed(Buffer.alloc(3)),
@@ -228,11 +228,11 @@ describe('a server with unusual responses', () => {
   });
 });
 
-describe('invalid numbers', () => {
+describe('unusual numbers in the protocol', () => {
   it.each([
     ['a password of 2 GiB', ints(0, 1_000, 0, 0x5e55, 0x7fff_ffff)],
     ['a password of a negative size', ints(0, 1_000, 0, 0x5e55, -2)],
-  ])('such as %s open no session', async (_name, respond) => {
+  ])('such as %s make open fail', async (_name, respond) => {
     server.connectResponse = () => respond;
     await expect(open()).rejects.toMatchObject({
       code: 'ZOOKEEPER_UNREACHABLE',
@@ -273,14 +273,14 @@ describe('invalid numbers', () => {
     ['children whose names have the length -4', ints(0x7fff_ffff, -4)],
     ['children without names', Buffer.concat([ints(2, -1, -1), Buffer.alloc(68)])],
     ['more children than fit', Buffer.concat([ints(30, 1), Buffer.alloc(80)])],
-  ])('such as %s cost the connection', async (_name, body) => {
+  ])('such as %s cause a reconnect', async (_name, body) => {
     const session = await open();
     server.respond = ({ type }) => (type === TYPE.multi ? CHECKED : body);
     await expect(session.children('/a')).rejects.toMatchObject({ code: 'ZOOKEEPER_UNREACHABLE' });
     expect(server.connectionCount).toBeGreaterThan(1);
   });
 
-  it('such as a transaction that never ends cost the connection', async () => {
+  it('such as those of an endless transaction result cause a reconnect', async () => {
     const session = await open();
     server.respond = ({ type }) =>
       type === TYPE.multi ? Buffer.concat([ints(1), Buffer.alloc(1), ints(0, -13)]) : stat();
@@ -361,7 +361,7 @@ describe('a session that cannot be opened', () => {
 
 describe('a server that has too many connections from this host', () => {
   it.each(['destroy', 'resetAndDestroy'] as const)(
-    'is a named cause when a session is lost, and when none opens (%s)',
+    'causes errors that mention maxClientCnxns when a session is lost or cannot be opened (%s)',
     async (hangUp) => {
       const session = await open();
       server.hangUp = hangUp;

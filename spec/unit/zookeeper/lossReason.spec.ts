@@ -46,7 +46,7 @@ describe('the reason for a lost session', () => {
     ],
     ['coordinator', /^the coordinator has not confirmed this member/],
   ] as const)(
-    'does not blame a process that is always busy, but in short turns (%s)',
+    'does not blame a busy process that blocks the event loop only briefly (%s)',
     async (kind, reason) => {
       // Node would report the stalls of a busy machine as long turns.
       jest
@@ -61,8 +61,8 @@ describe('the reason for a lost session', () => {
   );
 });
 
-describe('the reason for a session that is lost during long turns', () => {
-  it('blames a series of turns that are each too long for the heartbeats of ZooKeeper', async () => {
+describe('the reason for a session that is lost while the event loop is repeatedly blocked', () => {
+  it('says that the process was busy if each stall is too long for ZooKeeper heartbeats', async () => {
     expect(await reasonWith('zookeeper', TIMEOUT_MS / 3)).toContain('this process was busy for');
   });
 });

@@ -12,7 +12,7 @@ describe('encodeOffset', () => {
     expect(encodeOffset(Number.MAX_SAFE_INTEGER).toString()).toBe('9007199254740991');
   });
 
-  it('can be read again', () => {
+  it('writes text that decodeOffset reads back', () => {
     fc.assert(
       fc.property(fc.maxSafeNat(), (offset) => {
         expect(decodeOffset(encodeOffset(offset), PATH)).toBe(offset);

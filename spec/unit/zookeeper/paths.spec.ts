@@ -47,7 +47,7 @@ describe('illegalPathCharacter', () => {
     },
   );
 
-  it('finds nothing in a path with other letters', () => {
+  it('accepts spaces and non-ASCII letters', () => {
     expect(illegalPathCharacter('/a b/ü/語')).toBeUndefined();
   });
 });

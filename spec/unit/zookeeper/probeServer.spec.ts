@@ -21,7 +21,7 @@ async function probe(
   return await probeServer({ host: '127.0.0.1', port }, { tls: undefined, socketFactory }, giveUp.signal);
 }
 
-it('finds a server whose response arrives in pieces', async () => {
+it('probeServer recognizes a server whose response arrives in pieces', async () => {
   const found = await probe((socket) =>
     socket.write(RESPONSE.subarray(0, 9), () => setTimeout(() => socket.write(RESPONSE.subarray(9)), 50)),
   );
@@ -32,11 +32,11 @@ it.each<[string, Parameters<typeof probe>[0]]>([
   ['another program responds', (socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')],
   ['the server hangs up', (socket) => socket.end()],
   ['the caller gives up', (_, giveUp) => giveUp.abort()],
-])('finds none if %s', async (_, respond) => {
+])('probeServer returns false if %s', async (_, respond) => {
   expect(await probe(respond)).toBe(false);
 });
 
-it('does not connect directly if the socket factory fails', async () => {
+it('probeServer does not connect directly if the socket factory fails', async () => {
   const failing: SocketFactory = () => Promise.reject(new Error('The proxy is down'));
   expect(await probe((socket) => socket.write(RESPONSE), failing)).toBe(false);
 });

@@ -21,14 +21,14 @@ describe('a session that one server refuses while another is silent', () => {
     });
   });
 
-  it('fails with the reason of the caller, if that aborts it', () => {
+  it('fails with the abort reason if the caller aborts it', () => {
     const reason = new Error('stopped');
     expect(openError(reason, OPTIONS, failures)).toBe(reason);
   });
 });
 
 describe('the reasons why servers have failed', () => {
-  it('name the servers with the same reason together', () => {
+  it('are grouped, so that servers with the same reason are listed together', () => {
     const third = { host: 'c', port: 1 };
     const failures = new ServerFailures([FIRST, SECOND, third], silentLogger);
     failures.add(FIRST, { why: 'it hangs up' });

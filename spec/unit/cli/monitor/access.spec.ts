@@ -65,7 +65,7 @@ it('accepts only the whole password, with any user name', () => {
   expect([...right, ...wrong].filter((header) => password.isIn(header))).toEqual(right);
 });
 
-describe('the check of Host', () => {
+describe('the check of the Host header', () => {
   const LOCAL = ['localhost', 'LOCALHOST.:80', '127.0.0.1:9308', '[::1]:9308', 'lag.example:443'];
   const ADDRESSES = ['192.0.2.7:9308', '[2001:db8::7]'];
   const OTHERS = [
@@ -81,7 +81,7 @@ describe('the check of Host', () => {
     ['127.0.0.1', LOCAL],
     ['::1', LOCAL],
     ['0.0.0.0', [...LOCAL, ...ADDRESSES]],
-  ])('of a server on %s', (address, allowed) => {
+  ])('accepts only the allowed hosts for a server that listens on %s', (address, allowed) => {
     const gate = new AccessCheck(address, ['lag.example'], null);
     const passes = (host: string | undefined): boolean =>
       gate.refusalOf({ method: 'GET', headers: { host } }) === null;

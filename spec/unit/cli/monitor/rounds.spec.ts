@@ -50,7 +50,7 @@ function ownedBy(owners: readonly (string | null)[], sources: Partial<GroupRepor
   );
 }
 
-describe('the curves', () => {
+describe('the lag curves', () => {
   it('have a point for each of the first rounds', () => {
     for (const lag of [3, 0, 7]) round([report({ lag })]);
     expect(view().history).toEqual({ endMs: Date.now(), stepMs: 5_000, lags: [3, 0, 7] });
@@ -68,7 +68,7 @@ describe('the curves', () => {
     expect(partitions[0]?.at(-1)).toEqual(summary.curve);
   });
 
-  it('keep a short peak when their steps double', () => {
+  it('keep a short peak when their resolution is halved', () => {
     for (let n = 0; n < 400; n += 1) round([report({ lag: n === 4 ? 9 : 1 })]);
     expect(view().history.lags.slice(0, 4)).toEqual([1, 1, 9, 1]);
   });
@@ -112,13 +112,13 @@ it('counts a topic that no member subscribes to as neither unowned nor stalled',
   expect(summaryAfter(0, null)).toMatchObject({ unsubscribed: [], unowned: 1, stalled: 1 });
 });
 
-it('promises no time to catch up while a partition is stalled', () => {
+it('shows no estimated time to catch up while a partition is stalled', () => {
   const partitions = [row(0, { lag: 99 }), row(1, { lag: 1, marks: ['standing-still'] })];
   round([report({ lag: 100, trend: -8, verdict: 'stalled', partitions })]);
   expect(view().summary.catchUpSeconds).toBeNull();
 });
 
-it('lists red groups before green ones, and stopped ones last, whatever their lag', () => {
+it('lists unhealthy groups before healthy ones, and stopped ones last, whatever their lag', () => {
   const reports = [
     report({ group: 'lost', lag: 1, verdict: 'stopped', outOfRange: 1 }),
     report({ group: 'stuck', lag: null, verdict: 'stalled' }),
@@ -161,7 +161,7 @@ it('lists unowned and stalled partitions first, and finds the member of a thread
   ]);
 });
 
-it('keeps a group that cannot be read for an hour, but not one that is gone from the other side', () => {
+it('keeps a ZooKeeper group listed for an hour of a ZooKeeper outage, but drops a deleted Kafka group', () => {
   round([report({ lag: 4 }), report({ group: 'deleted' }, { sources: ['kafka', 'logs'] })]);
   const readAtMs = Date.now();
   const outage = { unlisted: ['zookeeper'], errors: ['ZooKeeper is away'] } as const;
@@ -172,8 +172,8 @@ it('keeps a group that cannot be read for an hour, but not one that is gone from
   expect(board.groupsView()?.groups).toEqual([]);
 });
 
-describe('the changes of owners', () => {
-  it('say who came and went, and what moved, for an hour', () => {
+describe('the ownership changes', () => {
+  it('list the members that joined or left and the partitions that moved in the last hour', () => {
     round([ownedBy(['a', 'a', 'a', 'a', 'a'])]);
     round([ownedBy(['b', 'b', 'b', 'a', 'b'])]);
     round([ownedBy(['b', 'b', 'b', null, 'b'])], MINUTE_MS);
@@ -200,7 +200,7 @@ describe('the changes of owners', () => {
     expect(view().changes).toEqual([last]);
   });
 
-  it('do not include members that were only out of sight', () => {
+  it('do not include members that were missing only because ZooKeeper did not respond', () => {
     round([ownedBy([null], { sources: ['kafka', 'logs'], silent: ['zookeeper'] })]);
     round([ownedBy(['a'], { sources: ['zookeeper', 'kafka', 'logs'] })]);
     expect(view().changes).toEqual([]);
@@ -208,7 +208,7 @@ describe('the changes of owners', () => {
     expect(view().changes).toEqual([]);
   });
 
-  it('stay within their room in a large group that never rests', () => {
+  it('stay within their size limit in a large group that rebalances constantly', () => {
     for (let turn = 0; turn < 20; turn += 1)
       round([ownedBy(Array.from({ length: 500 }, (_, n) => `member-${turn}-${n}`))]);
     const { changes } = view();
@@ -220,7 +220,7 @@ describe('the changes of owners', () => {
   });
 });
 
-it('names options in the errors of a round, a group and a partition', () => {
+it('adds command-line option names to the errors of a round, a group and a partition', () => {
   const [error, shown] = ['set bootstrap.servers', 'set bootstrap.servers (--bootstrap-server)'];
   round([report({ errors: [error], partitions: [row(0, { error })] })], INTERVAL_MS, { errors: [error] });
   expect([board.status().errors, view().errors]).toEqual([[shown], [shown]]);
@@ -229,7 +229,7 @@ it('names options in the errors of a round, a group and a partition', () => {
   expect(view().errors).toEqual([shown]);
 });
 
-it('notes an error once while it lasts, although its times and its order vary', () => {
+it('prints a persistent error once, even if its durations and the order of its parts vary', () => {
   const stderr = new PassThrough({ encoding: 'utf8' });
   const notes = new ErrorNotes(new Terminal({ stdin: new PassThrough(), stdout: new PassThrough(), stderr }));
   const first = 'a:1 is silent for 251 ms; b:2 is silent';
@@ -246,7 +246,7 @@ it('notes an error once while it lasts, although its times and its order vary', 
   );
 });
 
-describe('the events', () => {
+describe('the server-sent events', () => {
   let streams: EventStreams;
   beforeEach(() => (streams = new EventStreams(board)));
   afterEach(() => streams.close());
@@ -289,14 +289,14 @@ describe('the events', () => {
     ]);
   });
 
-  it('end for a page that takes nothing for a minute', async () => {
+  it('stop for a page that reads nothing for a minute', async () => {
     const [stuck, quick] = [openPage(), openPage()];
     stuck.output.cork();
     for (let lag = 0; lag <= 60; lag += 1) await publish(lag);
     expect([stuck.output.destroyed, quick.output.destroyed]).toEqual([true, false]);
   });
 
-  it('tell the time between rounds, without repeating the view', async () => {
+  it('report the status between rounds, without repeating the view', async () => {
     const page = openPage();
     await publish(1);
     const before = page.taken().length;

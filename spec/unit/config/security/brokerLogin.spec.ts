@@ -94,7 +94,7 @@ describe('A JAAS file', () => {
     });
   });
 
-  it('gives way to sasl.jaas.config', () => {
+  it('is overridden by sasl.jaas.config', () => {
     const settings = withFile(`KafkaClient { ${PLAIN_LOGIN.replace('alice', 'bob')} };`);
     expect(resolve({ ...settings, 'sasl.jaas.config': PLAIN_LOGIN }).security.sasl).toMatchObject({
       username: 'alice',
@@ -147,7 +147,7 @@ describe('The option sasl', () => {
     expect(withOption(settings).warnings).toEqual([]);
   });
 
-  it('is never ignored', () => {
+  it('causes an error if security.protocol or sasl.mechanism conflicts with it', () => {
     expect(() => withOption({})).toThrow('is PLAINTEXT, so the option sasl would not be used');
     expect(() => withOption({ ...SASL, 'sasl.mechanism': 'PLAIN' })).toThrow(
       'the option sasl is for OAUTHBEARER',

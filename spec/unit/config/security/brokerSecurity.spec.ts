@@ -83,7 +83,7 @@ describe('A login', () => {
     ]);
   });
 
-  it('causes a warning about other options, without their names', () => {
+  it('causes a warning about unused JAAS options, without showing their names', () => {
     const login = PLAIN_LOGIN.replace(';', ' se="cret";');
     const { warnings } = resolve({
       'security.protocol': 'SASL_PLAINTEXT',

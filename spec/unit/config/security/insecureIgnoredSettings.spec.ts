@@ -91,7 +91,7 @@ describe('An unsupported property', () => {
     expect(warningsOf({ ...others, [name]: value })).toEqual([expect.stringContaining(`"${name}"`)]);
   });
 
-  it('cannot concern ZooKeeper in a coordinator group, which does not use it', () => {
+  it('for ZooKeeper only causes a warning in a coordinator group', () => {
     const coordinator = { 'group.membership': 'coordinator', 'bootstrap.servers': 'h:9092' };
     expect(warningsOf({ ...coordinator, 'zookeeper.client.secure': 'true' })).toEqual([
       expect.stringContaining('"zookeeper.client.secure"'),

@@ -39,7 +39,7 @@ describe('settings that Java accepts', () => {
     expect(warnings).toEqual([expect.stringContaining('does not support "SSL_RSA_WITH_RC4_128_MD5"')]);
   });
 
-  it('are refused with a way out if a key has an outdated cipher', () => {
+  it('are refused with a conversion command if a key has an outdated cipher', () => {
     expect(tlsProblemsOf(pemKey('../unusual-tls/client-des.key', 'key-secret'))).toEqual([
       expect.stringContaining('convert it with "openssl pkcs8'),
     ]);

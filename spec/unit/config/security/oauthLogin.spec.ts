@@ -35,7 +35,7 @@ describe('a token endpoint', () => {
     ]);
   });
 
-  it('gets the credentials from the settings of newer Java clients, encoded on request', async () => {
+  it('gets the credentials from the settings of newer Java clients, URL-encoded if configured', async () => {
     using server = await TokenServer.start(() => GRANTED);
     await loginWith({
       ...tokenSettings(server.url, ACCOUNT),
@@ -77,7 +77,7 @@ describe('a token endpoint', () => {
     expect(server.requests).toHaveLength(1);
   });
 
-  it('is abandoned when the last connection has closed', async () => {
+  it('has its request aborted when the last waiting connection closes', async () => {
     using server = await TokenServer.start(() => undefined);
     const logIn = loginWith(tokenSettings(server.url, ACCOUNT));
     const [one, two] = [new AbortController(), new AbortController()];

@@ -145,7 +145,7 @@ describe('a certificate of a private authority', () => {
       host,
       'ERR_TLS_CERT_ALTNAME_INVALID',
     ]),
-  ])('with wildcards, at %s: %s', async (host, result) => {
+  ])('with wildcards is checked against the host %s: %s', async (host, result) => {
     using front = await frontOf('zookeeper', serverWith('wildcard'));
     expect(await handshake(host, front, { 'ssl.truststore.certificates': unusual('ca') })).toBe(result);
   });
@@ -165,7 +165,7 @@ describe('a certificate of a private authority', () => {
     ]);
   });
 
-  it('is not accepted because another authority has expired', async () => {
+  it('is still rejected if the trust store has only an unrelated, expired authority', async () => {
     using front = await frontOf('zookeeper', serverWith('wildcard'));
     const trust = { 'ssl.truststore.certificates': unusual('expired-ca') };
     expect(await handshake('b1.kafka', front, trust)).toMatch(/^UNABLE_TO_/);
@@ -186,7 +186,7 @@ describe.each([
   });
 
   it.each(['TLSv1.2', 'TLSv1.3'] as const)(
-    'finds the right key of several with %s, and keeps it',
+    'finds the accepted key among several with %s, and reuses it for the next connection',
     async (maxVersion) => {
       using front = await frontOf(peer, { ...MUTUAL, maxVersion });
       const store = pkcs12File([
@@ -201,7 +201,7 @@ describe.each([
     },
   );
 
-  it('uses a key store that was replaced behind a link, with its new password', async () => {
+  it('reloads the key store and its password when a symlink points to a new file', async () => {
     using front = await frontOf(peer, MUTUAL);
     const link = `${files.text('')}.link`;
     symlinkSync(files.text(LEFTOVER), link);
@@ -231,7 +231,7 @@ describe.each([
     expect(client.warnings).toEqual([]);
   });
 
-  it('keeps the old key, with one warning for each unreadable version', async () => {
+  it('keeps the old key if the key store becomes unreadable, and warns once per change', async () => {
     using front = await frontOf(peer, MUTUAL);
     const path = files.text(CLIENT);
     const client = clientOf(peer, front, { ...trust, 'ssl.keystore.location': path });

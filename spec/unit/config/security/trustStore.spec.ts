@@ -134,14 +134,14 @@ describe('A trust store', () => {
     expect(problems).toEqual([withKeywords(`ssl.truststore.location: … ${text.length} characters (hidden)`)]);
   });
 
-  it('in PEM has no password', () => {
+  it('in PEM format ignores a password, with a warning', () => {
     const settings = { 'ssl.truststore.certificates': CA, 'ssl.truststore.password': 'x' };
     expect(resolveTls(settings).warnings).toEqual([
       withKeywords('ssl.truststore.password … no effect … PEM'),
     ]);
   });
 
-  it('of a wrong type is a single problem, whatever the file contains', () => {
+  it('of an unsupported type causes a single error, whatever the file contains', () => {
     const settings = { 'ssl.truststore.type': 'BCFKS', 'ssl.truststore.location': files.binary('trust.jks') };
     expect(tlsProblemsOf(settings)).toEqual([expect.stringMatching(/^ssl\.truststore\.type: got "BCFKS"/)]);
   });

@@ -65,13 +65,13 @@ describe('the login for ZooKeeper', () => {
     [`${DIGEST} username="app"`, 'password'],
     [`${DIGEST} user_app="SECRET"`, 'username'],
     [`com.example.OwnLoginModule required ${USER}`, 'supported login module'],
-  ])('with %s has no %s', (entry, lacking) => {
+  ])('is refused if %s has no %s', (entry, lacking) => {
     expect(problemsOf({ ...jaas(entry), ...SET_ACL })).toEqual([
       expect.stringContaining(`has no ${lacking};`),
     ]);
   });
 
-  it('may be in another section, which must exist', () => {
+  it('may come from another JAAS section, which must exist', () => {
     const file = jaas(`${DIGEST} ${USER}`, 'Other');
     expect(resolve(file).warnings).toEqual([expect.stringContaining('no section Client')]);
     expect(resolve({ ...file, 'zookeeper.sasl.clientconfig': 'Other' }).zookeeper.sasl).toBeDefined();
@@ -80,13 +80,13 @@ describe('the login for ZooKeeper', () => {
     ]);
   });
 
-  it('needs its section if it is turned on explicitly', () => {
+  it('requires its JAAS section if zookeeper.sasl.client is set to true', () => {
     expect(problemsOf({ ...jaas(DIGEST, 'Other'), 'zookeeper.sasl.client': true })).toEqual([
       expect.stringMatching(/^zookeeper.sasl.client: is true/),
     ]);
   });
 
-  it('names its switch if the file is missing', () => {
+  it('suggests zookeeper.sasl.client=false if the JAAS file is missing', () => {
     expect(problemsOf({ 'java.security.auth.login.config': path.join(folder, 'missing') })).toEqual([
       expect.stringContaining('zookeeper.sasl.client=false'),
     ]);

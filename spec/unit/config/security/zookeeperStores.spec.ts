@@ -22,14 +22,14 @@ describe.each([
     expect(warnings).toEqual([]);
   });
 
-  it('names no setting for brokers if the password is wrong', () => {
+  it('causes an error that names only ZooKeeper settings if the password is wrong', () => {
     const problems = problemsOf(withPassword('key-secret-2'));
     expect(problems).toEqual([expect.stringContaining(`zookeeper.ssl.${store}.password: does not open`)]);
     expect(problems[0]).not.toContain(' ssl.');
   });
 });
 
-describe('A key that the password of a store without a MAC does not open', () => {
+describe('A key with its own password, in a PKCS12 store without a MAC,', () => {
   const path = files.bytes(pkcs12File([keyBag('client.key', 'key-secret'), certificateBag('client.pem')]));
 
   it.each([

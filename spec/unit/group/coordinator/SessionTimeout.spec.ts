@@ -49,7 +49,7 @@ it.each([
   expect([timeout.setting, timeout.ms, responses]).toEqual([setting, ms, []]);
 });
 
-it('a setting that was denied is read again only after an hour', async () => {
+it('the session timeout setting is not requested again for an hour after access was denied', async () => {
   const timeout = timeoutWith([denied(GROUP_AUTHORIZATION_FAILED), told(20_000)]);
   const msAfter = async (minutes: number): Promise<number> => {
     jest.advanceTimersByTime(minutes * 60_000);

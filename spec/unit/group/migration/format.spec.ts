@@ -11,7 +11,7 @@ import { SHORT_SESSIONS } from '../../../support/cluster/TestCluster';
 import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
 import { containing } from '../../../support/zkconsumer';
 
-describe('the nodes', () => {
+describe('the ZooKeeper nodes of a migration', () => {
   const STATE = '/consumers/g/migration';
   let cluster: EmbeddedCluster;
   let zookeeper: ZookeeperAdmin;
@@ -44,7 +44,7 @@ describe('the nodes', () => {
     );
   }
 
-  it('of the state, a member and the steward have these bytes', async () => {
+  it('have the expected bytes for the state, a member and the steward', async () => {
     await nodes.announce({ store: 'kafka', problem: 'no "right"', isPermanent: true });
     await nodes.claimSteward();
     await nodes.tell('the members');
@@ -65,7 +65,7 @@ describe('the nodes', () => {
     ]);
   });
 
-  it('of a lock have these bytes', async () => {
+  it('have the expected bytes for a partition lock', async () => {
     await new OwnerLocks(nodes.session, nodes.paths).lock([{ topic: 't', partition: 3 }]);
     expect(await below('/consumers/g/owners/t/3')).toEqual([
       ['/consumers/g/owners/t/3', 'coordinator', false],
@@ -113,7 +113,7 @@ describe('the nodes', () => {
     expect(await below(STATE)).toEqual([[STATE, text, false]]);
   });
 
-  it('are refused if a member is of a later version', async () => {
+  it('are rejected if the node of a member has a later format version', async () => {
     const readiness = `${STATE}/members/${zookeeper.sessionId}`;
     await Promise.all([zookeeper.mkdirp(`${STATE}/members`), zookeeper.mkdirp('/consumers/g/ids')]);
     await zookeeper.create(readiness, '{"version":2,"store":"both","isPermanent":false}', {
@@ -127,8 +127,8 @@ describe('the nodes', () => {
   });
 });
 
-describe('the marks', () => {
-  it('have this text', () => {
+describe('the migration marks in offset metadata', () => {
+  it('have the expected text', () => {
     expect(MARKS).toEqual({ coordinator: 'migration:coordinator', finished: 'migration:finished' });
   });
 
@@ -145,7 +145,7 @@ describe("the member's name in its subscription", () => {
   const subscription = (userData: string): Buffer =>
     encodeSubscription({ topics: ['t'], userData: Buffer.from(userData) }, 0);
 
-  it('has these bytes, alone and after a report, which stays readable', () => {
+  it('has the expected bytes, alone and after a partition report, which stays readable', () => {
     const report = { known: new Map([['t', 2]]), hasJoinedBefore: true };
     const [alone, both] = [
       withConsumerId(Buffer.alloc(0), 'g_a'),

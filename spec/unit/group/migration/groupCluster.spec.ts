@@ -13,7 +13,7 @@ describe('the search for a forgotten chroot', () => {
       undefined,
     ],
     ['has only another group', { '/kafka/consumers/other': '' }, undefined],
-  ])('judges a node that %s', async (_, nodes, chroot) => {
+  ])('decides whether the chroot is a node that %s', async (_, nodes, chroot) => {
     const zookeeper = new FakeSession();
     zookeeper.children = () => Promise.resolve(['hbase', 'kafka']);
     for (const [path, data] of Object.entries(nodes)) zookeeper.put(path, data, '0x0');

@@ -16,7 +16,7 @@ function make(): { fake: FakeSession; registry: ConsumerRegistry } {
 }
 
 describe('the members', () => {
-  it('are all whose node can be read', async () => {
+  it('include every member whose registration can be read', async () => {
     const { fake, registry } = make();
     for (const id of ['g_a', 'g_b']) fake.put(paths.id(id), TEXT, '0x2');
     const members = await registry.members();
@@ -83,7 +83,7 @@ describe('the registration', () => {
     expect(fake.nodes.get(paths.id('g_a'))?.owner).toBe(OWN_ID);
   });
 
-  it('waits for as long as ZooKeeper may keep a session: a tick and a half after its timeout', async () => {
+  it('waits for the node of an earlier session as long as ZooKeeper may keep it: the session timeout plus 1.5 ticks', async () => {
     const { fake, registry } = make();
     fake.put(paths.id('g_a'), TEXT, '0x2');
     jest.useFakeTimers();

@@ -140,7 +140,7 @@ it('a chroot that is missing for a while, as after a restart without data, ends 
   expect(member.eventsOf('connector:closed')).toEqual([]);
 });
 
-it('a right that is revoked and granted again interrupts the member only in between', async () => {
+it('a member recovers when a revoked ZooKeeper permission is granted again', async () => {
   await using cluster = await startCluster({ topics: { t: 1 } });
   await using member = await memberOf(cluster);
   const refusal = cluster.failNextOperation({ path: '/brokers/topics/t', code: 'NO_AUTH', times: 1_000_000 });

@@ -57,7 +57,7 @@ describe('a claim', () => {
     expect(await ownership.watchConflicts()).toBe(true);
   });
 
-  it('replaces a node of ours for another thread of ours', async () => {
+  it('replaces an owner node of this session that names another thread of this member', async () => {
     const { fake, ownership } = make();
     fake.put(owner(0), 'g_a-1', OWN_ID);
     await ownership.claim(partitions(1));
@@ -86,8 +86,8 @@ describe('a claim', () => {
   });
 });
 
-describe('conflicts', () => {
-  it('are watched after their claim, at most 100 of them, and then forgotten', async () => {
+describe('conflicting owner nodes', () => {
+  it('are watched only once after a failed claim, and at most 100 of them', async () => {
     const { fake, ownership } = make();
     for (let p = 0; p < 120; p += 1) fake.put(owner(p), 'g_b-0', FOREIGN);
     await expect(ownership.claim(partitions(120))).rejects.toBeDefined();

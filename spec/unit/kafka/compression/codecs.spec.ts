@@ -140,7 +140,7 @@ describe("an application's codec", () => {
   });
 
   describe.each(NAMES)('for %s', (name) => {
-    it('may return its input, which does not change when the memory of the set is used again', () => {
+    it('may return its input, and the result stays intact when the input buffer is reused', () => {
       const compressed = Buffer.from(short(name));
       const result = inflateWith(name, (bytes) => bytes, compressed);
       const before = result?.toString('hex');

@@ -50,7 +50,7 @@ describe('gzip', () => {
   });
 
   it.each([-4, -3, -2, 100_000])(
-    'reads a set whose last member is small, with %d bytes more than the stream takes before it',
+    'reads a small last member after one that is %d bytes longer than MAX_SMALL_BYTES',
     (more) => {
       const text = 'x'.repeat(MAX_SMALL_BYTES + more);
       const compressed = Buffer.concat([gzipSync(text), ABC]);

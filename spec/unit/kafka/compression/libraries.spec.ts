@@ -46,14 +46,14 @@ describe.each(NAMES)('the library for %s', (codec) => {
     }
   });
 
-  it('takes no more memory for many sets', () => {
+  it('does not grow its memory while it decodes many sets', () => {
     const before = memoryBytes();
     for (let count = 0; count < 1000; count++) library.decode(small, 100_000 + count);
 
     expect(memoryBytes()).toBe(before);
   });
 
-  it('gives up the memory of a large set', () => {
+  it('releases the memory that it used for a large set', () => {
     const before = memoryBytes() ?? 0;
     const output = library.decode(largeSet(codec, 16), 16 * MIB);
 
@@ -62,7 +62,7 @@ describe.each(NAMES)('the library for %s', (codec) => {
     expect(memoryBytes()).toBeLessThanOrEqual(before);
   });
 
-  it('leaves a larger set to the other decoder, and keeps nothing of the attempt', () => {
+  it('leaves a set above 16 MiB to the fallback decoder, and retains no memory from the attempt', () => {
     const before = memoryBytes() ?? 0;
     const set = largeSet(codec, 17);
 
@@ -81,7 +81,7 @@ it('the library for snappy reads a raw block, and returns null for one that is d
   expect(snappyLibrary.decode(Buffer.from([3, 1 << 2, 97, 98]), 3)).toBeNull();
 });
 
-it('a library that cannot be loaded is tried once, and each logger is told once', () => {
+it('a library that cannot be loaded is tried once, and the failure is logged once per logger', () => {
   const name = 'no-such-package';
   const load = jest.fn((require: NodeJS.Require): unknown => require(name));
   const library = new Library(name, 'this job', load);

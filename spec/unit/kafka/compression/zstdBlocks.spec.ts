@@ -25,7 +25,7 @@ function huffman(kind: 2 | 3, literals: number, body: readonly number[]): number
 }
 
 describe('compressed blocks of zstd', () => {
-  it('are valid before the specs below change them', () => {
+  it('are decoded if they are valid (the baseline for the tests below)', () => {
     const cases: [readonly number[], string][] = [
       [[...ONE_LITERAL, 0], 'abca'],
       [[...ONE_LITERAL, 1, ONE_SYMBOLS, 1, 2, 0, 0b100], 'abcaaaa'],

@@ -14,8 +14,8 @@ const response = ({ socket, correlationId, body }: ReceivedRequest): void => {
   if (!socket.destroyed) socket.write(frame(correlationId, body));
 };
 
-describe('while blocks of the event loop follow each other that are longer than the timeout', () => {
-  it('a connection is opened and gets its response, and a silent broker is still noticed', async () => {
+describe('while the event loop is repeatedly blocked for longer than the timeout', () => {
+  it('connecting and requests succeed, and a request to a silent broker still times out', async () => {
     const short = { clientId: 'spec', timeoutMs: 40, maxFrameBytes: 1000 };
     await using broker = await FakeBroker.start(modern(response));
     const connection = await amidBlocks(50, BrokerConnection.connect(broker.endpoint, short));

@@ -1,6 +1,6 @@
 import { EarlyBytes } from '../../../../lib/kafka/connection/EarlyBytes';
 
-it('keeps the bytes that arrive before the sink, and passes them on first', () => {
+it('EarlyBytes buffers the bytes that arrive before a sink is attached, and delivers them first', () => {
   const early = new EarlyBytes();
   const room = Buffer.alloc(16);
   const arrive = (text: string): boolean => early.take(room, room.write(text));

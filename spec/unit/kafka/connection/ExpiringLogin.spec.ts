@@ -56,7 +56,7 @@ afterEach(async () => {
 });
 
 describe('A login that expires', () => {
-  it('is renewed on the same connection, each time before its end', async () => {
+  it('is renewed on the same connection before each expiry', async () => {
     await connect();
     await requestAt(8499, 8500, 16_999, 17_000);
     expect(afterFirstLogin()).toEqual([BLOB, ...LOGIN, BLOB, BLOB, ...LOGIN, BLOB]);

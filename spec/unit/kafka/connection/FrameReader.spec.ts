@@ -53,7 +53,7 @@ describe('FrameReader', () => {
     expect(bodies.map((body) => body.buffer.byteLength)).toEqual([3, 6]);
   });
 
-  it('knows whether it is inside a frame', () => {
+  it('reports whether it holds a partial frame', () => {
     const { frames } = reader();
     const bytes = frame(1, Buffer.from('body'));
     frames.push(bytes.subarray(0, 3));

@@ -41,11 +41,11 @@ it.each([
   ['COORDINATOR_LOAD_IN_PROGRESS', Infinity, OFFSET_FETCH],
   // Kafka 0.8.2 says this of a partition without a committed offset.
   ['UNKNOWN_TOPIC_OR_PARTITION', Infinity, OFFSET_FETCH],
-] as const)('%s is tolerated for %d ms', (name, ms, api) => {
+] as const)('repeated %s responses are tolerated for %d ms before a reconnect', (name, ms, api) => {
   expect(patienceMs(api, { errorCode: codes.NONE, partitions: answer(codes[name]) })).toBe(ms);
 });
 
-it('elections do not add up', () => {
+it('errors from earlier leader elections do not count toward the time until a reconnect', () => {
   const denials = connect();
   for (const response of [DENIAL, answer(codes.NOT_LEADER_OR_FOLLOWER, 1), answer(codes.NONE)]) {
     denials.note(FETCH, response);
@@ -54,7 +54,7 @@ it('elections do not add up', () => {
   expect(patienceMs(FETCH, DENIAL, denials)).toBe(1_000);
 });
 
-it('a follower that serves fetches does not hide its denials', () => {
+it('a successful fetch from a follower does not reset the timer for its ListOffsets errors', () => {
   const denials = connect();
   denials.note(LIST_OFFSETS, DENIAL);
   nowMs += 600;
@@ -62,14 +62,14 @@ it('a follower that serves fetches does not hide its denials', () => {
   expect(patienceMs(LIST_OFFSETS, DENIAL, denials)).toBe(400);
 });
 
-it('reconnects to a leader back off while they do not help', () => {
+it('the time until a reconnect grows while the broker keeps denying that it is the leader', () => {
   expect([1, 2, 3, 4].map(() => patienceMs(FETCH, DENIAL))).toEqual([1_000, 2_000, 4_000, 4_000]);
   expect(patienceMs(OFFSET_FETCH, { errorCode: codes.NOT_COORDINATOR })).toBe(1_000);
   nowMs += 30_000;
   expect([1, 2].map(() => patienceMs(FETCH, DENIAL))).toEqual([1_000, 2_000]);
 });
 
-it('after one connection, the older ones to that broker go at their first denial', () => {
+it('once one connection is given up, older ones to that broker are given up at their first leader error', () => {
   const older = connect();
   const elsewhere = new RoleDenials({ ...SERVER, port: 9093 }, addresses);
   patienceMs(FETCH, DENIAL);
@@ -77,7 +77,7 @@ it('after one connection, the older ones to that broker go at their first denial
   expect([older, elsewhere, newer].map((one) => patienceMs(FETCH, DENIAL, one))).toEqual([0, 1_000, 2_000]);
 });
 
-it("the host's other addresses are tried first afterwards", async () => {
+it("after persistent leader errors at one address, the host's other addresses are tried first", async () => {
   using resolver = new StandInResolver();
   resolver.add(SERVER.host, [SERVER.address, '127.0.0.3']);
   const { signal } = new AbortController();

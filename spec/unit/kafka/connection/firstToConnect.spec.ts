@@ -67,7 +67,7 @@ describe('firstToConnect', () => {
     await expect(connected).resolves.toBe('A');
   });
 
-  it('discards a second connection', async () => {
+  it('discards a connection that opens after another one has won', async () => {
     const late = (): Promise<string> => new Promise((resolve) => setTimeout(() => resolve('A'), 30));
     const { discarded, connected } = play({ a: late, b: () => Promise.resolve('B') });
     await expect(connected).resolves.toBe('B');
@@ -76,7 +76,7 @@ describe('firstToConnect', () => {
     expect(discarded).toEqual(['A']);
   });
 
-  it('rejects with all errors if no address connects, and prefers a refusal to silence in the error code', async () => {
+  it('rejects with all errors if no address connects, and prefers BROKER_ERROR to BROKER_UNREACHABLE', async () => {
     const ends = {
       a: () => Promise.reject(away),
       b: () => Promise.reject(refused),
@@ -88,7 +88,7 @@ describe('firstToConnect', () => {
     });
   });
 
-  it('gives the same advice only once', async () => {
+  it('includes advice only once in its error if several addresses fail with it', async () => {
     const failing = (text: string) => () => Promise.reject(new ConnectorError('BROKER_UNREACHABLE', text));
     const ends = {
       a: failing('a hangs up; check TLS'),

@@ -29,9 +29,9 @@ function fail(): never {
 
 afterEach(() => jest.useRealTimers());
 
-describe("An application's mechanism", () => {
+describe("An application's SASL mechanism", () => {
   it.each(VERSIONS)(
-    'gets the address, the responses and the end of the connection (SaslHandshake v%i)',
+    'receives the address, the responses and a signal that aborts on close (SaslHandshake v%i)',
     async (version) => {
       await using broker = await FakeBroker.start(echoing(version));
       const [one, two] = [Buffer.from('one'), Buffer.from('two')];
@@ -67,7 +67,7 @@ describe("An application's mechanism", () => {
     expect(next).toHaveBeenCalledTimes(1);
   });
 
-  it('fails if an old broker closes the connection at a last token that gets no response', async () => {
+  it('fails if an old broker closes the connection after the final token', async () => {
     const refusing = listener({ version: 0, mechanism: 'PLAIN' }, { mechanisms: { ECHO: () => () => null } });
     const exchange = { next: () => Promise.resolve(Buffer.from('only')), isComplete: true };
     const failure = await refusal(
@@ -104,7 +104,7 @@ describe("An application's mechanism", () => {
     expect(failure.message).toContain('authentication was aborted');
   });
 
-  it('causes BROKER_ERROR in the check before a start if it hangs', async () => {
+  it('causes BROKER_ERROR in the connection check at startup if it hangs', async () => {
     await using broker = await FakeBroker.start(echoing());
     jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
     // The limit of the check, and then that of the mechanism.

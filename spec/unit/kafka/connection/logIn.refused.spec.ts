@@ -131,7 +131,7 @@ describe('A login to a broker without SASL', () => {
   it.each<[string, Handler]>([
     ['closes the connection at ApiVersions, like 0.8', ancient()],
     ['does not respond to ApiVersions, like 0.9', () => undefined],
-  ])('fails if the broker %s, without taking it for an old one', async (_name, handler) => {
+  ])('fails if the broker %s, without falling back to the legacy protocol', async (_name, handler) => {
     const memory = new BrokerVersionsMemory();
     const failure = await refusal(handler, optionsFor({}, { timeoutMs: 100, memory }));
     expect(failure.code).toBe('BROKER_UNREACHABLE');

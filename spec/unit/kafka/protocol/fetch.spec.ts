@@ -142,18 +142,18 @@ describe('the response to a fetch', () => {
     },
   );
 
-  it('is refused if its head ends before the first records', () => {
+  it('is refused if it is too long and was cut off before its first records', () => {
     expect(() => resultOf(request, 4, response(4).subarray(0, 30), true)).toThrow('truncated or malformed');
   });
 
-  it('may have an error of the whole fetch', () => {
+  it('may have a top-level error code', () => {
     expect(resultOf(request, 12, responseBytes(FETCH, 12, { errorCode: 70 }))).toMatchObject({
       errorCode: 70,
       partitions: [],
     });
   });
 
-  it('is refused with the id of an unknown topic', () => {
+  it('is refused if it contains a topic id that was not requested', () => {
     const other = fetchRequest({ ...BY_NAME, topicNames: new Map([[T, 't']]) });
 
     expect(() => resultOf(other, 13, response(13))).toThrow('the id of a topic that was not requested');

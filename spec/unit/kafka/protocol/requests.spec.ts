@@ -35,7 +35,7 @@ const MEMBER = { group: 'g', memberId: 'm', instanceId: 'i', generationId: 6 };
 const HUGE = 2 ** 60;
 
 describe('Metadata', () => {
-  it('never creates topics where it can forbid that', () => {
+  it('disables automatic topic creation if the version has that flag', () => {
     expect(sent(metadataRequest(['t']), 4)).toMatchObject({
       topics: [{ name: 't' }],
       allowAutoTopicCreation: false,
@@ -108,7 +108,7 @@ describe('ListOffsets', () => {
   });
 
   it.each([0, 1, 8])(
-    'of version %d returns null without an offset, and is not failed by huge numbers',
+    'of version %d returns null for a missing offset, and tolerates numbers above 2^53',
     (version) => {
       const partitions = [
         { offset: 7, oldStyleOffsets: [7], timestamp: HUGE, leaderEpoch: 2 },
@@ -200,7 +200,7 @@ describe('OffsetFetch', () => {
     expect(() => offsetFetchRequest('g', [], { requireStable: false })).toThrow(RangeError);
   });
 
-  it('is not failed by one huge offset', () => {
+  it('reads an offset above 2^53 as Infinity, and still returns the others', () => {
     const partitions = [
       { partitionIndex: 3, committedOffset: 70, committedLeaderEpoch: 4, metadata: null },
       { partitionIndex: 4, committedOffset: HUGE },
@@ -241,13 +241,13 @@ describe('the requests about groups', () => {
     });
   });
 
-  it('refuse a description without the group', () => {
+  it('reject a DescribeGroups response that contains no group', () => {
     expect(() => resultOf(describeGroupRequest('g'), 5, responseBytes(DESCRIBE_GROUPS, 5, {}))).toThrow(
       'no group',
     );
   });
 
-  it('describe the current assignment of a member of KIP-848 apart from its target', () => {
+  it('report the current and the target assignment of a KIP-848 member separately', () => {
     const member = {
       ...{ memberId: 'm', clientId: 'c', clientHost: '/h', subscribedTopicNames: ['t'] },
       assignment: { topicPartitions: [{ topicName: 't', partitions: [3] }] },
@@ -303,7 +303,7 @@ describe('ConsumerGroupHeartbeat', () => {
     });
   });
 
-  it.each([[null], [[]], [owned]])('tells the assignment %j from the others', (assignment) => {
+  it.each([[null], [[]], [owned]])('distinguishes null, empty and non-empty assignments: %j', (assignment) => {
     const fields = { errorCode: 0, errorMessage: null, memberEpoch: 4, heartbeatIntervalMs: 5000 };
     const bytes = responseBytes(CONSUMER_GROUP_HEARTBEAT, 1, {
       ...fields,

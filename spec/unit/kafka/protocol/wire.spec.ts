@@ -31,7 +31,7 @@ describe('a response', () => {
     expect(resultOf(heartbeat, 1, bytes)).toEqual({ errorCode: 27 });
   });
 
-  it('is a BROKER_ERROR if an array cannot have as many entries as it claims', () => {
+  it('causes BROKER_ERROR if an array length exceeds the remaining bytes', () => {
     const bytes = Buffer.concat([Buffer.from('000000000002', 'hex'), Buffer.alloc(11)]);
     const { code, context, message } = connectorErrorOf(() => resultOf(apiVersionsRequest(), 0, bytes));
 

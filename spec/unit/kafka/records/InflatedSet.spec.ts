@@ -33,7 +33,7 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
 
   const large = setOf(Array.from({ length: 200 }, (_, n) => Buffer.alloc(1000, n)));
 
-  it('gives the same messages in parts of any size, from any offset, with steps back and without its response', () => {
+  it('yields the same messages with any memory limit and start offset, even after dropInflated or unpin', () => {
     const sizes = fc.array(fc.nat(200), { minLength: 1, maxLength: 40, size: 'max' });
     fc.assert(
       fc.property(sizes, fc.nat(400), fc.nat(20), fc.nat(40), (lengths, allowedBytes, from, unpinAt) => {
@@ -56,13 +56,13 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
     );
   });
 
-  it('is decompressed once if it fits, also when it leaves its response', () => {
+  it('is decompressed once if it fits in memory, even if it is copied out of its response', () => {
     const { cursor, gzip } = open(large, 0, 1e6);
     while (cursor.advance()) cursor.unpin();
     expect(gzip).toHaveBeenCalledTimes(1);
   });
 
-  it('is decompressed at most 16 times without any memory, and no message keeps a part in memory', () => {
+  it('is decompressed at most 16 times with a memory limit of 0, and no message retains a large buffer', () => {
     const { cursor, gzip } = open(large, 0, 0);
     const sizes: number[] = [];
     while (cursor.advance()) sizes.push(cursor.value?.buffer.byteLength ?? Infinity);

@@ -223,7 +223,7 @@ describe('MessageCursor in compressed sets', () => {
     });
   });
 
-  it('names all messages that a set may contain if it cannot be decompressed', () => {
+  it('reports the offset range of a set that cannot be decompressed', () => {
     const set = Buffer.concat([entry({ offset: 7, value }), entry({ offset: 12, value, attributes: GZIP })]);
     const { error } = readAll(set, 5);
 

@@ -83,7 +83,7 @@ describe('MessageCursor', () => {
     ]);
   });
 
-  it('reads offsets up to the last one with a safe successor', () => {
+  it('reads offsets up to Number.MAX_SAFE_INTEGER - 1', () => {
     const set = messageSet([
       { offset: 2 ** 32 + 5, value },
       { offset: Number.MAX_SAFE_INTEGER - 1, value },
@@ -258,7 +258,7 @@ describe('MessageCursor', () => {
     },
   );
 
-  it('releases its last window at the end of the data, even if the fetched bytes are not collected yet', async () => {
+  it('releases its last copied buffer at the end of the data, even while the fetched bytes are referenced', async () => {
     const set = messageSet(
       Array.from({ length: 50 }, (_, offset) => ({ offset, value: Buffer.alloc(1000) })),
     );

@@ -35,7 +35,7 @@ function borrowed(plans: readonly SetPlan[]): { cursor: MessageCursor; response:
   return { cursor: new MessageCursor(response, 0, 'orders', 0, { isBorrowed: true }), response };
 }
 
-describe('the Buffers of a borrowed set', () => {
+describe('the Buffers read from a response whose memory will be reused', () => {
   const valueSize = fc.oneof({ arbitrary: fc.nat(300), weight: 8 }, fc.integer({ min: 5000, max: 20_000 }));
   const plan = fc.record({
     magic: fc.constantFrom<SetPlan['magic']>(0, 1, 2),
@@ -43,7 +43,7 @@ describe('the Buffers of a borrowed set', () => {
     valueSizes: fc.array(valueSize, { minLength: 1, maxLength: 10 }),
   });
 
-  it('never change, whichever values are only lent, and whenever the response is overwritten', () => {
+  it('never change, with any mix of value and lentValue, even after the response is overwritten', () => {
     const lending = fc.array(fc.boolean(), { minLength: 1, maxLength: 20 });
     fc.assert(
       fc.property(fc.array(plan, { maxLength: 8 }), lending, fc.nat(60), (plans, lends, unpinAt) => {
@@ -82,7 +82,7 @@ describe('the Buffers of a borrowed set', () => {
   });
 
   it.each([LZ4, ZSTD])(
-    'share one output for all sets of codec %d, as long as values are only lent',
+    'share one decompression buffer for all sets of codec %d, as long as only lentValue is used',
     (codec) => {
       const plans = Array.from({ length: 6 }, (): SetPlan => ({ magic: 2, codec, valueSizes: [5000, 5000] }));
       const outputsOf = (field: 'value' | 'lentValue'): number => {

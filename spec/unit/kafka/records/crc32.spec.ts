@@ -19,7 +19,7 @@ describe.each(PATHS)('crc32 %s', (path) => {
     expect(crc32(bytes, viewOf(bytes), 1, 1)).toBe(0);
   });
 
-  it('agrees with the definition for any bytes, for any part of them, and in every implementation', () => {
+  it('matches a reference implementation for any range of any bytes, in every variant', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 3000, size: 'max' }),

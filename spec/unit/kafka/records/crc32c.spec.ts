@@ -16,7 +16,7 @@ describe.each(PATHS)('crc32c %s', (path) => {
     expect(crc32c(viewOf(bytes), 0, bytes.length) >>> 0).toBe(expected);
   });
 
-  it('agrees with the definition for any part of any bytes', () => {
+  it('matches a reference implementation for any range of any bytes', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 600, size: 'max' }),

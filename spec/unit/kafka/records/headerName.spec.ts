@@ -1,6 +1,6 @@
 import { headerName } from '../../../../lib/kafka/records/headerName';
 
-it('the name of a header does not depend on the names before it', () => {
+it('a header name is decoded correctly, whichever names were decoded before it', () => {
   const texts = ['', 'a', 'trace-id', 'Trace-id', 'trace-Id', 'x'.repeat(100), '\ufffd'];
   // With all of these, some in UTF-8 get the slot of the same text in Latin-1.
   for (let code = 0x80; code <= 0xff; code++) {

@@ -36,13 +36,13 @@ describe.each(FORMATS)('$name', ({ crcAt, check, of }) => {
     return entries.map(({ length }) => check(set, at, (at += length)));
   }
 
-  it('are checked together', () => {
+  it('have their checksums verified together', () => {
     const set = new SetBytes(Buffer.concat(small));
     expect(verdictsOf(small, set)).toEqual([true, true, true, true]);
     expect(set.checked).toEqual({ from: 0, to: set.bytes.length, isValid: true });
   });
 
-  it('are rejected for each single wrong bit, and their neighbours are not', () => {
+  it('fail the checksum if any one bit is flipped, while their neighbours pass', () => {
     const missed = small.flatMap((one, index) =>
       Array.from({ length: (one.length - crcAt) * 8 }, (_, bit) => bit).filter((bit) => {
         const verdicts = verdictsOf(small.with(index, damaged(one, crcAt + (bit >> 3), 1 << (bit & 7))));
@@ -54,7 +54,7 @@ describe.each(FORMATS)('$name', ({ crcAt, check, of }) => {
 });
 
 describe('entries', () => {
-  it('get their own verdicts, whatever their formats and sizes are and however many are damaged', () => {
+  it('fail the checksum only if they are damaged themselves, in any mix of formats and sizes', () => {
     const message = fc.record({
       format: fc.constantFrom(...FORMATS),
       sizeBytes: fc.oneof({ arbitrary: fc.nat(200), weight: 10 }, fc.nat(40_000)),

@@ -31,7 +31,7 @@ describe('scanMessageSet', () => {
     expect(scanMessageSet(set)).toMatchObject({ validBytes: set.length, nextOffset: 8 });
   });
 
-  it('is right for a set truncated at every byte', () => {
+  it('reports the valid part of a set that is truncated at any byte', () => {
     const first = entry({ offset: 5, value });
     const second = entry({ offset: 6, value });
     const set = Buffer.concat([first, second]);
@@ -97,7 +97,7 @@ describe('scanMessageSet', () => {
     });
   });
 
-  it('does not go back when entries are repeated', () => {
+  it('does not lower nextOffset when entries are repeated', () => {
     const set = messageSet([5, 6, 5, 6, 6, 7, 3].map((offset) => ({ offset, value })));
 
     expect(scanMessageSet(set)).toMatchObject({ validBytes: set.length, nextOffset: 8, damaged: false });

@@ -210,7 +210,7 @@ describe('record batches', () => {
       ).toEqual([]);
     });
 
-    it('of other producers are delivered', () => {
+    it('are delivered if only another producer has aborted', () => {
       const abortedTransactions = [{ producerId: 8, firstOffset: 2 }];
 
       expect(read(set, 0, { abortedTransactions })).toEqual([0, 1, 4, 6, 7, 10, 11]);
@@ -263,7 +263,7 @@ describe('record batches', () => {
       expect(scanMessageSet(set)).toMatchObject({ nextOffset: 24 });
     });
 
-    it('are not skipped as old because of their own last offset: only the next batch confirms that', () => {
+    it('are skipped as old only if the next batch confirms it, because their last offset may be wrong', () => {
       const claimsLess = Buffer.from(encodeBatch({ baseOffset: 0, records: at(0, 1, 2, 3, 4, 5) }));
       claimsLess.writeInt32BE(1, BATCH_LAST_DELTA_AT);
       const behind = encodeBatch({ baseOffset: 6, records: at(0) });
@@ -275,7 +275,7 @@ describe('record batches', () => {
       expect(offsetsOf(readAll(Buffer.concat([claimsLess, behind]), 6))).toEqual([6]);
     });
 
-    it('or overlap the previous batch are MESSAGE_CORRUPT, since no checksum covers their offset', () => {
+    it('cause MESSAGE_CORRUPT if their base offset, which no checksum covers, overlaps the previous batch', () => {
       const first = encodeBatch({ baseOffset: 10, records: at(0, 1, 2) });
       for (const baseOffset of [3, 10, 12]) {
         const set = Buffer.concat([first, encodeBatch({ baseOffset, records: at(0, 1, 2) })]);
@@ -288,7 +288,7 @@ describe('record batches', () => {
       }
     });
 
-    it('in their size or offset cause an error that says which of the two is wrong', () => {
+    it('cause an error that says whether their size or their offset is invalid', () => {
       const tooSmall = encodeBatch({ baseOffset: 0, records: at(0) });
       tooSmall.writeInt32BE(9, BATCH_LENGTH_AT);
       const negative = encodeBatch({ baseOffset: -5, records: at(0) });
@@ -332,7 +332,7 @@ describe('record batches', () => {
       expect(scanMessageSet(batch)).toMatchObject({ damaged: true, nextOffset: -1 });
     });
 
-    it('or too short for their header are MESSAGE_CORRUPT', () => {
+    it('cause MESSAGE_CORRUPT if they are shorter than a batch header', () => {
       const short = encodeBatch({ baseOffset: 2, records: [] }).subarray(0, -2);
       short.writeInt32BE(short.length - 12, 8);
 
@@ -354,7 +354,7 @@ describe('record batches', () => {
       ['an offset below the batch', encodeRecord({ offsetDelta: -1 }), 1],
       ['an offset above the batch', encodeRecord({ offsetDelta: 6 }), 1],
       ['a repeated offset', Buffer.concat(at(0, 0).map(encodeRecord)), 2],
-    ])('contain %s: the whole batch is skipped', (_name, section, count) => {
+    ])('can only be skipped as a whole if they contain %s', (_name, section, count) => {
       const set = Buffer.concat([
         batchOf(section, { count, lastOffsetDelta: 5 }),
         encodeBatch({ baseOffset: 16, records: at(0) }),
@@ -377,7 +377,7 @@ describe('record batches', () => {
       ['a header longer than the record', [NULLS, varint(1), varint(40), value]],
       ['an incomplete length', [Buffer.from([0x80])]],
       ['an overlong length', [Buffer.alloc(5, 0x80), Buffer.alloc(9)]],
-    ])('have a record with %s: only that record is skipped', (_name, body) => {
+    ])('allow a single record to be skipped if it has %s', (_name, body) => {
       const bad = record(head(1), ...body);
       const section = Buffer.concat([
         encodeRecord({ offsetDelta: 0 }),
@@ -405,7 +405,7 @@ describe('record batches', () => {
     });
   });
 
-  it('with an unknown codec are rejected by its number', () => {
+  it('with an unknown codec are rejected with an error that gives the codec number', () => {
     const batch = encodeBatch({ baseOffset: 10, records: at(0, 1) });
     batch.writeInt16BE(5, 21);
 

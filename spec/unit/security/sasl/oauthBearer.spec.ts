@@ -22,7 +22,7 @@ describe('oauthBearer', () => {
   it.each([
     ['expiresAt', () => lasting('abc')],
     ['the claim exp', () => unsignedJwt('alice', 100)],
-  ])('shares a token for four fifths of the time in %s, without a timer', async (_name, make) => {
+  ])('reuses a token for four fifths of the lifetime given by %s, without a timer', async (_name, make) => {
     const getToken = jest.fn(() => Promise.resolve(make()));
     const login = oauthBearer(getToken);
     await Promise.all([sentBy(login), sentBy(login)]);

@@ -47,13 +47,13 @@ function sizesOf(count: number, work: Work, reading: Reading = {}): number[] {
 describe('batches that block the event loop', () => {
   const fixed = blocks(() => 800);
 
-  it('let a fast partition raise only its own limit, and limit no other topic', () => {
+  it('grow again only in the partition that is fast, and do not limit other topics', () => {
     const work = blocks((size, index) => (index % 2 === 0 ? 7.5 * size : 1));
     expect(sizesOf(6, work, { partitions: 2 })).toEqual([1_000, 50, 50, 100, 50, 200]);
     expect(limits.sizeFor({ topic: 'u', partition: 0 }, DEFAULT_SIZES)).toBe(1_000);
   });
 
-  it('try a useless cut only once in about a hundred batches', () => {
+  it('shrink only about once in a hundred batches if shrinking does not help', () => {
     expect(sizesOf(200, fixed).filter((size) => size < 1_000)).toEqual([468, 468]);
   });
 
@@ -62,7 +62,7 @@ describe('batches that block the event loop', () => {
     expect(sizesOf(6, work, { sizes: CHOSEN_SIZES })).toEqual([1_000, 250, 500, 1_000, 1_000, 1_000]);
   });
 
-  it('reach the full size if single live messages have blocked just as long', () => {
+  it('grow to the full size if batches of one message have blocked just as long', () => {
     sizesOf(3, fixed, { backlog: 1 });
     expect(sizesOf(12, fixed).at(-1)).toBe(1_000);
   });
@@ -89,7 +89,7 @@ describe('batches that block the event loop', () => {
     ).toEqual([1_000, 1, 2, 1, 1, 1]);
   });
 
-  it('are cut again if the blocks become much longer', () => {
+  it('shrink again if they start to block much longer', () => {
     sizesOf(3, fixed);
     expect(
       sizesOf(
@@ -99,7 +99,7 @@ describe('batches that block the event loop', () => {
     ).toEqual([1_000, 125, 125]);
   });
 
-  it.each(['after', 'during'])('stay cut if the session is lost %s a tolerated block', (when) => {
+  it.each(['after', 'during'])('stay smaller if the session is lost %s a block that was considered harmless', (when) => {
     sizesOf(3, fixed);
     jest.advanceTimersByTime(40_000);
     sizesOf(1, () => {
@@ -110,7 +110,7 @@ describe('batches that block the event loop', () => {
     expect(Math.max(...sizesOf(20, fixed))).toBe(468);
   });
 
-  it('are not blamed for a session that is lost much later', () => {
+  it('do not shrink if the session is lost much later', () => {
     sizesOf(3, fixed);
     jest.advanceTimersByTime(40_000);
     limits.sessionLost();
@@ -118,19 +118,19 @@ describe('batches that block the event loop', () => {
   });
 });
 
-describe('batches that take long', () => {
+describe('slow batches', () => {
   const perMessage = waits((size) => 50 * size);
 
   it.each<[string, Work, Reading]>([
     ['is not full', perMessage, { backlog: 999 }],
     ['has failed', () => ({ tookMs: 50_000, isComplete: false }), {}],
     ['has the size that the user has chosen', perMessage, { sizes: CHOSEN_SIZES }],
-  ])('are not cut after one that %s', (_, work, reading) => {
+  ])('do not shrink after a batch that %s', (_, work, reading) => {
     sizesOf(1, work, reading);
     expect(sizesOf(1, perMessage)).toEqual([1_000]);
   });
 
-  it.each([0, 5])('soon return to full bulk inserts if call %i is an outlier', (slowIndex) => {
+  it.each([0, 5])('soon return to the full size for bulk inserts if call %i is an outlier', (slowIndex) => {
     const sizes = sizesOf(
       40,
       waits((size, index) => (index === slowIndex ? 5_000 : 800 + 0.7 * size)),
@@ -138,11 +138,11 @@ describe('batches that take long', () => {
     expect(sizes.slice(20)).toEqual(Array(20).fill(1_000));
   });
 
-  it('count as full if large messages fill a fetch first', () => {
+  it('also shrink if they are limited by the fetch size rather than by maxMessages', () => {
     expect(sizesOf(3, perMessage, { fetched: 200 })).toEqual([200, 16, 20]);
   });
 
-  it('stay below what has cost the partitions, even if the cut for the drain is undone', () => {
+  it('stay below the size that exceeded max.poll.interval.ms, even if the limit for the drain timeout is lifted', () => {
     const work: Work = (size) => ({ tookMs: 100_000 + 300 * size, isLeftOut: size > 666 });
     const [first, ...later] = sizesOf(100, work);
     expect([first, Math.max(...later), later.at(-1)]).toEqual([1_000, 375, 375]);
@@ -196,7 +196,7 @@ describe('batches that used to be very quick', () => {
       ),
   );
 
-  it('are cut once they become slow', () => {
+  it('shrink once they become slow', () => {
     expect(
       sizesOf(
         3,

@@ -18,7 +18,7 @@ function taskOf(
 it.each([
   ['its wait lasts', (keys: KeyOrder) => keys.unpin()],
   ['many bytes have passed it', (keys: KeyOrder) => void keys.acquire(taskOf(2, 'other', RESPONSE))],
-])('a message that waits for its key lets go of its response once %s', (_, happen) => {
+])('a message queued behind another with the same key is copied out of the fetch response once %s', (_, happen) => {
   const keys = new KeyOrder(null);
   const waiting = taskOf(1, 'hot');
   const isView = (): boolean => waiting.messages[0]?.value?.buffer === RESPONSE.buffer;
@@ -27,7 +27,7 @@ it.each([
   expect([isView(), String(waiting.messages[0]?.value)]).toEqual([false, 'vvv']);
 });
 
-it('counts and copies the headers of a message that waits', () => {
+it('the headers of a queued message count towards the size limit, and are copied out of the fetch response', () => {
   const keys = new KeyOrder(null);
   const waiting = taskOf(1, 'hot', null, [
     { key: 'large', value: RESPONSE },

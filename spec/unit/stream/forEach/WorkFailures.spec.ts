@@ -36,7 +36,7 @@ it('counts failed calls, retries and messages for onFailure, and warns of each k
   );
 });
 
-it('does not let the failures of one topic hide those of another', () => {
+it('failure warnings for one topic do not suppress those for another', () => {
   const warn = jest.fn<undefined, [string, object?]>();
   const failures = new WorkFailures({ ...silentLogger, warn });
   for (const topic of ['orders', 'orders', 'orders.retry'])
@@ -47,7 +47,7 @@ it('does not let the failures of one topic hide those of another', () => {
   ]);
 });
 
-it('counts each message of a batch for onFailure, and a message that cannot be decoded as no call', async () => {
+it('each message of a failed batch counts as a failed message, and a decoding failure does not count as a failed call', async () => {
   const { stream, a, totals } = failingParts({
     valueDecoder: (bytes, { offset }) => (offset === 5 ? (JSON.parse('{') as Buffer) : bytes),
   });
@@ -59,7 +59,7 @@ it('counts each message of a batch for onFailure, and a message that cannot be d
   expect(totals).toEqual({ failedCalls: 1, retries: 0, failedMessages: 6 });
 });
 
-it('counts nothing for work that was told to stop, or that a seek has left behind', async () => {
+it('failures are not counted or logged after an abort or a seek', async () => {
   const { stream, a, b, warn, totals } = failingParts();
   const ending = new AbortController();
   feed(a, 1);

@@ -39,7 +39,7 @@ describe('afterFailure', () => {
     ['a cancelled call', 'ignore', { isCancelled: true }, BOTH],
     ['a cancelled decoder', 'ignore', { isCancelled: true, thrownBy: 'decoder' }, BOTH],
     ['a cancelled, fully marked batch', 'ignore', { isCancelled: true, failedCount: 0 }, {}],
-  ])('answers %s with %s', (_, expected, failed, options) => {
+  ])('given %s, chooses the action or retry delay %s', (_, expected, failed, options) => {
     expect(afterFailure({ ...FAILED, ...failed }, { ...DEFAULTS, ...options })).toEqual(
       typeof expected === 'number' ? { action: 'retry', delayMs: expected } : { action: expected },
     );

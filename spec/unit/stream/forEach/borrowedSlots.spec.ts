@@ -8,7 +8,7 @@ const RETRY_MS = 1_000;
 
 useStoppedClock();
 
-describe.each(['key', 'none'] as const)("retries that hold all slots, with order '%s',", (order) => {
+describe.each(['key', 'none'] as const)("retries that occupy all concurrency slots, with order '%s',", (order) => {
   /** Partition 0 has taken all three slots, and then its calls have failed. Partition 1 was waiting by then. */
   async function start() {
     const { stream, a, b } = parts();
@@ -46,7 +46,7 @@ describe.each(['key', 'none'] as const)("retries that hold all slots, with order
     expect(await tested.calls.fail('0@0')).toEqual(['0@1', '0@2', '1@1']);
   });
 
-  it('lend slots while fewer than concurrency partitions hold one', async () => {
+  it('lend slots only while the number of partitions that hold one is below concurrency', async () => {
     using tested = await start();
     const { stream, calls } = tested;
     await calls.fail('1@0');

@@ -5,7 +5,7 @@ import { clusterOf } from '../../fetch/support/parts';
 it.each([
   ['returns early', true, 1],
   ['marks its batch with autoMark: false', false, 0],
-])('work that commits inside its batch and %s is warned as needed', async (_, autoMark, warningCount) => {
+])('a commit in the middle of a batch causes a warning only if the rest is marked automatically: the handler %s', async (_, autoMark, warningCount) => {
   await using broker = await brokerWith(5);
   await using member = new MemberUnderTest(clusterOf([broker]));
   await member.claim([0]);

@@ -62,7 +62,7 @@ describe('forEach with work that fails', () => {
     expect(a.reader.processedOffset).toBe(1);
   });
 
-  it('passes neighbours that fail together to onFailure, each after all its attempts', async () => {
+  it('passes consecutive messages that fail concurrently to onFailure, each after all its attempts', async () => {
     feed(a, 2);
     const work = jest.fn(fails);
     const dead: number[] = [];
@@ -141,7 +141,7 @@ describe('forEach with work that fails', () => {
     ]);
   });
 
-  it('does not send valid messages to onFailure because a check returns no boolean, and names where it ends', async () => {
+  it('rejects and logs the offset, without calling onFailure, if the check of decoders.json returns no boolean', async () => {
     const [onFailure, warn] = [jest.fn(), jest.fn()];
     const wrong = decoders.json<Buffer>((value) => ({ value }) as never);
     ({ stream, a } = parts({ valueDecoder: wrong, logger: { ...silentLogger, warn } }));
@@ -207,7 +207,7 @@ describe('forEach with work that fails', () => {
     expect(dead).toEqual(['0']);
   });
 
-  it('counts as asking while it waits for a retry', async () => {
+  it('counts as waiting for messages during a retry delay', async () => {
     feed(a, 1);
     void stream.forEach(fails, { retries: Infinity });
     await calls.settled();

@@ -42,7 +42,7 @@ describe('forEach by key', () => {
     expect(finished).toBeGreaterThanOrEqual(500);
   });
 
-  it('counts the work of all messages if a hot key comes in short runs', async () => {
+  it('limits the read-ahead by the processing time of all messages if a hot key comes in short runs', async () => {
     const keyOf = (n: number): string => (n % 20 < 4 ? 'hot' : `k${n}`);
     const { ahead } = await read(10_000, keyOf, () => sleep(50));
     expect(Math.round(ahead / 20)).toBe(5);
@@ -56,7 +56,7 @@ describe('forEach by key', () => {
   it.each<[string, () => Promise<void>]>([
     ['hangs', () => sleep(60_000)],
     ['is being retried', () => Promise.reject(new Error('failed'))],
-  ])('reads on to the default maxAhead behind a message that %s', async (how, first) => {
+  ])('keeps reading up to the default maxAhead past a message that %s', async (how, first) => {
     const work = ({ offset }: Message): Promise<void> => (offset === 0 ? first() : sleep(5));
     const { ahead } = await read(how === 'hangs' ? 2_000 : 900, everyFifth, work, { retries: Infinity });
     expect(ahead).toBeGreaterThan(990);

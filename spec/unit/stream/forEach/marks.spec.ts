@@ -41,8 +41,8 @@ function start(options: ForEachBatchOptions = {}, settings: Parameters<typeof re
 
 useStoppedClock();
 
-describe('a mark in forEachBatch', () => {
-  it('moves the position at once and never back, and the rest comes again with the following messages', async () => {
+describe('markProcessed in forEachBatch', () => {
+  it('moves the position at once and never back, and the unmarked messages start the next batch', async () => {
     const { a, call, started } = start({ maxMessages: 4 });
     feed(a, 7);
     const first = await call('0@0,1,2,3');
@@ -61,7 +61,7 @@ describe('a mark in forEachBatch', () => {
     expect(started).toHaveLength(3);
   });
 
-  it('is also needed for the rest of its batch, which holds up the partition until then', async () => {
+  it('must also be called for the redelivered rest of a batch before the partition moves on', async () => {
     const { stream, a, call } = start({ maxMessages: 2 });
     feed(a, 2);
     const first = await call('0@0,1');
@@ -92,7 +92,7 @@ describe('a mark in forEachBatch', () => {
     expect(a.reader.processedOffset).toBe(2);
   });
 
-  it('is ignored with one warning after its call has ended', async () => {
+  it('is ignored with one warning after the handler has returned', async () => {
     const { a, call, warnings } = start();
     feed(a, 3);
     const first = await call('0@0,1,2');
@@ -128,7 +128,7 @@ describe('a mark in forEachBatch', () => {
     expect([a.reader.processedOffset, started.length]).toEqual([0, 1]);
   });
 
-  it('lets retries and onFailure start after it, and counts the retries anew', async () => {
+  it('makes retries and onFailure start after the marked message, and resets the retry count', async () => {
     const failed: string[] = [];
     const { a, call, started } = start({
       retries: 1,
@@ -148,7 +148,7 @@ describe('a mark in forEachBatch', () => {
     expect([started.length, failed, a.reader.processedOffset]).toEqual([3, ['0@2,3', '0@2,3'], 4]);
   });
 
-  it('keeps the marked messages from onFailure', async () => {
+  it('excludes the marked messages from the batch passed to onFailure', async () => {
     const failed: string[] = [];
     const { a, call } = start({ onFailure: (batch, _, { raw }) => failed.push(nameOf(batch), nameOf(raw)) });
     feed(a, 3);
@@ -161,7 +161,7 @@ describe('a mark in forEachBatch', () => {
   it.each([
     [0, '0@1,2'],
     [2, '0@3'],
-  ])('at offset %d lets the loop after a failure start with %s', async (offset, next) => {
+  ])('at offset %d, followed by a failure, makes the next loop start with %s', async (offset, next) => {
     const { stream, a, call, loop, work, started } = start();
     feed(a, 3);
     feed(a, 1);
@@ -185,7 +185,7 @@ describe('a mark in forEachBatch', () => {
     expect(warnings).toEqual([expect.stringContaining('failed after it had marked its whole batch')]);
   });
 
-  it("never passes an earlier batch with order: 'none'", async () => {
+  it("never moves the position past an unfinished earlier batch with order: 'none'", async () => {
     const { a, call } = start({ order: 'none', concurrency: 2, maxMessages: 2 });
     feed(a, 4);
     (await call('0@2,3')).mark(2);
@@ -231,9 +231,9 @@ describe('forEachBatch with autoMark: false', () => {
   });
 });
 
-describe('draining', () => {
+describe('the draining signal', () => {
   it.each(['partition', 'none'] as const)(
-    'tells of a rebalance, which keeps the mark and does not deliver the rest (order %s)',
+    'is aborted by a rebalance, which keeps the marked position and does not deliver the rest of the batch (order %s)',
     async (order) => {
       const parts = start({ order, concurrency: 2, maxMessages: 3 });
       const { a, call, started } = parts;
@@ -256,7 +256,7 @@ describe('draining', () => {
     },
   );
 
-  it("tells of the loop's signal, and the next loop gets the rest", async () => {
+  it("is aborted with the loop's signal, and the next loop gets the rest of the batch", async () => {
     const stop = new AbortController();
     const { stream, a, call, loop, work, started } = start({ signal: stop.signal });
     feed(a, 3);
@@ -272,7 +272,7 @@ describe('draining', () => {
   });
 });
 
-describe('the rest of a batch', () => {
+describe('the unprocessed rest of a batch', () => {
   /** Batches may take six bytes, and each message has one. Partition 0 holds a rest of five. */
   async function withRest(): Promise<ReturnType<typeof start>> {
     const tested = start({ autoMark: false }, { budget: new MemoryBudget(48, silentLogger) });
@@ -297,7 +297,7 @@ describe('the rest of a batch', () => {
     expect(started.slice(1)).toEqual(['1@0,1,2', '1@1,2,3', '1@4,5,6,7,8,9']);
   });
 
-  it('does not keep a batch from growing whose call has marked nothing', async () => {
+  it('does not stop the batch of another partition from growing if its handler has marked nothing', async () => {
     const { call, started } = await withRest();
     await (await call('1@0,1,2')).end();
     await pass(100);

@@ -71,7 +71,7 @@ describe.each(Object.entries(LOOPS))('%s with notBefore', (_, loop) => {
     expect(wakeFetchers).toHaveBeenCalled();
   });
 
-  it('has the whole of consumer.timeout.ms after a rebalance has discarded the delayed message', async () => {
+  it('restarts consumer.timeout.ms after a rebalance has discarded the delayed message', async () => {
     using tested = start(delayOfThird(DAY_MS), { timeoutMs: 1_000 });
     await pass(900);
     await rebalance(tested);
@@ -81,7 +81,7 @@ describe.each(Object.entries(LOOPS))('%s with notBefore', (_, loop) => {
     await expect(tested.ended).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
   });
 
-  it('asks once about each message, also one that has waited', async () => {
+  it('calls notBefore once per message, even for a delayed one', async () => {
     const notBefore = jest.fn(() => Date.now() + 100);
     using tested = start(notBefore);
     for (let steps = 0; steps < 4; steps += 1) await pass(100);
@@ -98,7 +98,7 @@ describe.each(Object.entries(LOOPS))('%s with notBefore', (_, loop) => {
     expect(tested.seen).toEqual(['0@0', '0@1', '0@3']);
   });
 
-  it('delivers nothing of the old position if notBefore itself seeks', async () => {
+  it('delivers nothing from the old position if notBefore itself seeks', async () => {
     using tested = start(({ offset }) => {
       if (offset === 0) tested.a.seek(10);
       return 0;
@@ -130,7 +130,7 @@ describe.each(Object.entries(LOOPS))('%s with notBefore', (_, loop) => {
     ['returned undefined', () => undefined],
     ['returned a promise', () => Promise.reject(new Error('late'))],
     ['must return a number, the milliseconds since 1970', () => new Date()],
-  ])('rejects after the earlier messages, in spite of onFailure: %s', async (text, result) => {
+  ])('delivers the earlier messages and then rejects if notBefore fails, even with onFailure: %s', async (text, result) => {
     using tested = start(({ offset }) => (offset === 2 ? (result() as number) : 0));
     await expect(tested.ended).rejects.toThrow(text);
     expect([tested.seen, tested.a.reader.processedOffset]).toEqual([['0@0', '0@1'], 2]);

@@ -47,7 +47,7 @@ describe('forEach', () => {
     { order: 'partition', workMs: 1, turn: 1 },
     { order: 'key', workMs: 1, turn: 1 },
   ] as const)(
-    'gives each partition $turn calls of $workMs ms in turn, by $order',
+    'switches partitions after $turn calls of $workMs ms, with order $order',
     async ({ order, workMs, turn }) => {
       let nowMs = Date.now();
       jest.spyOn(Date, 'now').mockImplementation(() => nowMs);
@@ -64,7 +64,7 @@ describe('forEach', () => {
     },
   );
 
-  it('reads on to other keys while a hot key has messages that wait', async () => {
+  it('continues with other keys while messages of a hot key are queued', async () => {
     // Otherwise the turns of the event loop would decide how many calls run at once.
     jest.spyOn(Date, 'now').mockReturnValue(Date.now());
     feedKeys(a, `${'x'.repeat(300)}y`);
@@ -136,7 +136,7 @@ describe('forEach', () => {
     },
   );
 
-  it('does not give all calls to a slow partition while another one is waiting', async () => {
+  it('does not let a slow partition occupy all concurrency slots while another one is waiting', async () => {
     feed(a, 100);
     void stream.forEach(calls.work, { concurrency: 2, order: 'none' });
     await calls.settled();
@@ -144,7 +144,7 @@ describe('forEach', () => {
     expect(await calls.finish('0@0', '1@0', '1@1', '1@2')).toEqual(['0@1', '0@2']);
   });
 
-  it('follows a seek once the running call has returned, and ignores its result', async () => {
+  it('applies a seek once the running call has returned, and ignores the result of that call', async () => {
     feed(a, 5);
     void stream.forEach(calls.work, { concurrency: 10 });
     await calls.finish('0@0', '0@1');
@@ -180,14 +180,14 @@ describe('forEach', () => {
     expect(await calls.settled()).toEqual(['0@1']);
   });
 
-  it('lets the event loop turn while messages are ready', async () => {
+  it('yields to the event loop even while messages are ready', async () => {
     feed(a, 20);
     const atFirstTurn = new Promise((resolve) => setImmediate(() => resolve(a.reader.processedOffset)));
     void stream.forEach(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2));
     expect(await atFirstTurn).toBeLessThan(20);
   });
 
-  it('takes over from other loops, and leaves the rest to them after an abort', async () => {
+  it('continues where the previous loop stopped, and leaves the remaining messages to the next loop after an abort', async () => {
     feed(a, 5);
     expect(await read(stream, 1)).toEqual(['0']);
     const ending = new AbortController();
@@ -201,7 +201,7 @@ describe('forEach', () => {
     expect([a.reader.processedOffset, await read(stream, 3)]).toEqual([2, ['2', '3', '4']]);
   });
 
-  it('counts as asking for messages only while a call is free', async () => {
+  it('counts as waiting for messages only while a concurrency slot is free', async () => {
     feed(a, 1);
     void stream.forEach(calls.work);
     expect([await calls.settled(), stream.isWaiting]).toEqual([['0@0'], false]);

@@ -16,7 +16,7 @@ describe('forEach in a rebalance', () => {
     await until(`${running} calls`, () => calls.running.size === running);
   }
 
-  it('finishes running and overtaken messages, so that none is repeated', async () => {
+  it('finishes messages in flight and earlier ones that are still queued, so that none is repeated', async () => {
     await using broker = await brokerWith(0);
     broker.log('orders', 0).append(...Array.from('xxyxy', (key) => ({ key: Buffer.from(key) })));
     await using member = new MemberUnderTest(clusterOf([broker]), PATIENT);
@@ -33,7 +33,7 @@ describe('forEach in a rebalance', () => {
   });
 
   it.each(['stream', 'partition'])(
-    'starts no overtaken message of a paused %s, and says so',
+    'does not start earlier, still queued messages of a paused %s, and logs a warning',
     async (what) => {
       await using broker = await brokerWith(0);
       broker.log('orders', 0).append(...Array.from('xxy', (key) => ({ key: Buffer.from(key) })));
@@ -50,7 +50,7 @@ describe('forEach in a rebalance', () => {
     },
   );
 
-  it('finishes an overtaken message that waits for interrupted work with its key', async () => {
+  it('finishes an earlier message that is queued behind an interrupted call with the same key', async () => {
     await using broker = await brokerWith(0);
     broker.log('orders', 0).append(...Array.from('xy', (key) => ({ key: Buffer.from(key) })));
     await using member = new MemberUnderTest(clusterOf([broker]), PATIENT);
@@ -69,7 +69,7 @@ describe('forEach in a rebalance', () => {
     expect(member.store.stored.get('orders/0')).toBe(2);
   });
 
-  it('aborts and names work that takes too long, and never commits its result', async () => {
+  it('aborts and logs a call that takes too long, and never commits its result', async () => {
     await using broker = await brokerWith(3);
     await using member = new MemberUnderTest(clusterOf([broker]));
     void member.stream.forEach(calls.work, { concurrency: 2 });
@@ -90,7 +90,7 @@ describe('forEach in a rebalance', () => {
     ['takes too long', {}, 'rebalance.drain.timeout.ms (100)'],
     ['throws', PATIENT, 'the callback threw an error, and the partition is being released'],
   ])(
-    'points to maxAhead if messages wait behind a call with their key that %s',
+    'suggests lowering maxAhead if messages are queued behind a call with the same key that %s',
     async (how, options, cause) => {
       await using broker = await brokerWith(0);
       broker.log('orders', 0).append(...Array.from('xxxyx', (key) => ({ key: Buffer.from(key) })));
@@ -128,7 +128,7 @@ describe('forEach in a rebalance', () => {
     expect(onFailure).not.toHaveBeenCalled();
   });
 
-  it('reaches its end although work on a partition that is gone never returns', async () => {
+  it('ends at the end of the log even if a call for a revoked partition never returns', async () => {
     await using broker = await brokerWith(1);
     await using member = new MemberUnderTest(clusterOf([broker]));
     const loop = member.stream.forEach(calls.work, { until: 'end' });

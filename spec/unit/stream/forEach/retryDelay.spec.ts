@@ -37,7 +37,7 @@ describe.each(['forEach', 'forEachBatch'] as const)('retryDelayMs of %s', (loop)
     expect(retryDelayMs.mock.calls).toEqual([1, 2].map((attempt) => [ERROR, attempt]));
   });
 
-  it('makes an attempt the last with null', async () => {
+  it('stops the retries by returning null', async () => {
     const onFailure = jest.fn();
     const { calls } = await play({
       retries: Infinity,
@@ -80,7 +80,7 @@ it('counts the attempts of each message from 1', async () => {
   expect(attempts).toEqual([1, 2, 1, 2]);
 });
 
-it('counts a call that fails after a mark as the first attempt at the rest', async () => {
+it('a call that fails after markProcessed counts as the first attempt for the rest of the batch', async () => {
   const attempts: number[] = [];
   feed(a, 2);
   void stream.forEachBatch(

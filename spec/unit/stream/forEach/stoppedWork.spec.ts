@@ -13,13 +13,13 @@ async function rejectedBy(signal: AbortSignal): Promise<never> {
   throw new Error('cancelled');
 }
 
-describe('work that throws after it was told to stop', () => {
+describe('a handler that throws after it was told to stop', () => {
   const info = jest.fn<undefined, [string, object?]>();
   const logger = { ...silentLogger, info };
   beforeEach(() => info.mockClear());
 
   it.each([jest.fn(), undefined])(
-    'in a rebalance keeps its marks, and the rest comes again (onFailure: %p)',
+    'by a rebalance keeps its marked position, and the rest of the batch is fetched again (onFailure: %p)',
     async (onFailure) => {
       const tested = parts({ logger });
       feed(tested.a, 5);
@@ -67,7 +67,7 @@ describe('work that throws after it was told to stop', () => {
     },
   );
 
-  it('has finished if it had marked its whole batch', async () => {
+  it('counts as finished if it had marked its whole batch', async () => {
     const { stream, a } = parts();
     feed(a, 2);
     const ending = new AbortController();
@@ -84,8 +84,8 @@ describe('work that throws after it was told to stop', () => {
   });
 });
 
-describe('work that was not told to stop', () => {
-  it('has failed, even with an AbortError of its own', async () => {
+describe('a handler that throws without being told to stop', () => {
+  it('counts as failed, even if it throws an AbortError of its own', async () => {
     const { stream, a } = parts();
     feed(a, 1);
     const onFailure = jest.fn(() => stream.close());
@@ -93,7 +93,7 @@ describe('work that was not told to stop', () => {
     expect(onFailure).toHaveBeenCalledTimes(1);
   });
 
-  it('has failed, although another partition is being drained', async () => {
+  it('counts as failed, even while another partition is being drained', async () => {
     const { stream, a, b } = parts();
     const calls = new ManualWork();
     const onFailure = jest.fn();

@@ -29,7 +29,7 @@ describe('packed messages', () => {
     );
   });
 
-  it('leave out the memory around their bytes', () => {
+  it('contain only their own bytes, not the rest of the underlying buffer', () => {
     const [sample] = fc.sample(message, { seed: 1, numRuns: 1 }) as [Message];
     const value = Buffer.alloc(100_000).subarray(500, 509);
     expect(pack(AT, [{ ...sample, key: null, headers: [], value }]).bytes.buffer.byteLength).toBe(9);

@@ -201,7 +201,7 @@ describe('the time that a regex needs', () => {
     }
   });
 
-  it('does not matter for topics that such a regex decides quickly', () => {
+  it('causes no error for topics on which a backtracking regex finishes quickly', () => {
     const pattern = endless();
     expect([pattern.matches('aab'), pattern.matches('ba'), pattern.matches('aab')]).toEqual([
       true,

@@ -100,7 +100,7 @@ describe('a regex of excessive size', () => {
     ['10,000 groups within each other', '('.repeat(10_000), 'groups are nested deeper than 100 levels'],
     ['10,000 classes within each other', '['.repeat(10_000), 'classes are nested deeper than 50 levels'],
     ['5,000 parts of an intersection', `[a${'&&a'.repeat(5000)}]`, 'more than 50 parts are joined'],
-  ])('%s: is rejected before it is processed', (_size, regex, message) => {
+  ])('with %s is rejected before it is processed', (_size, regex, message) => {
     expect(() => new JavaPattern(regex)).toThrow(UnsupportedRegex);
     expect(() => new JavaPattern(regex)).toThrow(message);
   });

@@ -5,28 +5,28 @@ const steps = (regex: string): number => matchingSteps(parseJavaRegex(regex), 25
 
 describe('matchingSteps', () => {
   it.each(['orders', 'a.*', '.*a.*', '(?!__).*\\.(eu|us)', 'a|b|c.*|.*d', '(?>a|b)*c', '[ab]*+[bc]*+c*'])(
-    'finds few for %s',
+    'estimates few steps for %s',
     (regex) => {
       expect(steps(regex)).toBeLessThan(100_000);
     },
   );
 
   it.each(['(a+)+b', '(a|b)*', '.*.*.*a', '(?=(a+)+b).*', '(?>(a*)*b)', '(?>(a|a)*b)*+', '(a?){20}a{20}'])(
-    'finds many for %s',
+    'estimates many steps for %s',
     (regex) => {
       expect(steps(regex)).toBeGreaterThan(1_000_000);
     },
   );
 
   it.each(['x{255}(a+)+b|(a+)+b', '(x{255}|a|a){40}b', '(((a*+){255}){255}){255}'])(
-    'finds many for %s in a name that is shorter than its count',
+    'estimates many steps for %s, even if the name is shorter than the repetition count',
     (regex) => {
       expect(matchingSteps(parseJavaRegex(regex), 16)).toBeGreaterThan(1_000_000);
     },
   );
 
   it.each(['x{0}', 'x{18}', 'x{255}y', '(x{255}y)+', 'x{18}(((a+)+)+)+', '((((a+)+)+)+){0}'])(
-    'finds a positive number for %s at every length',
+    'estimates a positive number of steps for %s at every name length',
     (regex) => {
       const tree = parseJavaRegex(regex);
       const lengths = Array.from({ length: 256 }, (_, length) => length);

@@ -11,12 +11,12 @@ describe('joins without a response', () => {
   beforeEach(() => jest.useFakeTimers());
   afterEach(() => jest.useRealTimers());
 
-  it('explain one fencing each', () => {
+  it('each account for one fencing error', () => {
     const joins = join(new AbandonedJoins(), 3);
     expect([joins.takeOne(), joins.takeOne(), joins.takeOne()]).toEqual([true, true, false]);
   });
 
-  it('explain nothing after two minutes, even if the member joins again', () => {
+  it('no longer account for a fencing error after two minutes, even if the member joins again', () => {
     const joins = join(new AbandonedJoins(), 2);
     jest.advanceTimersByTime(120_000);
     expect(joins.takeOne()).toBe(false);

@@ -67,7 +67,7 @@ describe('the leader of a coordinated group', () => {
     expect(await assignedBy(leaderOf({ t: 4 }), response)).toEqual({ a: 't/0 t/1', b: 't/2 t/3' });
   });
 
-  it('gives the partitions to the others if the bytes of a member make no sense', async () => {
+  it('assigns the partitions to the other members if the subscription of one is malformed', async () => {
     const response = joined({ a: subscribing('t'), b: Buffer.from([1]) });
     expect(await assignedBy(leaderOf({ t: 2 }), response)).toEqual({ a: 't/0 t/1', b: '' });
   });

@@ -37,7 +37,7 @@ async function correctionsOf(
 }
 
 describe('a leader that knows which partitions are new', () => {
-  it('tells all members that take one for old, and no others', async () => {
+  it('corrects exactly those members that consider a new partition old', async () => {
     const reports = {
       a: old({ t: 2, u: 2 }),
       b: fresh({ t: 4 }),
@@ -48,7 +48,7 @@ describe('a leader that knows which partitions are new', () => {
     expect(await correctionsOf(reports)).toEqual({ b: { t: 2, u: 2 }, c: { t: 2, u: 2 } });
   });
 
-  it('tells a member that takes an old one for new', async () => {
+  it('corrects a member that considers an old partition new', async () => {
     expect(await correctionsOf({ a: old({ t: 3 }), b: fresh({ t: 2 }) })).toEqual({ b: { t: 3 } });
   });
 
@@ -56,7 +56,7 @@ describe('a leader that knows which partitions are new', () => {
     [['t/1'], ['b', 'c']],
     [['t/1', 't/2'], ['c']],
     [['t/1', 't/2', 't/3'], []],
-  ])('with offsets for %j, tells %j', async (committed, told) => {
+  ])('with committed offsets for %j, corrects the members %j', async (committed, told) => {
     const reports = { a: old({ t: 1 }), b: fresh({ t: 3 }), c: fresh({ t: 4 }) };
     expect(Object.keys(await correctionsOf(reports, committed))).toEqual(told);
   });

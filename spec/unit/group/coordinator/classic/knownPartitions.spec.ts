@@ -26,7 +26,7 @@ describe('reports about the partitions of a group', () => {
     },
   );
 
-  it('are merged to what the members know that were there before', () => {
+  it('are merged with priority for members that have joined before', () => {
     const merged = mergeReports([
       report({ t: 4, u: 2 }, false),
       report({ t: 2 }, true),

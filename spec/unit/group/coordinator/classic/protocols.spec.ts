@@ -25,8 +25,8 @@ function offered(
   return Object.fromEntries(protocols.map(({ name, metadata }) => [name, metadata]));
 }
 
-describe('what a member offers', () => {
-  it("includes kafkajs's name only if it is eager", () => {
+describe('the protocol metadata that a member sends in JoinGroup', () => {
+  it("includes the name of kafkajs's assigner only if the member rebalances eagerly", () => {
     expect(Object.keys(offered('cooperative-sticky'))).toEqual(['cooperative-sticky']);
     expect(Object.keys(offered('cooperative-sticky,range'))).toEqual([
       'cooperative-sticky',
@@ -67,8 +67,8 @@ describe('what a member offers', () => {
   });
 });
 
-describe('the leader reads the claims of other clients', () => {
-  it('and the report after the sticky data of earlier releases', () => {
+describe('the group leader decodes the owned partitions of other clients', () => {
+  it('and the report that earlier releases append to the sticky user data', () => {
     const offer = readOffer('sticky', bytes(`0000 ${TOPIC} 00000019 ${PARTITIONS} 00000007 7b7d`));
     expect(offer).toEqual({ topics: ['t'], owned: OWNED, generation: 7, report: bytes('7b7d') });
   });

@@ -27,21 +27,21 @@ function readHex<T>(type: Readable<T>, hex: string, { version = 0, isFlexible = 
   return type.read(new ByteReader(Buffer.from(hex, 'hex'), version, isFlexible));
 }
 
-describe('a field of some versions', () => {
+describe('a field that exists only in some versions', () => {
   const type = struct({
     old: field(int16, { until: 1, fallback: -1 }),
     kept: field(int16),
     late: field(string, { since: 1, fallback: 'none' }),
   });
 
-  it('is written only in these', () => {
+  it('is written only in those versions', () => {
     const value = { old: 1, kept: 2, late: 'a' };
     expect(hexOf(type, value, { version: 0 })).toBe('00010002');
     expect(hexOf(type, value, { version: 1 })).toBe('00010002000161');
     expect(hexOf(type, value, { version: 2 })).toBe('0002000161');
   });
 
-  it('has its fallback in the others', () => {
+  it('is read as its fallback value in other versions', () => {
     expect(readHex(type, '00010002', { version: 0 })).toEqual({ old: 1, kept: 2, late: 'none' });
     expect(readHex(type, '0002000161', { version: 2 })).toEqual({ old: -1, kept: 2, late: 'a' });
   });
@@ -54,12 +54,12 @@ describe('a field of some versions', () => {
 describe('a field that can be null from some version on', () => {
   const type = struct({ name: field(nullableString, { nullableSince: 2, fallback: '' }) });
 
-  it('is null from then on', () => {
+  it('is written and read as null in that version', () => {
     expect(hexOf(type, { name: null }, { version: 2 })).toBe('ffff');
     expect(readHex(type, 'ffff', { version: 2 })).toEqual({ name: null });
   });
 
-  it('is written as its fallback before that, and refused when it is read', () => {
+  it('in earlier versions writes its fallback instead of null, and refuses to read null', () => {
     expect(hexOf(type, { name: null }, { version: 1 })).toBe('0000');
     expect(() => readHex(type, 'ffff', { version: 1 })).toThrow('null in name');
   });
@@ -79,7 +79,7 @@ describe('tagged fields', () => {
     );
   });
 
-  it('are left out while they have their fallback', () => {
+  it('are omitted if they equal their fallback value', () => {
     expect(hexOf(type, { plain: 1, second: [], first: -1 }, how)).toBe('000100');
     expect(hexOf(type, { plain: 1 }, how)).toBe('000100');
   });
@@ -110,7 +110,7 @@ describe('arrays and strings', () => {
     expect(hexOf(nullableArray(string), null)).toBe('ffffffff');
   });
 
-  it.each(['7fffffff', '00000003000161', 'ffffffff'])('are refused with the length of %s', (hex) => {
+  it.each(['7fffffff', '00000003000161', 'ffffffff'])('are refused if their length is invalid: %s', (hex) => {
     expect(() => readHex(array(string), hex)).toThrow(RangeError);
   });
 });
