@@ -1,8 +1,9 @@
 import { parseArgs } from 'node:util';
 
+import { PREVIOUS_RELEASE } from '../spec/support/previousRelease';
 import { CELLS, isMainCell, isNamed, scaled, type Cell } from './cells';
 import { CLIENT_NAMES, type ClientName } from './clientTable';
-import { PAIRED_CLIENTS, PREVIOUS_RELEASE, ROUNDS, SHORT_CELLS, TOLERANCE } from './paired/plan';
+import { PAIRED_CLIENTS, ROUNDS, SHORT_CELLS, TOLERANCE } from './paired/plan';
 import { clientsIn } from './throughput/plan';
 
 const CELL_PARTS = ['throughput', 'workloads', 'brokers'] as const;

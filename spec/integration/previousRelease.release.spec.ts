@@ -6,7 +6,7 @@ import { addressOf, membershipOf, SETTINGS, type Kind } from '../support/group/e
 import { ownedBy, type Member } from '../support/group/Member';
 import { FLAWLESS, NO_AUTO_COMMIT, TestGroup, type Cluster } from '../support/group/TestGroup';
 import { memberScriptOf } from '../support/members/memberScriptOf';
-import { PREVIOUS_RELEASE } from '../support/previousRelease';
+import { RELEASES } from '../support/previousRelease';
 import { LONG_TIMEOUT } from '../support/zkconsumer';
 import { QUICK_HEARTBEATS } from './support/coordinatorOptions';
 import { ZOOKEEPER_PROPERTIES } from './support/migration';
@@ -20,7 +20,8 @@ function groupOf(kind: Kind, on: Cluster): Promise<TestGroup> {
 }
 
 /** Each release joins a member of the other one, and later takes over its partitions. An old member remains. */
-async function takeTurns(group: TestGroup): Promise<void> {
+async function takeTurns(group: TestGroup, release: string): Promise<void> {
+  const script = await memberScriptOf(release);
   const expectShares = async (...shares: number[]): Promise<void> => {
     await group.settle();
     expect(group.present.map((member) => ownedBy(member).length)).toEqual(shares);
@@ -39,21 +40,21 @@ async function takeTurns(group: TestGroup): Promise<void> {
   await expectShares(4);
 }
 
-describe(`on Kafka 3.9.1, members of ${PREVIOUS_RELEASE} and current ones`, () => {
+describe.each(RELEASES)('on Kafka 3.9.1, members of %s and current ones', (release) => {
   useCluster({ kafka: '3.9.1', zookeeperProperties: ZOOKEEPER_PROPERTIES });
 
   it.each(['zookeeper', 'kafka', 'cooperative', 'coordinator', 'cooperative-sticky'] as const)(
     'share a group of the kind %s',
     async (kind) => {
       await using group = await groupOf(kind, cluster);
-      await takeTurns(group);
+      await takeTurns(group, release);
       expect(await group.end()).toEqual(FLAWLESS);
     },
   );
 });
 
-describe.each(KAFKA_4)(`on Kafka %s, members of ${PREVIOUS_RELEASE} and current ones`, (kafka) => {
-  it('share a group with the consumer protocol', async () => {
+describe.each(KAFKA_4)('on Kafka %s,', (kafka) => {
+  it.each(RELEASES)('members of %s and current ones share a group with the consumer protocol', async (release) => {
     await using brokers = await startCluster({
       on: 'both',
       kraft: true,
@@ -61,7 +62,7 @@ describe.each(KAFKA_4)(`on Kafka %s, members of ${PREVIOUS_RELEASE} and current 
       brokerProperties: QUICK_HEARTBEATS,
     });
     await using group = await groupOf('consumer', brokers);
-    await takeTurns(group);
+    await takeTurns(group, release);
     // Members that had fallen back to the classic protocol would share the group, too.
     const described = await new GroupAdmin(addressOf(brokers), LONG_TIMEOUT).describeGroup(group.name);
     expect(described).toMatchObject({ protocol: 'consumer', members: 1 });

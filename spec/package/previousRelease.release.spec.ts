@@ -5,17 +5,23 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { startCluster } from '../support/cluster/startCluster';
-import { PREVIOUS_RELEASE } from '../support/previousRelease';
+import { RELEASES } from '../support/previousRelease';
 import { BUSY_MS, waitFor, withDeadline } from '../support/waitFor';
 import { npmInstall, ROOT, run } from './support/commands';
 import { TARBALL } from './support/tarball';
 
 /** What the programs need besides the package. They get the versions that the release was tested with. */
 const TOOLS = [
+  '@nestjs/common',
+  '@nestjs/core',
+  '@nestjs/microservices',
   '@opentelemetry/api',
   '@opentelemetry/context-async-hooks',
   '@types/node',
+  '@types/pg',
+  'pg',
   'prom-client',
+  'rxjs',
   'tsx',
   'typescript',
 ];
@@ -48,7 +54,7 @@ describe.each(RELEASES)('the programs of %s, with the current package installed,
     const { files, devDependencies } = JSON.parse(await readReleased('package.json')) as Manifest;
     const fixtures = await run(
       'git',
-      ['ls-tree', '--name-only', PREVIOUS_RELEASE, 'spec/package/fixture/'],
+      ['ls-tree', '--name-only', release, 'spec/package/fixture/'],
       ROOT,
     );
     programs = [...files, ...fixtures.split('\n')].filter((file) => file.endsWith('.ts'));
@@ -56,7 +62,7 @@ describe.each(RELEASES)('the programs of %s, with the current package installed,
       await mkdir(path.dirname(path.join(folder, file)), { recursive: true });
       await writeFile(path.join(folder, file), await readReleased(file));
     }
-    const tools = TOOLS.map((name) => `${name}@${String(devDependencies[name])}`);
+    const tools = TOOLS.filter((name) => name in devDependencies).map((name) => `${name}@${String(devDependencies[name])}`);
     await npmInstall(folder, ['--ignore-scripts', TARBALL, ...tools]);
   });
 

@@ -1,2 +1,5 @@
-/** The commit of release 1.0.0. Its programs must work with this version, and its members must share a group with ours. */
-export const PREVIOUS_RELEASE = 'bed33dd9';
+/** The commit of version 1.1.0, with which the benchmarks compare. */
+export const PREVIOUS_RELEASE = '060899eb';
+
+/** All releases since 1.0.0. Their programs must work with this version, and their members must share a group with ours. */
+export const RELEASES = ['bed33dd9', PREVIOUS_RELEASE];

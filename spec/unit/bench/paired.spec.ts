@@ -5,7 +5,7 @@ import { readOptions } from '../../../bench/options';
 import { alternate } from '../../../bench/paired/alternate';
 import { pairedChecksOf } from '../../../bench/paired/checks';
 import { pairedReport } from '../../../bench/paired/markdown';
-import { PREVIOUS_RELEASE } from '../../../bench/paired/plan';
+import { PREVIOUS_RELEASE } from '../../support/previousRelease';
 import { meanRatioOf } from '../../../bench/paired/ratios';
 import type { Pair, Side } from '../../../bench/paired/results';
 import { processorTime, speed } from '../../../bench/throughput/medians';
