@@ -125,7 +125,7 @@ export const REBALANCE_SETTINGS = {
       '',
       'If some members of a ZooKeeper group run the old Scala consumer, a long timeout can make their rebalances fail. Read docs/reference/jvm-groups.md before you raise it.',
       '',
-      "In Kubernetes, keep this timeout below the pod's grace period (30 s by default), to leave time for the final commit. A shutdown can still overrun the grace period if the coordinator does not respond.",
+      "In Kubernetes, the pod's grace period (30 s by default) must cover the whole shutdown: this timeout, the final commit, and leaving the group.",
     ].join('\n'),
     source: 'this package',
   },
