@@ -86,7 +86,7 @@ function assertUnread({ group, zookeeper, kafka }: GroupRecord, selection: Selec
   if (both.length === 0) return;
   const text =
     `members of group ${excerpt(group)} subscribe to ${shortList(both)}. Stop them, or change their ` +
-      'subscription. A crashed member stays in the group until its session has expired';
+    'subscription. A crashed member stays in the group until its session has expired';
   throw new ConnectorError('GROUP_ACTIVE', text);
 }
 

@@ -134,8 +134,8 @@ export class MetadataCache {
     if (known.isBehind(found)) {
       const text =
         `the brokers name a former leader of ${topic}/${partition} (epoch ` +
-          `${found.leaderEpoch}), but this client already knows a later epoch: check that ` +
-          'the brokers which this client can reach are connected to their controller';
+        `${found.leaderEpoch}), but this client already knows a later epoch: check that ` +
+        'the brokers which this client can reach are connected to their controller';
       return new ConnectorError('BROKER_UNREACHABLE', text, context);
     }
     const broker = this.#sources.brokers.byId(found.leader);

@@ -62,8 +62,8 @@ async function secondGroupText(
       : 'Add the chroot';
   return (
     `zookeeper.connect lacks the brokers' chroot ${excerpt(chroot)}. Members with ` +
-      'and without the chroot form separate groups, and receive the same messages. ' +
-      `${advice}. See "A forgotten chroot" in docs/reference/delivery.md`
+    'and without the chroot form separate groups, and receive the same messages. ' +
+    `${advice}. See "A forgotten chroot" in docs/reference/delivery.md`
   );
 }
 

@@ -62,9 +62,9 @@ export interface ConnectorConfig {
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
    * least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s.
    *
-   * With `group.protocol=consumer`, the brokers set the session timeout (45 s by default). The default of
-   * `session.timeout.ms` does not shorten it. If you set a lower value yourself, this member only stops
-   * delivering messages sooner when its heartbeats fail.
+   * With `group.protocol=consumer`, the brokers set the session timeout. The default of `session.timeout.ms`
+   * does not shorten it. If you set a lower value yourself, this member only stops delivering messages sooner
+   * when its heartbeats fail.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 10000
    * - Only for coordinator groups
@@ -635,12 +635,11 @@ export interface ConnectorConfig {
    * call can then finish after newer ones, and so break the order of a key. Set this timeout above the time
    * of your slowest call.
    *
-   * If some members of a ZooKeeper group run the old Scala consumer, keep this timeout well below 8 s. By
-   * default, a Scala consumer waits only 8 s for another member to release a partition, and then its
-   * rebalance fails.
+   * If some members of a ZooKeeper group run the old Scala consumer, a long timeout can make their rebalances
+   * fail. Read docs/reference/jvm-groups.md before you raise it.
    *
-   * In Kubernetes, keep this timeout below the pod's grace period (30 s by default), to leave time for the
-   * final commit. A shutdown can still overrun the grace period if the coordinator does not respond.
+   * In Kubernetes, the pod's grace period (30 s by default) must cover the whole shutdown: this timeout, the
+   * final commit, and leaving the group.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms), less than the value of
    *   `max.poll.interval.ms`

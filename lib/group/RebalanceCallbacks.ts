@@ -120,7 +120,8 @@ export class RebalanceCallbacks {
     }
     const call = this.#call(() => this.#listener[name]?.(consumerId, all));
     const warnAfterMs = Math.min(WARN_AFTER_MS, this.#limitMs);
-    const text = `${name} of the rebalance listener has not finished after ` +
+    const text =
+      `${name} of the rebalance listener has not finished after ` +
       `${warnAfterMs} ms. Its partitions deliver nothing until it finishes`;
     const warning = setTimeout(() => this.#logger.warn(text), warnAfterMs).unref();
     const startedMs = performance.now();

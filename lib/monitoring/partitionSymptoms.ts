@@ -100,7 +100,9 @@ export function* streamSymptoms(
       };
       continue;
     }
-    const what = hasLoop ? 'has not finished its current message or batch' : 'has no loop that reads its messages';
+    const what = hasLoop
+      ? 'has not finished its current message or batch'
+      : 'has no loop that reads its messages';
     if (stream.isLeftOut && !isWaiting && queue.partitions.length === 0) {
       const message = `${name} ${what}, and has lost its partitions after max.poll.interval.ms`;
       yield { code, subject: name, message, thresholdMs: 0, advice: SLOW_HANDLER_ADVICE };

@@ -494,7 +494,8 @@ export class KafkaOffsetStore implements OffsetStore {
 
   #assertLeaseValid(): void {
     if (this.#options.isValid()) return;
-    const text = "this member's session was not confirmed in time and may have expired, so nothing is committed";
+    const text =
+      "this member's session was not confirmed in time and may have expired, so nothing is committed";
     throw new ConnectorError('SESSION_LOST', text);
   }
 }

@@ -54,18 +54,21 @@ describe.each(RELEASES)('on Kafka 3.9.1, members of %s and current ones', (relea
 });
 
 describe.each(KAFKA_4)('on Kafka %s,', (kafka) => {
-  it.each(RELEASES)('members of %s and current ones share a group with the consumer protocol', async (release) => {
-    await using brokers = await startCluster({
-      on: 'both',
-      kraft: true,
-      kafka,
-      brokerProperties: QUICK_HEARTBEATS,
-    });
-    await using group = await groupOf('consumer', brokers);
-    await takeTurns(group, release);
-    // Members that had fallen back to the classic protocol would share the group, too.
-    const described = await new GroupAdmin(addressOf(brokers), LONG_TIMEOUT).describeGroup(group.name);
-    expect(described).toMatchObject({ protocol: 'consumer', members: 1 });
-    expect(await group.end()).toEqual(FLAWLESS);
-  });
+  it.each(RELEASES)(
+    'members of %s and current ones share a group with the consumer protocol',
+    async (release) => {
+      await using brokers = await startCluster({
+        on: 'both',
+        kraft: true,
+        kafka,
+        brokerProperties: QUICK_HEARTBEATS,
+      });
+      await using group = await groupOf('consumer', brokers);
+      await takeTurns(group, release);
+      // Members that had fallen back to the classic protocol would share the group, too.
+      const described = await new GroupAdmin(addressOf(brokers), LONG_TIMEOUT).describeGroup(group.name);
+      expect(described).toMatchObject({ protocol: 'consumer', members: 1 });
+      expect(await group.end()).toEqual(FLAWLESS);
+    },
+  );
 });

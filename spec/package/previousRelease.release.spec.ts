@@ -52,17 +52,15 @@ describe.each(RELEASES)('the programs of %s, with the current package installed,
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'previous-release-'));
     const { files, devDependencies } = JSON.parse(await readReleased('package.json')) as Manifest;
-    const fixtures = await run(
-      'git',
-      ['ls-tree', '--name-only', release, 'spec/package/fixture/'],
-      ROOT,
-    );
+    const fixtures = await run('git', ['ls-tree', '--name-only', release, 'spec/package/fixture/'], ROOT);
     programs = [...files, ...fixtures.split('\n')].filter((file) => file.endsWith('.ts'));
     for (const file of programs) {
       await mkdir(path.dirname(path.join(folder, file)), { recursive: true });
       await writeFile(path.join(folder, file), await readReleased(file));
     }
-    const tools = TOOLS.filter((name) => name in devDependencies).map((name) => `${name}@${String(devDependencies[name])}`);
+    const tools = TOOLS.filter((name) => name in devDependencies).map(
+      (name) => `${name}@${String(devDependencies[name])}`,
+    );
     await npmInstall(folder, ['--ignore-scripts', TARBALL, ...tools]);
   });
 

@@ -74,7 +74,8 @@ async function writeTo(
       if (error !== undefined) throw error;
       const stored = await store.read(some, signal);
       const wrong = some.filter((at) => orThrow(stored.get(keyOf(at)))?.nextOffset !== at.nextOffset);
-      if (wrong.length > 0) throw new Error(`the offsets read back for ${namesOf(wrong)} differ from those written`);
+      if (wrong.length > 0)
+        throw new Error(`the offsets read back for ${namesOf(wrong)} differ from those written`);
       report(some.length);
     }
   } catch (cause) {

@@ -8,7 +8,7 @@ import { MemberSubscription } from './shared/MemberSubscription';
 
 const HAS_EAGER_LISTENER =
   'it has a rebalance listener, which the consumer protocol would call with only the revoked or newly assigned ' +
-    'partitions. Make sure that the listener seeks only those, then set rebalance.protocol=cooperative';
+  'partitions. Make sure that the listener seeks only those, then set rebalance.protocol=cooperative';
 
 /** Creates the driver for a coordinator group, according to `group.protocol`. */
 export function driverForProtocol(context: Context, given: DriverParts, hooks?: ClassicHooks): Driver {

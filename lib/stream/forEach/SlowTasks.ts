@@ -123,6 +123,6 @@ function consequenceOf({ isVoid }: Task, { isFull }: PartitionWork): string {
     return 'Its result is no longer needed, but later messages may be waiting for the call to return';
   return isFull
     ? 'The partition is paused until this call returns, because too many later messages ' +
-      'have piled up behind it (see maxAhead). Give slow calls a timeout'
+        'have piled up behind it (see maxAhead). Give slow calls a timeout'
     : 'No later message of the partition is committed until this call returns';
 }

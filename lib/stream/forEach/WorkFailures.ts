@@ -55,7 +55,9 @@ export class WorkFailures {
     }
     this.#warnings.set(key, { atMs, omitted: 0 });
     const omitted =
-      last !== undefined && last.omitted > 0 ? ` (similar warnings suppressed since the last one: ${last.omitted})` : '';
+      last !== undefined && last.omitted > 0
+        ? ` (similar warnings suppressed since the last one: ${last.omitted})`
+        : '';
     this.#logger.warn(
       `processing failed for the message at offset ${at.offset} of ${keyOf(at)}, so it ${consequence}${omitted}`,
       { error },

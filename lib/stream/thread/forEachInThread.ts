@@ -41,7 +41,9 @@ function assertPlainStream(given: unknown): asserts given is MessageStream<Buffe
   const { settings, queue } = (given ?? {}) as Partial<MessageStream<unknown, unknown>>;
   if (settings === undefined || queue === undefined) {
     const shown = Array.isArray(given) ? 'an array: call it for each stream' : shownValue(given);
-    throw wrongArguments([`forEachInThread takes a stream of createMessageStreams as its first argument, not ${shown}`]);
+    throw wrongArguments([
+      `forEachInThread takes a stream of createMessageStreams as its first argument, not ${shown}`,
+    ]);
   }
   const names = (['keyDecoder', 'valueDecoder'] as const).filter(
     (name) => kindOfDecoder(settings[name] ?? decoders.view) !== 'view',
@@ -62,5 +64,7 @@ function urlOf(module: unknown): string {
     typeof module === 'function'
       ? 'a function. A function cannot move to another thread, so export it from a file of its own'
       : shownValue(text);
-  throw wrongArguments([`forEachInThread takes the path or file URL of a module as its second argument, not ${shown}`]);
+  throw wrongArguments([
+    `forEachInThread takes the path or file URL of a module as its second argument, not ${shown}`,
+  ]);
 }

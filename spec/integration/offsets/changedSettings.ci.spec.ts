@@ -125,7 +125,10 @@ describe('a group with a backlog that restarts', () => {
     await using trial = await SettingsTrial.on(cluster);
     await trial.read(earlier);
     const run = await trial.start(NO_CHROOT);
-    await trial.untilLogged(run, /reads these topics without it, first.*copy its offsets.*"A forgotten chroot"/);
+    await trial.untilLogged(
+      run,
+      /reads these topics without it, first.*copy its offsets.*"A forgotten chroot"/,
+    );
     await trial.produce('old');
     await trial.finish(run);
     await trial.produce('backlog');

@@ -60,19 +60,22 @@ describe('a filter', () => {
     },
   );
 
-  it.concurrent('in a ZooKeeper group does not release its partitions because of internal topics that it does not read', async () => {
-    const topics = { t: 1, __share_group_state: 1 };
-    await using cluster = await startCluster({ kafka: '3.9' });
-    await using group = await TestGroup.on(cluster, {
-      ...GROUP_G,
-      membership: 'zookeeper',
-      topics,
-      properties: { ...GROUP_G.properties, 'bootstrap.servers': cluster.bootstrapServers },
-    });
-    const member = await group.join({ filter: { blacklist: 'other' } });
-    await group.createTopics({ other: 1 });
-    await group.until('a second look', () => member.eventsOf('rebalance:finished').length > 1);
-    expect(member.owned).toEqual(['t/0']);
-    expect(member.eventsOf('partitions:released')).toEqual([]);
-  });
+  it.concurrent(
+    'in a ZooKeeper group does not release its partitions because of internal topics that it does not read',
+    async () => {
+      const topics = { t: 1, __share_group_state: 1 };
+      await using cluster = await startCluster({ kafka: '3.9' });
+      await using group = await TestGroup.on(cluster, {
+        ...GROUP_G,
+        membership: 'zookeeper',
+        topics,
+        properties: { ...GROUP_G.properties, 'bootstrap.servers': cluster.bootstrapServers },
+      });
+      const member = await group.join({ filter: { blacklist: 'other' } });
+      await group.createTopics({ other: 1 });
+      await group.until('a second look', () => member.eventsOf('rebalance:finished').length > 1);
+      expect(member.owned).toEqual(['t/0']);
+      expect(member.eventsOf('partitions:released')).toEqual([]);
+    },
+  );
 });

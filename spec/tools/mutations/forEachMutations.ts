@@ -20,7 +20,9 @@ export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'forEach leaves overtaken messages unfinished in a rebalance',
     edits: [{ file: WORK, find: 'Math.min(this.#startedIndex, this.#unfinishedIndex)', replace: '0' }],
-    spec: inRebalance('finishes messages in flight and earlier ones that are still queued, so that none is repeated'),
+    spec: inRebalance(
+      'finishes messages in flight and earlier ones that are still queued, so that none is repeated',
+    ),
   },
   {
     fault: 'forEach counts the results of interrupted work',

@@ -185,11 +185,14 @@ it.each([
     ],
   ],
   [CLEAN, []],
-])('skipped rows, unknown columns and offsets of another group cause warnings: %j', async (content, expected) => {
-  const warnings: string[] = [];
-  await load(content, (message) => warnings.push(message));
-  expect(warnings).toEqual(expected);
-});
+])(
+  'skipped rows, unknown columns and offsets of another group cause warnings: %j',
+  async (content, expected) => {
+    const warnings: string[] = [];
+    await load(content, (message) => warnings.push(message));
+    expect(warnings).toEqual(expected);
+  },
+);
 
 // The long line at the end would be another error.
 it.each([

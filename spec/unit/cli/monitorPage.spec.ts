@@ -20,10 +20,13 @@ it('the page abbreviates only large lags, and rounds trends', () => {
   expect([0.004, -4.72, 117.4, 12_345].map(rate)).toEqual(['+0.004/s', '−4.7/s', '+117/s', '+12.3K/s']);
 });
 
-it.each([null, '', '..', 'a/b?c=d&e#f +%2F'])('the group %j survives a round trip through the URL', (group) => {
-  const route = { group, search: '&search= ü', sort: '-lag', hidesStopped: true, pages: { members: 2 } };
-  expect(routeOf(queryOf(route))).toEqual(route);
-});
+it.each([null, '', '..', 'a/b?c=d&e#f +%2F'])(
+  'the group %j survives a round trip through the URL',
+  (group) => {
+    const route = { group, search: '&search= ü', sort: '-lag', hidesStopped: true, pages: { members: 2 } };
+    expect(routeOf(queryOf(route))).toEqual(route);
+  },
+);
 
 it('an invalid page number in a URL selects the first page', () => {
   expect(routeOf('?groups=-1&members=x&partitions=1.5&changes=Infinity').pages).toEqual({});

@@ -93,18 +93,21 @@ describe('the partitions of topics', () => {
   it.each([
     [29, 'BROKER_ERROR', /TOPIC_AUTHORIZATION_FAILED .*"u": .*Describe and Read permission/],
     [5, 'BROKER_UNREACHABLE', /LEADER_NOT_AVAILABLE .*"u"/],
-  ])('are returned for other topics while one topic has error %d, and for all once it recovers', async (errorCode, code, text) => {
-    const [t, u] = [topicOf('A', [0]), { ...topicOf('B', [0]), name: 'u' }];
-    const network = new FakeNetwork(1, [t, { ...u, errorCode, partitions: [] }]);
-    const { cluster } = viewOf(network);
-    const partitions = async () => Object.fromEntries(await cluster.partitionsOf(['t', 'u'], signal));
-    expect(await partitions()).toMatchObject({
-      t: [0],
-      u: { code, message: expect.stringMatching(text) as string },
-    });
-    network.setAll({ topics: [t, u] });
-    expect(await partitions()).toEqual({ t: [0], u: [0] });
-  });
+  ])(
+    'are returned for other topics while one topic has error %d, and for all once it recovers',
+    async (errorCode, code, text) => {
+      const [t, u] = [topicOf('A', [0]), { ...topicOf('B', [0]), name: 'u' }];
+      const network = new FakeNetwork(1, [t, { ...u, errorCode, partitions: [] }]);
+      const { cluster } = viewOf(network);
+      const partitions = async () => Object.fromEntries(await cluster.partitionsOf(['t', 'u'], signal));
+      expect(await partitions()).toMatchObject({
+        t: [0],
+        u: { code, message: expect.stringMatching(text) as string },
+      });
+      network.setAll({ topics: [t, u] });
+      expect(await partitions()).toEqual({ t: [0], u: [0] });
+    },
+  );
 
   it('cause an error if no broker responds', async () => {
     const { cluster } = viewOf(new FakeNetwork(0));

@@ -243,22 +243,25 @@ describe('a topic in ZooKeeper', () => {
   it.each([
     ['A', false],
     ['B', true],
-  ])('is compared with its original node if a node with id %s replaces that before any metadata arrives', async (id, isGone) => {
-    const zookeeper = zookeeperOf(BROKER);
-    const network = new FakeNetwork();
-    const { cluster } = await viewIn(zookeeper, network);
-    putTopic(zookeeper, 'A');
-    await cluster.partitionsOf(['t'], signal);
-    const { identity } = cluster.metadata.topic('t');
-    const existing = await cluster.existingTopics(['t']);
-    zookeeper.delete(NODE);
-    putTopic(zookeeper, id);
-    network.setAll({ topics: [topicOf(id, [0])] });
-    await settled(cluster.refresh(existing, { signal }));
-    expect(identity.id).toBe(idOf(id));
-    await cluster.partitionsOf(['t'], signal);
-    expect(identity.isGone).toBe(isGone);
-  });
+  ])(
+    'is compared with its original node if a node with id %s replaces that before any metadata arrives',
+    async (id, isGone) => {
+      const zookeeper = zookeeperOf(BROKER);
+      const network = new FakeNetwork();
+      const { cluster } = await viewIn(zookeeper, network);
+      putTopic(zookeeper, 'A');
+      await cluster.partitionsOf(['t'], signal);
+      const { identity } = cluster.metadata.topic('t');
+      const existing = await cluster.existingTopics(['t']);
+      zookeeper.delete(NODE);
+      putTopic(zookeeper, id);
+      network.setAll({ topics: [topicOf(id, [0])] });
+      await settled(cluster.refresh(existing, { signal }));
+      expect(identity.id).toBe(idOf(id));
+      await cluster.partitionsOf(['t'], signal);
+      expect(identity.isGone).toBe(isGone);
+    },
+  );
 
   it('is not requested from brokers once it is deleted, and its recreation is detected however late', async () => {
     const { cluster, network, zookeeper, leader, identity, recreate } = await reading('A');

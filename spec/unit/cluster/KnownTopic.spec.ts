@@ -57,7 +57,12 @@ describe('the leaders of a topic', () => {
   it.each<[string, TopicMetadata, Partial<TopicReports>, number]>([
     ['revert to an older epoch when all brokers have reported it for 10 s', topicOf('A', [2]), {}, 2],
     ['do not revert to an older epoch if a broker confirms the newer one', topicOf('A', [5]), {}, 5],
-    ['do not revert to an older epoch if a broker has not responded', topicOf('A', [2]), { isComplete: false }, 5],
+    [
+      'do not revert to an older epoch if a broker has not responded',
+      topicOf('A', [2]),
+      { isComplete: false },
+      5,
+    ],
   ])('%s', (_, between, more, epoch) => {
     const topic = knownAs(topicOf('A', [5]), topicOf('A', [2]));
     jest.advanceTimersByTime(9_999);

@@ -55,12 +55,15 @@ describe('log offsets', () => {
     ['is above 2^53', { offset: Infinity }, { code: 'OFFSET_INVALID' }, 1],
     ['does not exist', { offset: -1 }, { context: { brokerCode: 0 } }, 1],
     ['is refused', { errorCode: FENCED_LEADER_EPOCH }, { context: { brokerCode: FENCED_LEADER_EPOCH } }, 2],
-  ])('are returned for other partitions, with an error for the one whose offset %s', async (_, listed, error, tries) => {
-    const { network, lookUp } = await clientOf();
-    network.node(1).listed = (partition) => (partition === 0 ? listed : { offset: 10 });
-    expect(await lookUp()).toMatchObject([[error], [10]]);
-    expect(network.asked.filter((one) => one.includes('offsets'))).toHaveLength(tries);
-  });
+  ])(
+    'are returned for other partitions, with an error for the one whose offset %s',
+    async (_, listed, error, tries) => {
+      const { network, lookUp } = await clientOf();
+      network.node(1).listed = (partition) => (partition === 0 ? listed : { offset: 10 });
+      expect(await lookUp()).toMatchObject([[error], [10]]);
+      expect(network.asked.filter((one) => one.includes('offsets'))).toHaveLength(tries);
+    },
+  );
 
   it('are an error for each partition if no broker responds', async () => {
     const { network, lookUp } = await clientOf();

@@ -8,17 +8,20 @@ import { blockEventLoop } from '../../support/blockEventLoop';
 describe('a timer for a response', () => {
   afterEach(() => void jest.useRealTimers());
 
-  it.each([1, 100, 3_333, 2 ** 35])('expires after %d ms if the event loop is not blocked', async (limitMs) => {
-    jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
-    const over = jest.fn();
-    const timer = new ResponseTimer(limitMs, over);
-    jest.advanceTimersByTime(limitMs - 1);
-    await nextTurn();
-    expect([timer.leftMs, over.mock.calls.length]).toEqual([1, 0]);
-    jest.advanceTimersByTime(1);
-    await nextTurn();
-    expect([timer.leftMs, over.mock.calls.length]).toEqual([0, 1]);
-  });
+  it.each([1, 100, 3_333, 2 ** 35])(
+    'expires after %d ms if the event loop is not blocked',
+    async (limitMs) => {
+      jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
+      const over = jest.fn();
+      const timer = new ResponseTimer(limitMs, over);
+      jest.advanceTimersByTime(limitMs - 1);
+      await nextTurn();
+      expect([timer.leftMs, over.mock.calls.length]).toEqual([1, 0]);
+      jest.advanceTimersByTime(1);
+      await nextTurn();
+      expect([timer.leftMs, over.mock.calls.length]).toEqual([0, 1]);
+    },
+  );
 
   it.each([0, 50, 100])('never fires if it is cleared after %d of 100 ms', (ms) => {
     jest.useFakeTimers();

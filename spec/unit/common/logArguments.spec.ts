@@ -38,11 +38,14 @@ it.each([
   ['pino', [Symbol.for('pino.serializers')], [FIELDS, MESSAGE]],
   ['bunyan', ['addSerializers', 'reopenFileStreams'], [FIELDS, MESSAGE]],
   ['winston', ['configure', 'query', 'startTimer'], [{ ...FIELDS, message: MESSAGE }]],
-])('%s receives the fields where it expects them, with an error that serializes to JSON', (_, members, expected) => {
-  const args = argumentsFor(members);
-  expect(asJson(args)).toMatchObject(expected);
-  expect(args[0]).toHaveProperty('error', expect.any(ConnectorError));
-});
+])(
+  '%s receives the fields where it expects them, with an error that serializes to JSON',
+  (_, members, expected) => {
+    const args = argumentsFor(members);
+    expect(asJson(args)).toMatchObject(expected);
+    expect(args[0]).toHaveProperty('error', expect.any(ConnectorError));
+  },
+);
 
 it('a console does not interpret the message as a format string', () => {
   expect(format(...argumentsFor(['dirxml', 'groupCollapsed'], { a: 1 }))).toBe(`${MESSAGE} { a: 1 }`);

@@ -31,10 +31,13 @@ describe("kafkajs's options", () => {
     expect(warnings).toEqual([expect.stringMatching(`"${name}".*${ours}`)]);
   });
 
-  it.each(['ssl', 'sslOptions'])('cause a warning that points to the trust store if TLS is on: %s', (name) => {
-    const settings = { ...REQUIRED, 'security.protocol': 'SSL', [name]: { rejectUnauthorized: false } };
-    expect(resolveConfig(settings).warnings).toEqual([expect.stringContaining('ssl.truststore.location')]);
-  });
+  it.each(['ssl', 'sslOptions'])(
+    'cause a warning that points to the trust store if TLS is on: %s',
+    (name) => {
+      const settings = { ...REQUIRED, 'security.protocol': 'SSL', [name]: { rejectUnauthorized: false } };
+      expect(resolveConfig(settings).warnings).toEqual([expect.stringContaining('ssl.truststore.location')]);
+    },
+  );
 
   it('cause an error that suggests a coordinator group if only brokers and groupId are given', () => {
     const problems = problemsOf({ brokers: ['kafka1:9092'], groupId: 'g' });

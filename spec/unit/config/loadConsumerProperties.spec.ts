@@ -215,8 +215,11 @@ describe('A properties file that cannot be read', () => {
     expect(cause).toBeDefined();
   });
 
-  it.each([undefined, null, 5, '', {}, Buffer.from('x')])('causes an error if the path is %p', async (path) => {
-    const { message } = await errorOf(loadConsumerProperties(path as string));
-    expect(message).toMatch(keywords('loadConsumerProperties: … path'));
-  });
+  it.each([undefined, null, 5, '', {}, Buffer.from('x')])(
+    'causes an error if the path is %p',
+    async (path) => {
+      const { message } = await errorOf(loadConsumerProperties(path as string));
+      expect(message).toMatch(keywords('loadConsumerProperties: … path'));
+    },
+  );
 });

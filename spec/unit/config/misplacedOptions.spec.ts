@@ -22,10 +22,13 @@ describe('an option among the settings', () => {
     ]);
   });
 
-  it.each(['PLAINTEXT', 'SASL_SSL'])('is reported as the first error if it is sasl, with security.protocol=%s', (protocol) => {
-    const sasl = oauthBearer(() => 'token');
-    expect(() => resolveConfig({ ...SETTINGS, 'security.protocol': protocol, sasl })).toThrow(
-      keywords('invalid:\n- sasl: is an option, not a setting … second argument of the constructor'),
-    );
-  });
+  it.each(['PLAINTEXT', 'SASL_SSL'])(
+    'is reported as the first error if it is sasl, with security.protocol=%s',
+    (protocol) => {
+      const sasl = oauthBearer(() => 'token');
+      expect(() => resolveConfig({ ...SETTINGS, 'security.protocol': protocol, sasl })).toThrow(
+        keywords('invalid:\n- sasl: is an option, not a setting … second argument of the constructor'),
+      );
+    },
+  );
 });

@@ -91,19 +91,22 @@ describe.each([
   it.each([
     ['can be read', null],
     ['still cannot be read', new Error('unavailable')],
-  ])('does not restart a partition that has failed after a seek, if the position %s', async (_how, rejection) => {
-    const { info, store, onPosition, done } = waiting();
-    store.stored.set('orders/0', 7);
-    store.rejection = rejection;
-    info.seek(2);
-    const failure = new ConnectorError('OFFSET_OUT_OF_RANGE', 'no such offset');
-    info.fail(failure);
-    expect(takeAll(info.queue)).toEqual(['0!OFFSET_OUT_OF_RANGE']);
-    await pass(1_000);
-    await done;
-    expect([info.reader.deliveredOffset, info.failure, takeAll(info.queue)]).toEqual([2, failure, []]);
-    expect(onPosition).not.toHaveBeenCalled();
-  });
+  ])(
+    'does not restart a partition that has failed after a seek, if the position %s',
+    async (_how, rejection) => {
+      const { info, store, onPosition, done } = waiting();
+      store.stored.set('orders/0', 7);
+      store.rejection = rejection;
+      info.seek(2);
+      const failure = new ConnectorError('OFFSET_OUT_OF_RANGE', 'no such offset');
+      info.fail(failure);
+      expect(takeAll(info.queue)).toEqual(['0!OFFSET_OUT_OF_RANGE']);
+      await pass(1_000);
+      await done;
+      expect([info.reader.deliveredOffset, info.failure, takeAll(info.queue)]).toEqual([2, failure, []]);
+      expect(onPosition).not.toHaveBeenCalled();
+    },
+  );
 
   it('is no longer retried once the fetchers stop', async () => {
     const { stopping, done } = waiting();

@@ -49,13 +49,11 @@ describe('the reason for a lost session', () => {
     'does not blame a busy process that blocks the event loop only briefly (%s)',
     async (kind, reason) => {
       // Node would report the stalls of a busy machine as long turns.
-      jest
-        .spyOn(performance, 'eventLoopUtilization')
-        .mockImplementation((since) => ({
-          idle: 0,
-          active: performance.now() - (since?.active ?? 0),
-          utilization: 1,
-        }));
+      jest.spyOn(performance, 'eventLoopUtilization').mockImplementation((since) => ({
+        idle: 0,
+        active: performance.now() - (since?.active ?? 0),
+        utilization: 1,
+      }));
       expect(await reasonWith(kind, 5)).toMatch(reason);
     },
   );

@@ -303,15 +303,18 @@ describe('ConsumerGroupHeartbeat', () => {
     });
   });
 
-  it.each([[null], [[]], [owned]])('distinguishes null, empty and non-empty assignments: %j', (assignment) => {
-    const fields = { errorCode: 0, errorMessage: null, memberEpoch: 4, heartbeatIntervalMs: 5000 };
-    const bytes = responseBytes(CONSUMER_GROUP_HEARTBEAT, 1, {
-      ...fields,
-      assignment: assignment && { topicPartitions: assignment },
-    });
+  it.each([[null], [[]], [owned]])(
+    'distinguishes null, empty and non-empty assignments: %j',
+    (assignment) => {
+      const fields = { errorCode: 0, errorMessage: null, memberEpoch: 4, heartbeatIntervalMs: 5000 };
+      const bytes = responseBytes(CONSUMER_GROUP_HEARTBEAT, 1, {
+        ...fields,
+        assignment: assignment && { topicPartitions: assignment },
+      });
 
-    expect(resultOf(request, 1, bytes)).toEqual({ ...fields, assignment });
-  });
+      expect(resultOf(request, 1, bytes)).toEqual({ ...fields, assignment });
+    },
+  );
 });
 
 describe('DescribeConfigs', () => {

@@ -99,16 +99,19 @@ describe('batches that block the event loop', () => {
     ).toEqual([1_000, 125, 125]);
   });
 
-  it.each(['after', 'during'])('stay smaller if the session is lost %s a block that was considered harmless', (when) => {
-    sizesOf(3, fixed);
-    jest.advanceTimersByTime(40_000);
-    sizesOf(1, () => {
-      if (when === 'during') limits.sessionLost();
-      return { blockedMs: 800 };
-    });
-    if (when === 'after') limits.sessionLost();
-    expect(Math.max(...sizesOf(20, fixed))).toBe(468);
-  });
+  it.each(['after', 'during'])(
+    'stay smaller if the session is lost %s a block that was considered harmless',
+    (when) => {
+      sizesOf(3, fixed);
+      jest.advanceTimersByTime(40_000);
+      sizesOf(1, () => {
+        if (when === 'during') limits.sessionLost();
+        return { blockedMs: 800 };
+      });
+      if (when === 'after') limits.sessionLost();
+      expect(Math.max(...sizesOf(20, fixed))).toBe(468);
+    },
+  );
 
   it('do not shrink if the session is lost much later', () => {
     sizesOf(3, fixed);

@@ -18,14 +18,17 @@ function taskOf(
 it.each([
   ['its wait lasts', (keys: KeyOrder) => keys.unpin()],
   ['many bytes have passed it', (keys: KeyOrder) => void keys.acquire(taskOf(2, 'other', RESPONSE))],
-])('a message queued behind another with the same key is copied out of the fetch response once %s', (_, happen) => {
-  const keys = new KeyOrder(null);
-  const waiting = taskOf(1, 'hot');
-  const isView = (): boolean => waiting.messages[0]?.value?.buffer === RESPONSE.buffer;
-  expect([keys.acquire(taskOf(0, 'hot')), keys.acquire(waiting), isView()]).toEqual([true, false, true]);
-  happen(keys);
-  expect([isView(), String(waiting.messages[0]?.value)]).toEqual([false, 'vvv']);
-});
+])(
+  'a message queued behind another with the same key is copied out of the fetch response once %s',
+  (_, happen) => {
+    const keys = new KeyOrder(null);
+    const waiting = taskOf(1, 'hot');
+    const isView = (): boolean => waiting.messages[0]?.value?.buffer === RESPONSE.buffer;
+    expect([keys.acquire(taskOf(0, 'hot')), keys.acquire(waiting), isView()]).toEqual([true, false, true]);
+    happen(keys);
+    expect([isView(), String(waiting.messages[0]?.value)]).toEqual([false, 'vvv']);
+  },
+);
 
 it('the headers of a queued message count towards the size limit, and are copied out of the fetch response', () => {
   const keys = new KeyOrder(null);

@@ -130,12 +130,15 @@ describe.each(Object.entries(LOOPS))('%s with notBefore', (_, loop) => {
     ['returned undefined', () => undefined],
     ['returned a promise', () => Promise.reject(new Error('late'))],
     ['must return a number, the milliseconds since 1970', () => new Date()],
-  ])('delivers the earlier messages and then rejects if notBefore fails, even with onFailure: %s', async (text, result) => {
-    using tested = start(({ offset }) => (offset === 2 ? (result() as number) : 0));
-    await expect(tested.ended).rejects.toThrow(text);
-    expect([tested.seen, tested.a.reader.processedOffset]).toEqual([['0@0', '0@1'], 2]);
-    expect(await read(tested.stream, 1)).toEqual(['2']);
-  });
+  ])(
+    'delivers the earlier messages and then rejects if notBefore fails, even with onFailure: %s',
+    async (text, result) => {
+      using tested = start(({ offset }) => (offset === 2 ? (result() as number) : 0));
+      await expect(tested.ended).rejects.toThrow(text);
+      expect([tested.seen, tested.a.reader.processedOffset]).toEqual([['0@0', '0@1'], 2]);
+      expect(await read(tested.stream, 1)).toEqual(['2']);
+    },
+  );
 });
 
 describe('a batch with notBefore', () => {

@@ -352,7 +352,10 @@ describe('the arguments of forEachInThread', () => {
       () => [recordingParts({ valueDecoder: decoders.copy }).stream, 'work.mjs'],
     ],
     ['A function cannot move to another thread', () => [plain(), () => undefined]],
-    ['path or file URL of a module as its second argument, not', () => [plain(), new URL('data:text/javascript,')]],
+    [
+      'path or file URL of a module as its second argument, not',
+      () => [plain(), new URL('data:text/javascript,')],
+    ],
     [
       'Unknown name "concurrency" in the options of forEachInThread',
       () => [plain(), 'work.mjs', { concurrency: 2 }],
