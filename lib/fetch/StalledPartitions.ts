@@ -86,13 +86,14 @@ export class StalledPartitions {
     /** The partitions to log, grouped by cause, because one unavailable broker stalls many partitions. */
     const due = new Map<string, { partitions: PartitionTopicInfo[]; error: ConnectorError }>();
     for (const [partition, stall] of this.#partitions) {
-      // Restart the wait for the warning while the partition is paused or full, because it would not be fetched anyway.
-      if (partition.isFetchPaused || !partition.hasSpace) {
-        stall.wantedSinceMs = nowMs;
-        // A paused or full partition is not fetched, so no successful fetch can end its stall. Treat it as recovered as
-        // soon as its fetcher is connected to the broker.
-        if (this.#isServed(partition)) this.remove(partition);
+      const isResting = partition.isFetchPaused || !partition.hasSpace;
+      // A paused or full partition is not fetched, and one with a reserve may not be for a long time. No successful
+      // fetch ends their stalls, so treat them as recovered as soon as their fetcher is connected to the broker.
+      if ((isResting || partition.queue.hasReserve(partition)) && this.#isServed(partition)) {
+        this.remove(partition);
+        continue;
       }
+      if (isResting) stall.wantedSinceMs = nowMs;
       const { wantedSinceMs, error, isLogged } = stall;
       if (isLogged || nowMs - wantedSinceMs < WARN_AFTER_MS) continue;
       stall.isLogged = true;

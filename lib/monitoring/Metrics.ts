@@ -74,7 +74,8 @@ export class Metrics {
         partition.isDeliveryPaused ||
         stalled.has(partition) ||
         partition.failure !== null ||
-        !partition.hasSpace,
+        !partition.hasSpace ||
+        partition.queue.hasReserve(partition),
     );
     if (claim === null || resting.length === 0) return;
     await claim.cluster.lookUpOffsets(resting, {

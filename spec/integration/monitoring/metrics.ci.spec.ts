@@ -117,6 +117,21 @@ it('does not count a check that changes nothing as a rebalance', async () => {
   expect(scene.connector.metrics()['rebalance-total']).toBe(1);
 });
 
+it('has a lag that keeps growing while the fetch of a partition waits for a full neighbour', async () => {
+  await using cluster = await startCluster({ topics: { orders: 2 } });
+  await using scene = await monitoredMember(cluster, 'zookeeper', { consume: false });
+  const { connector } = scene;
+  for (const [index, partition] of [0, 0, 1].entries()) {
+    cluster.produce('orders', messages(5, partition));
+    await waitFor(() => connector.metrics()['records-queued'] === 5 * (index + 1), {
+      description: 'the fetch',
+    });
+  }
+  cluster.produce('orders', messages(1000, 1));
+  await waitFor(() => connector.metrics()['records-lag-max'] === 1005, { description: 'the new lag' });
+  expect(connector.metrics()['records-queued']).toBe(15);
+});
+
 it('has a lag that keeps growing while fetches fail', async () => {
   await using cluster = await startCluster(SPLIT_ORDERS);
   await using scene = await monitoredMember(cluster, 'zookeeper');
