@@ -18,6 +18,7 @@ const FOLDERS: Readonly<Record<string, Tier>> = {
 /** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:release` repeats the others. */
 export const REAL_IN_CI = [
   'integration/zookeeperGroup/basics.spec.ts',
+  'integration/zookeeperGroup/zookeeperAuth.ci.spec.ts',
   'integration/examples/consumerGroupExample.ci.spec.ts',
 ];
 
