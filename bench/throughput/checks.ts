@@ -65,7 +65,7 @@ const COMPARISONS: readonly Comparison[] = [
   compare('large', ['connector-decoder', 'franz-go'], 'processor time', 1.4),
   compare('keys', ['hot-key', 'many-keys'], 'processor time', 1.4, 1.6),
   compare('seeks', ['seek-time', 'seek-offset'], 'duration', 2, 2.9),
-  compare('require', ['require-connector', 'require-kafkajs'], 'duration', 2),
+  compare('require', ['require-connector', 'require-kafkajs'], 'duration', 2, 2.4),
   compare('backlog-100-none', ['connector-foreach', 'connector-foreach-100'], 'processor time', 1.25, 1.4),
   compare('backlog-100-none', ['connector-await', 'bare-await'], 'speed', 0.6),
   {
