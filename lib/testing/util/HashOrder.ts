@@ -1,5 +1,3 @@
-import { javaHashCode } from '../../common/javaString';
-
 /**
  * A set of strings that iterates in the same order as Java's HashSet. Real ZooKeeper servers use that order when they
  * list a znode's children, and when they delete a session's ephemeral znodes.
@@ -16,7 +14,7 @@ export class HashOrder {
   /** The strings in iteration order, cached until the set changes. */
   #ordered: readonly string[] | null = null;
 
-  constructor(capacity: number, hashOf: (text: string) => number = javaHashCode) {
+  constructor(capacity: number, hashOf: (text: string) => number = javaHash) {
     this.#capacity = capacity;
     this.#hashOf = hashOf;
   }
@@ -64,4 +62,12 @@ export class HashOrder {
       .sort(([, one], [, other]) => (one & lastBucket) - (other & lastBucket))
       .map(([text]) => text);
   }
+}
+
+/** Returns the same hash code as Java's String.hashCode. */
+export function javaHash(text: string): number {
+  let hash = 0;
+  for (let index = 0; index < text.length; index += 1)
+    hash = (Math.imul(hash, 31) + text.charCodeAt(index)) | 0;
+  return hash;
 }

@@ -1,5 +1,5 @@
-import { javaHashCode } from '../../../common/javaString';
 import { Deadline } from '../../util/Deadline';
+import { javaHash } from '../../util/HashOrder';
 import type { RandomNumbers } from '../../util/RandomNumbers';
 import type { KafkaState, PartitionState } from '../cluster/KafkaState';
 import { OFFSETS_TOPIC } from '../cluster/Topic';
@@ -240,7 +240,7 @@ export function coordinatorPartition(
   groupId: string,
 ): PartitionState | undefined {
   const { partitions = [] } = topics.get(OFFSETS_TOPIC) ?? {};
-  const hash = javaHashCode(groupId);
+  const hash = javaHash(groupId);
   // The absolute value of the smallest 32-bit integer overflows in Java, so Kafka uses 0 for that hash.
   const distance = hash === MIN_INT32 ? 0 : Math.abs(hash);
   return partitions[distance % partitions.length];

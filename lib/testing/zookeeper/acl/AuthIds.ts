@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 
-import { javaHashCode } from '../../../common/javaString';
-import { HashOrder } from '../../util/HashOrder';
+import { HashOrder, javaHash } from '../../util/HashOrder';
 import type { ZookeeperRelease } from '../protocol/ZookeeperRelease';
 import type { AccessId } from './AccessEntry';
 
@@ -39,7 +38,7 @@ export class AuthIds {
 /** Returns the Java hash code that a real server computes from an identity's scheme and id. */
 function hashOfId(key: string): number {
   const [scheme = '', id = ''] = key.split(SEPARATOR);
-  return (Math.imul(Math.imul(17, 37) + javaHashCode(scheme), 37) + javaHashCode(id)) | 0;
+  return (Math.imul(Math.imul(17, 37) + javaHash(scheme), 37) + javaHash(id)) | 0;
 }
 
 /** Returns the identity for the digest scheme, "user:<base64 SHA-1>", given the credentials "user:password". */

@@ -1,11 +1,10 @@
-import { javaHashCode } from '../../../../lib/common/javaString';
-import { HashOrder } from '../../../../lib/testing/util/HashOrder';
+import { HashOrder, javaHash } from '../../../../lib/testing/util/HashOrder';
 
 describe('the order of Java hash sets', () => {
   it("uses Java's hash codes", () => {
-    expect(javaHashCode('')).toBe(0);
-    expect([javaHashCode('Aa'), javaHashCode('BB')]).toEqual([2112, 2112]);
-    expect(javaHashCode('polygenelubricants')).toBe(-2147483648);
+    expect(javaHash('')).toBe(0);
+    expect([javaHash('Aa'), javaHash('BB')]).toEqual([2112, 2112]);
+    expect(javaHash('polygenelubricants')).toBe(-2147483648);
   });
 
   it('keeps the insertion order of strings in the same bucket', () => {

@@ -1,6 +1,6 @@
-import { javaHashCode } from '../../../../../lib/common/javaString';
 import { coordinatorPartition } from '../../../../../lib/testing/kafka/groups/GroupCoordinator';
 import { findCoordinatorHandler } from '../../../../../lib/testing/kafka/requests/findCoordinator';
+import { javaHash } from '../../../../../lib/testing/util/HashOrder';
 import { GroupCluster } from './support/GroupCluster';
 
 const NOBODY = { nodeId: -1, host: '', port: -1 };
@@ -20,7 +20,7 @@ describe('the partition of a group', () => {
     ['polygenelubricants', -2147483648],
     ['ü€', 16_176],
   ])('depends on Java’s hash of %j', (text, hash) => {
-    expect(javaHashCode(text)).toBe(hash);
+    expect(javaHash(text)).toBe(hash);
   });
 
   it.each([
