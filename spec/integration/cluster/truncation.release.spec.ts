@@ -154,7 +154,7 @@ describe('a truncated log', () => {
     cluster.electUncleanLeader('t', 0, 2, KEPT.length);
     await group.until('the position 10', () => member.connector.ownedPartitions()[0]?.nextOffset === 10);
     await member.connector.commitOffsets([{ ...T0, nextOffset: 15 }]);
-    expect(member.logged.warnings).toContainEqual(withKeywords('ignored offset 15 … lost'));
+    expect(member.logged.warnings).toContainEqual(withKeywords('ignored offset 15 … truncated below'));
     await member.stop();
     cluster.produce('t', numbered(8, 'new'));
     const next = [await joinAs(group, kind, 'g')];
