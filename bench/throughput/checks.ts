@@ -31,7 +31,7 @@ interface Comparison {
 const JAVA: Pair = ['connector-batches', 'java'];
 const FRANZ_GO: Pair = ['connector-batches', 'franz-go'];
 
-/** Only comparisons of this package with itself have a limit. Ratios to other programs depend too much on the machine. */
+/** Ratios to other programs depend too much on the machine to have a limit. Load time has one, since no other check covers it. */
 function compare(
   place: string,
   pair: Pair,
