@@ -321,7 +321,7 @@ describe.each(['cooperative-sticky', 'sticky'])('with %s', (strategy) => {
 });
 
 describe('a group with several strategies', () => {
-  it('refuses kafkajs while its members are cooperative, and they read on', async () => {
+  it('refuses kafkajs while its members are cooperative, and they keep reading', async () => {
     await using group = await TestGroup.on(cluster, cooperativeGroup());
     const tap = cluster.taps.of(1);
     const members = await joinTwo(group);

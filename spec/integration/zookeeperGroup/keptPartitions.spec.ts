@@ -80,7 +80,7 @@ describe('without automatic commits, a partition that is released and claimed ag
     for (const partition of [0, 1]) expect(inFirst(partition)).toEqual(range(0, 15));
   });
 
-  it('repeats no messages if attempts fail in between because another member still owns another partition', async () => {
+  it('repeats no messages after a rebalance that was retried because another member held a new partition', async () => {
     await using group = await TestGroup.on(cluster, { partitions: 2 });
     await produce(group, 10);
     const member = await started(group, 'a');

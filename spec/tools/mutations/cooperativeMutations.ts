@@ -18,7 +18,7 @@ export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
     fault: "a cooperative member offers kafkajs's eager strategy",
     edits: [edit('group/coordinator/classic/protocols', 'isCooperative(config) ? names : ', '')],
     spec: cooperative(
-      'a group with several strategies refuses kafkajs while its members are cooperative, and they read on',
+      'a group with several strategies refuses kafkajs while its members are cooperative, and they keep reading',
     ),
   },
   {

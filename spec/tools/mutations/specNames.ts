@@ -66,7 +66,7 @@ export const SPECS = {
     'continues at the committed offset if another member read it without committing during failed attempts',
   ),
   keptInFailedAttempts: kept(
-    'repeats no messages if attempts fail in between because another member still owns another partition',
+    'repeats no messages after a rebalance that was retried because another member held a new partition',
   ),
   expiredSession: reclaimed(
     'a session that the server has expired commits nothing and owns nothing, and the next session continues without repeating a message',

@@ -244,7 +244,7 @@ describe('a topic in ZooKeeper', () => {
     ['A', false],
     ['B', true],
   ])(
-    'is compared with its original node if a node with id %s replaces that before any metadata arrives',
+    'counts as recreated only if its id changed, when its znode is replaced before the first metadata (new id %s)',
     async (id, isGone) => {
       const zookeeper = zookeeperOf(BROKER);
       const network = new FakeNetwork();

@@ -70,7 +70,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe('the renewal of the lease', () => {
-  it('needs a response of the leader, so a server that only serves reads is abandoned and the lease expires', async () => {
+  it('fails on a server that answers only reads, so the client reconnects and loses its session', async () => {
     // The client has a quarter of this time between the timeout of a heartbeat and the end of the lease.
     const sessionTimeoutMs = 6_000;
     server.timeoutMs = sessionTimeoutMs;

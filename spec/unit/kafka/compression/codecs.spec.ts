@@ -207,7 +207,7 @@ describe("an application's codec", () => {
       expect(isTooLarge(errorOf(() => inflateWith(name, codec, short(name), { maxBytes: 4 })))).toBe(true);
     });
 
-    it("may report with Node's own error that the output would be too large", () => {
+    it("can throw Node's ERR_BUFFER_TOO_LARGE to report oversized output", () => {
       const codec = (): never => {
         throw Object.assign(new RangeError('too much'), { code: 'ERR_BUFFER_TOO_LARGE' });
       };

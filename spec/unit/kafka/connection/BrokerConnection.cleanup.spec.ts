@@ -112,7 +112,7 @@ describe('an error without a listener', () => {
     });
   });
 
-  it('throws nothing when it is emitted as an event', () => {
+  it('is not thrown when an event carries it', () => {
     const events = new Events(silentLogger);
     const error = new ConnectorError('BROKER_UNREACHABLE', 'away');
     expect(() => events.emit('fetch:failed', { broker: null, error, retryInMs: 1 })).not.toThrow();
