@@ -114,8 +114,8 @@ async function change(
   const phase = phaseOf(record);
   if (isUnderWay(phase)) {
     throw blocked(
-      `group ${excerpt(group)} has stopped in the phase "${phase}" of its migration, whose next step may replace the new ` +
-        'offsets. First run "migrate back", or start its members until it has switched',
+      `group ${excerpt(group)} has stopped in the phase "${phase}" of its migration. When the migration continues, it could ` +
+        'overwrite the new offsets. First run "migrate back", or run the members until the group has finished moving',
     );
   }
   const stores = storesToWrite(access, record);

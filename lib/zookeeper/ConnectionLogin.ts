@@ -67,7 +67,7 @@ export class ConnectionLogin {
   receive(frame: Buffer): void {
     const { xid, error, token } = readSaslResponse(frame);
     if (this.#state !== 'waiting' || xid !== this.#sentCount)
-      throw new Error('a response during the login belongs to no request');
+      throw new Error('the server sent an unexpected response during the SASL login');
     if (error !== 0) this.#fail(this.#rejection(error));
     else if (this.#exchange?.isComplete) this.#succeed();
     // Treat a response without a token as a failed login. It means either that the server does not support SASL, or

@@ -130,7 +130,8 @@ function requireFlags(
 ): void {
   if (!isKnownFlag(flags, release))
     throw new ZookeeperError('BAD_ARGUMENTS', `unknown flags ${flags} for ${path}`);
-  if (flags >= FLAGS.ttl) throw new ZookeeperError('UNIMPLEMENTED', `a time to live for ${path}`);
+  if (flags >= FLAGS.ttl)
+    throw new ZookeeperError('UNIMPLEMENTED', `cannot create ${path}: TTL nodes are not supported`);
 }
 
 function isSequential(flags: number): boolean {
