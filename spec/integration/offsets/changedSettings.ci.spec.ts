@@ -183,9 +183,11 @@ describe('a member that joins a running group', () => {
       await using trial = await SettingsTrial.on(cluster, 4);
       const { log } = await trial.start(settings);
       // In ZooKeeper, the error goes to whichever member claims its partitions last.
-      const refusal = await trial.start({ ...settings, [ASSIGNOR]: assignor }).then(() => '', String);
+      const joining = await trial
+        .start({ ...settings, [ASSIGNOR]: assignor })
+        .catch((refusal: unknown) => ({ log: [String(refusal)] }));
       const told = await trial.until('an error', () =>
-        [refusal, ...log].find((line) => line.includes(ASSIGNOR)),
+        [...joining.log, ...log].find((line) => line.includes(ASSIGNOR)),
       );
       expect(told).toContain(ASSIGNOR);
     },
