@@ -28,6 +28,9 @@ const BROKER_PROPERTIES = {
   'group.consumer.max.session.timeout.ms': String(SESSION_MS),
 };
 
+/** COORDINATOR_NOT_AVAILABLE, or UNKNOWN_MEMBER_ID from older brokers. */
+const DEAD_GROUP = /"errorCode":(15|25)\b/;
+
 const NOBODY = { memberId: '', epoch: -1 };
 const [NONE, SUBSCRIBED, BOTH] = [[], [TOPIC], [TOPIC, OTHER_TOPIC]];
 
@@ -100,11 +103,12 @@ class Client {
 
   async #ask(api: string, version: number, fields: Fields): Promise<Fields> {
     const { group: groupId } = this.#scene;
-    const response = await this.#scene.look(api, version, {
-      groupId,
-      memberId: this.#member.memberId,
-      ...fields,
-    });
+    const request = { groupId, memberId: this.#member.memberId, ...fields };
+    let response = await this.#scene.look(api, version, request);
+    // A real broker creates a group before it adds the first member or offset. Its expiry check can delete the empty
+    // group in between, and the client is then expected to ask again.
+    if (this.#member === NOBODY && DEAD_GROUP.test(JSON.stringify(response)))
+      response = await this.#scene.look(api, version, request);
     expect(`${groupId}, ${api}: ${JSON.stringify(response)}`).not.toMatch(/"errorCode":[^0]/);
     return response;
   }
