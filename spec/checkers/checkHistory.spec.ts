@@ -908,6 +908,9 @@ const ALLOWED: Cases = {
   'an expiry while a transaction may be open': [QUIET, { ...IN_KAFKA, ...MANUAL, kafka: '1.1' }],
   'an orderly handover': [{}],
   'a repeat after a seek, by the next owner': [SOUGHT],
+  'a seek back just after a loop has reached its end': [
+    { ...SOUGHT, end: endReached(799.5), seek: call(800, 800, SEEK, { place: 'timer' }) },
+  ],
   'a seek that has waited for the claim, and moves the next owner at once': [
     {
       ...SOUGHT,

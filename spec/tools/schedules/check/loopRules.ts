@@ -50,7 +50,8 @@ export function* untilHolds(history: History, partition: PartitionHistory): Iter
     if (owner === undefined || isEndInDoubt(history, loop, owner)) continue;
     const last = history.all('produced').findLast((one) => one.partition === name && one.atMs < sinceMs);
     const end = Math.min(limit, (last?.offset ?? -1) + 1);
-    const position = positionOf(partition, owner, atMs + TRANSIT_MS);
+    // A seek just after the end of the loop may have moved the position back.
+    const position = Math.max(...[atMs, atMs + TRANSIT_MS].map((byMs) => positionOf(partition, owner, byMs)));
     if (position < end)
       yield { rule, atMs, text: `${member} ended a loop at offset ${position} of ${name} instead of ${end}` };
   }
