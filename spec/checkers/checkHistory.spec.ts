@@ -842,6 +842,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     'a loop that ends before the end of the log': [{ end: endReached(160) }],
     'a loop that ends before its listed offset': [{ end: endReached(160, 2) }],
     'a message at the listed offset': [{ end: endReached(300, 1) }],
+    'the same after a truncation above it': [{ ...rewritten('election', 2, 150), end: endReached(300, 1) }],
   },
   'pauses hold': {
     'a message of a paused partition': [{ pause: pause(150, 300, { partition }) }],
@@ -1070,6 +1071,9 @@ const ALLOWED: Cases = {
   ],
   'a member that continues where the logs diverge': [{ ...TRUNCATED, back: commit(1020, 'B', 1) }, IN_KAFKA],
   'the same after the renewal of a truncated offset': [RENEWED_AFTER_TRUNCATION, { ...IN_KAFKA, ...MANUAL }],
+  'a truncated message at the listed offset of a loop': [
+    { ...rewritten('election', 1, 150), end: endReached(300, 1) },
+  ],
   'a member that reads a recreated topic from its start': [rewritten('recreation', 0)],
   'a skip after a truncation, with brokers that have no epochs': [SKIPPED, { ...IN_KAFKA, kafka: '1.1' }],
   'a skip after a truncation, by a new owner with an offset from ZooKeeper': [SKIPPED],

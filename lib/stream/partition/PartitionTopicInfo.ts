@@ -258,11 +258,12 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Returns true if the current loop must stop before this offset because of its `until` option. Always false while a
-   * reset to an earlier offset is pending.
+   * Returns true if the current loop must stop before this offset because of its `until` option. While a reset to an
+   * earlier offset is pending, the messages from that offset on are exempt: the log may have lost them, and the loop must
+   * get past them to reach the reset.
    */
   isBeyondEnd(offset: number): boolean {
-    return offset >= this.#endOffset && this.#rewindTo === null;
+    return offset >= this.#endOffset && offset < (this.#rewindTo ?? Infinity);
   }
 
   setPaused(isPaused: boolean): void {

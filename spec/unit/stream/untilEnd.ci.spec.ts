@@ -47,6 +47,28 @@ it.each(Object.entries(LOOPS))(
   },
 );
 
+it.each(Object.entries(LOOPS))(
+  '%s stops at its listed offset if the log is truncated above it',
+  async (_, loop) => {
+    await using broker = await brokerWith(8);
+    await using member = new MemberUnderTest(clusterOf([broker]), {
+      settings: { 'auto.offset.reset': 'largest' },
+    });
+    member.store.stored.set('orders/0', 0);
+    await member.claim([0]);
+    await until('the queued messages', () => member.stream.queue.size === 1);
+    broker.log('orders', 0).truncate(5);
+    await until('the reset', () => member.recorded.some(([event]) => event === 'offset:reset'));
+    const seen: number[] = [];
+    const see = ({ offset }: Message): void => void seen.push(offset);
+    await loop(member.stream, see, { until: [{ ...member.at(0), nextOffset: 2 }] });
+    expect(seen.splice(0)).toEqual([0, 1]);
+    // The log has lost 5 to 7, so this is the only chance to deliver them.
+    await loop(member.stream, see);
+    expect(seen).toEqual([2, 3, 4, 5, 6, 7]);
+  },
+);
+
 describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
   async function readAll({ stream }: MemberUnderTest, seen: string[] = []): Promise<string[]> {
     await loop(stream, ({ partition, offset }) => seen.push(`${partition}@${offset}`));

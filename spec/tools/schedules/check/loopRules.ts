@@ -1,7 +1,7 @@
 /** The rules for the options `concurrency`, `retries` and `until`. */
 import { groupBy } from '../../../../lib/common/groupBy';
 import { hitsOnlyBrokers, TRANSIT_MS, type EntryOf, type History } from './History';
-import { positionOf, type PartitionHistory, type Tenure } from './partitionHistories';
+import { positionOf, type Delivery, type PartitionHistory, type Tenure } from './partitionHistories';
 import { covers } from './rests';
 import type { Violation } from './Violation';
 
@@ -40,7 +40,8 @@ export function* untilHolds(history: History, partition: PartitionHistory): Iter
         one.offset >= limit &&
         one.atMs > sinceMs &&
         one.atMs < atMs &&
-        own.some((tenure) => tenure === one.tenure),
+        own.some((tenure) => tenure === one.tenure) &&
+        !precedesRewind(history, name, one),
     );
     if (beyond !== undefined) {
       const text = `${member} delivered ${name} at offset ${beyond.offset} in a loop until ${limit}`;
@@ -55,6 +56,24 @@ export function* untilHolds(history: History, partition: PartitionHistory): Iter
     if (position < end)
       yield { rule, atMs, text: `${member} ended a loop at offset ${position} of ${name} instead of ${end}` };
   }
+}
+
+/** Whether this is a message from before a rewrite of the log, which moves its member back to this offset or below. */
+function precedesRewind(
+  history: History,
+  partition: string,
+  { member, offset, value, atMs }: Delivery,
+): boolean {
+  const rewrite = history.all('rewritten').find((one) => one.partition === partition && one.atMs <= atMs);
+  if (rewrite === undefined) return false;
+  const isOld = history.all('produced').some((one) => one.value === value && one.atMs < rewrite.atMs);
+  const resets = history
+    .all('reset')
+    .filter(
+      (one) =>
+        one.member === member && one.partition === partition && one.atMs >= rewrite.atMs && one.atMs <= atMs,
+    );
+  return isOld && offset >= Math.min(rewrite.endOffset, ...resets.map(({ to }) => to));
 }
 
 /** Whether its topic was removed. If that is added again, the new stream has the same name. */
