@@ -39,6 +39,8 @@ const served = new Set<KafkaStream>();
 let sessionId = '';
 let lostSessions = 0;
 let readBytes = 0;
+/** Their timers are not the connector's. With many streams, they could hide a leak or look like one. */
+let sleepingHandlers = 0;
 
 async function read(stream: KafkaStream): Promise<void> {
   let owedMs = 0;
@@ -49,7 +51,9 @@ async function read(stream: KafkaStream): Promise<void> {
     if (job.speed === 'stuck') await ended;
     else if (job.speed !== 'full') owedMs += (1000 * bytes) / job.speed;
     if (owedMs >= MIN_PAUSE_MS) {
+      sleepingHandlers += 1;
       await delay(owedMs);
+      sleepingHandlers -= 1;
       owedMs = 0;
     }
   };
@@ -95,7 +99,9 @@ async function figures(): Promise<Figures> {
   gc?.(); // also waits until the buffers that the first one has found are freed
   const { rss, heapUsed, arrayBuffers } = process.memoryUsage();
   const queued = connector.metrics()['bytes-queued'];
-  return { resident: rss, heap: heapUsed, buffers: arrayBuffers, queued, ...resources.read() };
+  const counts = resources.read();
+  const timers = counts.timers - sleepingHandlers;
+  return { resident: rss, heap: heapUsed, buffers: arrayBuffers, queued, ...counts, timers };
 }
 
 async function respond(command: string): Promise<void> {
