@@ -267,6 +267,14 @@ const LONG_JOIN: Lines = {
   join: join(-5080, 'A', [partition]),
   endOfA: event(930, 'A', 'lost'),
 };
+/** The coordinator sends the assignment 20 ms before A gives up. */
+const lateAssignment = (frameMs: number): Lines => ({
+  ...LONG_JOIN,
+  started: ['A', 'B'].map((member) =>
+    started(member, { isCooperative: true, latency: { frameMs, writeMs: 0 } }),
+  ),
+  late: assignment(910, 'A', [partition]),
+});
 const OUSTED: Entry = { atMs: 950, type: 'ousted', member: 'A', partition };
 /** C releases the partition at -100, and its deletion removes the owner node of A. */
 const lateRelease = (oustedMs: number): Lines => ({
@@ -664,6 +672,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     ],
     'a loss without a fault': [{ ...COOPERATIVE, endOfA: event(930, 'A', 'lost') }],
     'a loss to a member that releases a node which it had lost before': [lateRelease(-200)],
+    'a loss after the assignment has arrived': [lateAssignment(5), { ...COORDINATED, maxPollMs: 3000 }],
     'a loss in a long rebalance': [LONG_JOIN, { ...COORDINATED, kafka: '3.9' }],
     'a loss after the owner node of another partition was deleted': [
       { ...COOPERATIVE, ousted: { ...OUSTED, atMs: 925, partition: 'a/1' }, endOfA: event(930, 'A', 'lost') },
@@ -910,7 +919,12 @@ const ALLOWED: Cases = {
   'an orderly handover': [{}],
   'a repeat after a seek, by the next owner': [SOUGHT],
   'a seek back just after a loop has reached its end': [
-    { ...SOUGHT, end: endReached(799.5), seek: call(800, 800, SEEK, { place: 'timer' }) },
+    {
+      ...SOUGHT,
+      second: read(200, 'A', 1, 799.5),
+      end: endReached(799.5),
+      seek: call(800, 800, SEEK, { place: 'timer' }),
+    },
   ],
   'a seek that has waited for the claim, and moves the next owner at once': [
     {
@@ -1035,6 +1049,7 @@ const ALLOWED: Cases = {
     LONG_JOIN,
     { ...COORDINATED, maxPollMs: 3000 },
   ],
+  'the same while the assignment is in flight': [lateAssignment(50), { ...COORDINATED, maxPollMs: 3000 }],
   'a partition that returns to a slow stream long after its message': [
     movedBetweenStreams('B-0'),
     { maxPollMs: 3000 },

@@ -210,9 +210,9 @@ function hasOutwaitedItsSession(history: History, { member, toMs }: Tenure): boo
   const { kafka, sessionMs, maxPollMs = Infinity } = history.rules;
   const limitMs = Math.min(kafka === '0.9' ? sessionMs : Infinity, maxPollMs);
   // The lease may end while the assignment is on its way.
+  const wayMs = TRANSIT_MS + (history.traitsOf(member)?.latency.frameMs ?? 0);
   const assignedMs =
-    history.all('assignment').findLast((one) => one.member === member && one.atMs < toMs - TRANSIT_MS)
-      ?.atMs ?? 0;
+    history.all('assignment').findLast((one) => one.member === member && one.atMs < toMs - wayMs)?.atMs ?? 0;
   const join = history.all('join request').find((one) => one.member === member && one.sentMs > assignedMs);
   // The rebalance may have begun right after the last heartbeat that did not announce it.
   return join !== undefined && join.sentMs < toMs - limitMs + Math.min(NEXT_HEARTBEAT_MS, limitMs / 2);

@@ -52,7 +52,10 @@ export function* untilHolds(history: History, partition: PartitionHistory): Iter
     const last = history.all('produced').findLast((one) => one.partition === name && one.atMs < sinceMs);
     const end = Math.min(limit, (last?.offset ?? -1) + 1);
     // A seek just after the end of the loop may have moved the position back.
-    const position = Math.max(...[atMs, atMs + TRANSIT_MS].map((byMs) => positionOf(partition, owner, byMs)));
+    const earlier = { ...partition, seeks: partition.seeks.filter((seek) => seek.atMs < atMs) };
+    const position = Math.max(
+      ...[earlier, partition].map((one) => positionOf(one, owner, atMs + TRANSIT_MS)),
+    );
     if (position < end)
       yield { rule, atMs, text: `${member} ended a loop at offset ${position} of ${name} instead of ${end}` };
   }
