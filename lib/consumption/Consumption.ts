@@ -221,10 +221,13 @@ export class Consumption {
    */
   async release(partitions: Iterable<TopicPartition>): Promise<void> {
     if (this.claimed.claim === null) return;
-    const releasing = this.claimed.ownedAmong(partitions);
+    const owned = this.claimed.ownedAmong(partitions);
     // Do not await between requesting the final commit and entering `releasing`, which forbids seeks. A seek in between
     // would be accepted, but never committed.
-    const storing = this.automaticCommits.storeAtRelease(releasing);
+    const storing = this.automaticCommits.storeAtRelease(owned);
+    // The commit may have found at once that the session has expired, for example after the process was suspended.
+    const releasing = owned.filter(({ isOwned }) => isOwned);
+    if (releasing.length === 0 && owned.length > 0) return storing;
     for (const partition of releasing) partition.enter('releasing');
     this.#endEmptyClaim();
     if (releasing.length === 0 && this.isCooperative) return;

@@ -7,6 +7,29 @@ import { clusterOf, values } from '../fetch/support/parts';
 import { FakeLease, isPending } from '../stream/support/parts';
 
 describe('Consumption, between two claims', () => {
+  it('reports a partition only as lost if the commit at its release finds the session expired', async () => {
+    await using broker = await brokerWith(5);
+    const cluster = clusterOf([broker]);
+    await using member = new MemberUnderTest(cluster);
+    const { consumption, store } = member;
+    store.stored.set('orders/0', 1);
+    await member.claim([0]);
+    await consumption.stop(consumption.partitions);
+    await member.positions.seek({ ...member.at(0), nextOffset: 3 });
+    // This is the first step of a commit that can use the session.
+    jest.spyOn(cluster, 'confirmTopics').mockImplementationOnce(() => {
+      consumption.abandon();
+      return Promise.resolve();
+    });
+    member.recorded.length = 0;
+    await consumption.release(consumption.partitions);
+    const events = member.recorded.map(([event]) => event);
+    expect(events.filter((event) => event.startsWith('partitions:'))).toEqual(['partitions:lost']);
+    expect(store.stored.get('orders/0')).toBe(1);
+    await member.rebalance([0]);
+    expect(consumption.ownedPartitions()).toMatchObject([member.at(0)]);
+  });
+
   it('continues from memory when a partition is claimed again, even without automatic commits', async () => {
     await using broker = await brokerWith(10);
     await using member = new MemberUnderTest(clusterOf([broker]), {

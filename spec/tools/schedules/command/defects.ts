@@ -366,7 +366,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'late seek not stored',
     searchFrom: 11,
     rule: 'seeks take effect',
-    edits: [{ file: CONSUMPTION, find: 'this.automaticCommits.storeAtRelease(releasing)', replace: 'null' }],
+    edits: [{ file: CONSUMPTION, find: 'this.automaticCommits.storeAtRelease(owned)', replace: 'null' }],
   },
   {
     name: 'commit not awaited',
@@ -570,7 +570,7 @@ export const DEFECTS: readonly Defect[] = [
         file: CONSUMPTION,
         find: 'const storing = this.automaticCommits',
         replace:
-          'while (releasing.length > 0) await this.commits.finished(); const storing = this.automaticCommits',
+          'while (owned.length > 0) await this.commits.finished(); const storing = this.automaticCommits',
       },
     ],
   },
