@@ -1089,6 +1089,21 @@ const ALLOWED: Cases = {
   'a truncated message at the listed offset of a loop': [
     { ...rewritten('election', 1, 150), end: endReached(300, 1) },
   ],
+  'a start at the end of a deleted topic that an isolated broker still serves': [
+    {
+      produced: produced(0, 0, 1, 2),
+      deletion: fault(980, 1020, {
+        kind: 'recreate topic',
+        topic: 'a',
+        refill: 0,
+        isolated: 2,
+        isAtOnce: false,
+      }),
+      attempt: attempt(990, 'B'),
+      third: { atMs: 1010, member: 'B', type: 'reset', partition, from: null, to: 3 },
+    },
+    LARGEST,
+  ],
   'a member that reads a recreated topic from its start': [rewritten('recreation', 0)],
   'a skip after a truncation, with brokers that have no epochs': [SKIPPED, { ...IN_KAFKA, kafka: '1.1' }],
   'a skip after a truncation, by a new owner with an offset from ZooKeeper': [SKIPPED],
