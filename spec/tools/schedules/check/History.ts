@@ -356,6 +356,13 @@ export class History {
     });
   }
 
+  /** Whether a fault that deletes and recreates the partition's topic overlaps the period. */
+  wasTopicDeleted(member: string, partition: string, period: Period): boolean {
+    return this.faultsOf(member, period).some(
+      (fault) => fault.kind === 'recreate topic' && partition.startsWith(`${fault.topic}/`),
+    );
+  }
+
   /** Whether a fault can explain that requests of this member to that store have failed in the period. */
   wasCutOff(member: string, period: Period, store: Rules['store']): boolean {
     // Requests to Kafka need ZooKeeper, too: it lists the brokers, and holds the session that allows a commit.

@@ -33,10 +33,7 @@ function brokenPromise(history: History, partition: PartitionHistory, skip: Skip
   const toMs = atMs - (reset === 'by_duration' ? RESET_DURATION_MS : 0);
   if (to > endAt(history, name, { fromMs: toMs, toMs }).most) return 'these messages are too new';
   // A deleted topic has lost its offsets, but an isolated broker may still serve its log.
-  const isDeleted = history
-    .faultsOf(member, { fromMs: atMs, toMs: atMs })
-    .some((fault) => fault.kind === 'recreate topic' && name.startsWith(`${fault.topic}/`));
-  if (isDeleted) return null;
+  if (history.wasTopicDeleted(member, name, { fromMs: atMs, toMs: atMs })) return null;
 
   const ownedMs = tenures.findLast((one) => one.member === member && one.fromMs <= atMs)?.fromMs ?? atMs;
   const readMs = history.attemptBefore(member, ownedMs);

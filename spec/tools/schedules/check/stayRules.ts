@@ -203,9 +203,7 @@ function isUnwanted(history: History, { member, partition, toMs }: Tenure): bool
 
 /** A filter no longer selects a deleted topic, and the leader no longer assigns it. */
 function wasDeleted(history: History, { member, partition, toMs }: Tenure): boolean {
-  return history
-    .faultsOf(member, { fromMs: toMs - history.rules.sessionMs, toMs })
-    .some((fault) => fault.kind === 'recreate topic' && partition.startsWith(`${fault.topic}/`));
+  return history.wasTopicDeleted(member, partition, { fromMs: toMs - history.rules.sessionMs, toMs });
 }
 
 function isStillAssigned(history: History, { member, partition, fromMs, toMs }: Tenure): boolean {
