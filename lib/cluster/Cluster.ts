@@ -9,6 +9,7 @@ import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { UNKNOWN_TOPIC_OR_PARTITION } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { METADATA, metadataRequest } from '../kafka/protocol/metadata';
+import type { LostSession } from '../zookeeper/SessionCloser';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import { assertBootstrap, isMismatch } from './assertBootstrap';
 import { bootstrapBrokers } from './bootstrapBrokers';
@@ -21,6 +22,7 @@ import { MetadataCache, type Leader, type RefreshOptions } from './MetadataCache
 import { ReachableListeners } from './ReachableListeners';
 import { SetUpWarnings } from './SetUpWarnings';
 import type { TopicIdentity } from './TopicIdentity';
+import { unchangedTopics } from './unchangedTopics';
 import { withinLoginLimit } from './withinLoginLimit';
 import { ZookeeperRegistry, type ExistingTopic, type TopicNode } from './ZookeeperRegistry';
 
@@ -374,6 +376,12 @@ export class Cluster {
         if (!(await ofZookeeper) && withId.length > 0) await this.refresh(assumed(withId), { signal });
       })
       .catch(() => undefined);
+  }
+
+  /** See {@link unchangedTopics}. */
+  unchangedTopics(topics: readonly string[], session: LostSession): Promise<ReadonlySet<TopicIdentity>> {
+    const { pool, brokers, metadata } = this;
+    return unchangedTopics({ pool, brokers, metadata, identity: this.#identity }, topics, session);
   }
 
   /**

@@ -38,7 +38,7 @@ export function logEvents(events: Events, logger: Logger, membership: () => keyo
   events.on('session:lost', ({ error }) => {
     logger.warn(AFTER_LOSS[membership()], { error });
   });
-  events.on('partitions:lost', (fields) => logger.info('partitions lost without a commit', fields));
+  events.on('partitions:lost', (fields) => logger.info('partitions lost', fields));
   events.on('partition:failed', (fields) => logger.error('a partition has stopped', fields));
   events.on('offset:reset', (fields) => {
     if (fields.why === 'none') logger.info('no offset was stored: the position has been looked up', fields);

@@ -6,6 +6,7 @@ import type { TopicPartition } from '../common/types';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
 import { NotKnownYet, type WriteOptions } from '../offsets/OffsetStore';
+import type { WriteAfterLoss } from '../offsets/writeAfterLoss';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { ClaimedPartitions } from './ClaimedPartitions';
 import { wantedOf, wantedRestores, type OffsetCommits, type WantedCommit } from './OffsetCommits';
@@ -23,6 +24,9 @@ const POSITIONS_LIMIT_MS = 5_000;
  */
 const SHUTDOWN_PAUSES = { firstMs: 100, laterMs: 1_000 };
 const ONCE = { retryOnFailure: false };
+
+/** Commits the work that was finished when the session was lost. It can be called again if it has failed. */
+export type CommitAfterLoss = (write: WriteAfterLoss) => Promise<void>;
 
 /**
  * Performs the commits that the application does not request itself. These commits never include a message that is not
@@ -64,10 +68,21 @@ export class AutomaticCommits {
    * not own.
    */
   storeProcessed(partitions: Iterable<TopicPartition>, options: WriteOptions): Promise<void> {
-    const owned = this.#partitions.ownedAmong(partitions);
-    for (const partition of owned) this.partialBatches.onAutomaticCommit(partition);
-    const wanted = wantedOf(owned, ({ reader }) => reader.processedOffset);
+    const wanted = this.#processedIn(this.#partitions.ownedAmong(partitions));
     return this.#commits.commit(this.#partitions.claim, wanted, options);
+  }
+
+  /**
+   * Takes the offsets that an automatic commit would store now. Returns null if there are none. Call this before the
+   * partitions are abandoned, because work that ends after that may have been cut short.
+   */
+  prepareForLoss(): CommitAfterLoss | null {
+    if (!this.#isEnabled) return null;
+    // If the histories differ, a reset is pending. The position may then be in a part of the log that was truncated.
+    const sound = this.#partitions.owned.filter(({ fetch, reader }) => fetch.history === reader.history);
+    const wanted = this.#processedIn(sound);
+    const isDue = wanted.some(({ source, nextOffset }) => source.commits.needs(nextOffset));
+    return isDue ? (write) => this.#commits.commitLost(wanted, write) : null;
   }
 
   /**
@@ -238,6 +253,11 @@ export class AutomaticCommits {
       }
       await this.#changed.wait(signal, leftMs);
     }
+  }
+
+  #processedIn(owned: readonly PartitionTopicInfo[]): WantedCommit[] {
+    for (const partition of owned) this.partialBatches.onAutomaticCommit(partition);
+    return wantedOf(owned, ({ reader }) => reader.processedOffset);
   }
 
   async #restoreAtRelease(partitions: readonly PartitionTopicInfo[]): Promise<void> {

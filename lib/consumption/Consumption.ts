@@ -237,9 +237,9 @@ export class Consumption {
   }
 
   /**
-   * Drops the given partitions (by default, all) because this member has lost them. From now on nothing is delivered or
-   * committed for them. The next call of `stop` waits for their fetchers and for the messages that are still being
-   * processed.
+   * Drops the given partitions (by default, all) because this member has lost them. From now on nothing is delivered for
+   * them, and only what `AutomaticCommits.prepareForLoss` has taken can be committed. The next call of `stop` waits for
+   * their fetchers and for the messages that are still being processed.
    */
   abandon({ partitions = this.partitions, why = 'the session was lost' }: Loss = {}): void {
     if (this.claimed.claim === null) return;
@@ -248,7 +248,7 @@ export class Consumption {
     const ahead = lost.filter(({ commits }) => commits.isAhead);
     if (this.#shutdownMs !== null && this.#context.config['auto.commit.enable'] && ahead.length > 0) {
       this.#context.logger.error(
-        `${why} before the shutdown could commit ${namesOf(ahead)}: messages will be repeated`,
+        `${why} before the shutdown could commit ${namesOf(ahead)}: messages may be repeated`,
       );
     }
     this.#halt(lost, 'lost');

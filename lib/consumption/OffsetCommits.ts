@@ -18,6 +18,7 @@ import {
   type OffsetStore,
   type WriteOptions,
 } from '../offsets/OffsetStore';
+import type { WriteAfterLoss } from '../offsets/writeAfterLoss';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 
 /** A request to commit one offset of a partition. */
@@ -92,6 +93,9 @@ interface Batch extends CommitTarget {
 /** The result for each partition that needed a write: the error, or null if its offset was stored. */
 type Outcomes = ReadonlyMap<PartitionTopicInfo, unknown>;
 
+/** Writes offsets, and returns the errors of those that could not be stored, by {@link keyOf}. */
+type Write = () => Promise<ReadonlyMap<string, unknown>>;
+
 /**
  * Writes offsets to the offset store, one commit at a time. It follows three rules:
  *
@@ -149,18 +153,24 @@ export class OffsetCommits {
         batch.wanted.set(one.source, one);
       else if (other.nextOffset > one.nextOffset) one.onIgnored?.(behind(other.nextOffset));
     }
-    const outcomes = await (batch.outcomes ??= this.#queue.add(() => this.#write(batch)));
+    throwIfFailed(wanted, await (batch.outcomes ??= this.#queue.add(() => this.#write(batch))));
+  }
 
-    const written = wanted.filter(({ source }) => outcomes.has(source));
-    const failures = written.map(({ source }) => outcomes.get(source)).filter((error) => error !== null);
-    if (failures.length === 0) return;
-    const [cause] = failures;
-    const context = ConnectorError.is(cause) ? cause.context : {};
-    throw new ConnectorError(
-      'COMMIT_FAILED',
-      `${failures.length} of ${written.length} offsets could not be stored: ${errorText(cause)}`,
-      { ...context, cause },
-    );
+  /**
+   * Commits offsets that were taken just before their partitions were lost. The result is recorded like that of any other
+   * commit, so that this member recognizes its own offsets if it gets the partitions back. Rejects like `commit`.
+   */
+  async commitLost(wanted: readonly WantedCommit[], write: WriteAfterLoss): Promise<void> {
+    const outcomes = await this.#queue.add(() => {
+      const due = wanted
+        .filter(({ source, nextOffset }) => source.commits.needs(nextOffset))
+        .map((one) => ({
+          ...one,
+          mayReplace: (offset: number | null) => one.source.commits.mayHaveStored(offset),
+        }));
+      return this.#store(due, () => write(due));
+    });
+    throwIfFailed(wanted, outcomes);
   }
 
   /**
@@ -233,9 +243,15 @@ export class OffsetCommits {
     const due = [...owned]
       .filter(isCurrent)
       .map((one) => ({ ...one, isNoLongerOwned: () => isNoLongerOwned(one) }));
-    const startedMs = performance.now();
     const options = { retryOnFailure, deadline, confirmTopics: confirmationOf(cluster, due) };
-    const errors = await traced(this.#groupId, due, () => errorsOf(store, due, options));
+    return new Map([...outcomes, ...(await this.#store(due, () => store.write(due, options)))]);
+  }
+
+  /** Runs `write` for these offsets, and records and reports the result. Never rejects. */
+  async #store(due: readonly WantedCommit[], write: Write): Promise<Outcomes> {
+    const outcomes = new Map<PartitionTopicInfo, unknown>();
+    const startedMs = performance.now();
+    const errors = await traced(this.#groupId, due, () => errorsOf(due, write));
     if (errors.size > 0 && this.#waiting !== null) this.#waiting.followsFailure = true;
     if (due.length > 0)
       this.#events.measured('commit', {
@@ -261,6 +277,19 @@ export class OffsetCommits {
   }
 }
 
+function throwIfFailed(wanted: readonly WantedCommit[], outcomes: Outcomes): void {
+  const written = wanted.filter(({ source }) => outcomes.has(source));
+  const failures = written.map(({ source }) => outcomes.get(source)).filter((error) => error !== null);
+  if (failures.length === 0) return;
+  const [cause] = failures;
+  const context = ConnectorError.is(cause) ? cause.context : {};
+  throw new ConnectorError(
+    'COMMIT_FAILED',
+    `${failures.length} of ${written.length} offsets could not be stored: ${errorText(cause)}`,
+    { ...context, cause },
+  );
+}
+
 /**
  * Returns a function that checks whether the topics of these offsets have been recreated. It sends a request only if
  * the last check is too old, and concurrent callers share that request.
@@ -278,18 +307,11 @@ function confirmationOf(cluster: CommitTarget['cluster'], due: readonly WantedCo
   };
 }
 
-/**
- * Writes the offsets to the store. Returns the errors of those that could not be stored, by {@link keyOf}. Never
- * rejects.
- */
-async function errorsOf(
-  store: OffsetStore,
-  due: readonly WantedCommit[],
-  options: WriteOptions,
-): Promise<ReadonlyMap<string, unknown>> {
+/** Runs `write` unless nothing is due. If it rejects, its error counts for every offset. */
+async function errorsOf(due: readonly WantedCommit[], write: Write): ReturnType<Write> {
   if (due.length === 0) return new Map();
   try {
-    return await store.write(due, options);
+    return await write();
   } catch (error) {
     return new Map(due.map((at) => [keyOf(at), error]));
   }
@@ -299,11 +321,7 @@ async function errorsOf(
  * Runs `write`, and publishes it on the diagnostics channel for commits. If several offsets fail, the channel gets the
  * first error.
  */
-function traced(
-  groupId: string,
-  due: readonly WantedCommit[],
-  write: () => ReturnType<typeof errorsOf>,
-): ReturnType<typeof errorsOf> {
+function traced(groupId: string, due: readonly WantedCommit[], write: Write): ReturnType<Write> {
   if (due.length === 0 || !tracers.commit.isActive) return write();
   const offsets = due.map(({ topic, partition, nextOffset }) => ({ topic, partition, nextOffset }));
   let errors: ReadonlyMap<string, unknown> = new Map();

@@ -6,6 +6,7 @@ import { barePartition, keyOf, without } from '../common/partitionNames';
 import type { OwnedPartition, TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/signals';
 import type { Context } from '../config/Context';
+import type { CommitAfterLoss } from '../consumption/AutomaticCommits';
 import type { Claim } from '../consumption/Claim';
 import type { Consumption, Loss } from '../consumption/Consumption';
 import { readPositions } from '../consumption/storedPositions';
@@ -137,6 +138,11 @@ export class Handover {
    */
   readonly isAhead = (at: TopicPartition): boolean =>
     this.#consumption.claimed.get(at)?.commits.isAhead === true;
+
+  /** See `AutomaticCommits.prepareForLoss`. */
+  prepareForLoss(): CommitAfterLoss | null {
+    return this.#consumption.automaticCommits.prepareForLoss();
+  }
 
   /** Drops lost partitions at once, without a commit; see `Consumption.abandon`. */
   abandon(loss?: Loss): void {

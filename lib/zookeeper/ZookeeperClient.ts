@@ -201,9 +201,19 @@ export class ZookeeperClient {
     this.#client.connect();
   }
 
-  /** If the client is not connected, it immediately tries `server`, which the caller knows to be available. */
+  /** Makes the client try `server` next, and immediately if it is not connected. The server must be available. */
   prefer(server: Server): void {
-    if (!this.#connected && !this.#givenUp) this.#attempts.prefer(server);
+    if (!this.#givenUp) this.#attempts.prefer(server);
+  }
+
+  /** Returns a new client that connects to the same session, starting with `server`. This one must have given up. */
+  successorAt(server: Server): ZookeeperClient {
+    const next = new ZookeeperClient(this.#options);
+    next.#connections.sessionId = this.#connections.sessionId;
+    next.#connections.sessionPassword = this.#connections.sessionPassword;
+    next.prefer(server);
+    next.connect();
+    return next;
   }
 
   /**
@@ -315,12 +325,16 @@ export class ZookeeperClient {
    *
    * If the client is disconnected, the method first waits for a connection, because the close request must reach a
    * server. Besides, node-zookeeper-client can crash if it is closed before it has ever connected.
+   *
+   * @param beforeClosing - awaited before each close request. It must not reject.
    */
-  async closeSession(): Promise<void> {
+  async closeSession(beforeClosing: () => Promise<void>): Promise<void> {
     this.#attempts.limitLogins();
     for (;;) {
       if (!this.#connected) resetZxidAndWatches(this.#connections);
       if (!(await this.untilConnected())) break;
+      await beforeClosing();
+      if (!this.#connected) continue;
       if (await this.#closeOnce()) break;
       // The connection was lost before the close request was answered. Reconnect explicitly, because
       // node-zookeeper-client stops reconnecting once it has been told to close.

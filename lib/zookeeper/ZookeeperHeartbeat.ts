@@ -16,13 +16,13 @@ const LEADER_RESPONSES: ReadonlySet<FailureCode | undefined> = new Set(['NO_NODE
  * znode does not exist, so the write fails and changes nothing. This error comes from the ensemble's leader, so the
  * response proves that the leader has seen the heartbeat.
  */
-const ABSENT_PATH = '/proof-of-life';
+export const ABSENT_PATH = '/proof-of-life';
 
 /**
  * The expected znode version in heartbeats that are sent as write requests. No znode ever reaches this version, so the
  * write changes nothing even if somebody has created a znode at the heartbeat's path.
  */
-const IMPOSSIBLE_VERSION = 2_147_483_647;
+export const IMPOSSIBLE_VERSION = 2_147_483_647;
 
 /** The number of heartbeats per session timeout. A heartbeat times out when the next heartbeat is due. */
 const BEATS_PER_TIMEOUT = 4;

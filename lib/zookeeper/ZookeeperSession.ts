@@ -1,8 +1,9 @@
 import { Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
-import { HostAddresses, type Server } from '../common/HostAddresses';
+import { HostAddresses } from '../common/HostAddresses';
 import type { Moment, SessionState } from '../common/lease';
 import { SessionLease } from '../common/SessionLease';
+import { SessionCloser, type LastWork } from './SessionCloser';
 import {
   chrootMissing,
   loginRequired,
@@ -51,8 +52,7 @@ const ABANDON_TIMEOUT_MS = 500;
  * session as lost, even if a server later reports it as alive.
  *
  * A lost session may still be alive on the server, or a server restart may revive it. Its ephemeral znodes would then
- * prevent the next session from creating the same znodes. So the client keeps trying to close a lost session. It stops
- * when a server has ended the session, when `close` is called, or when the next session is opened.
+ * prevent the next session from creating the same znodes. So `SessionCloser` closes a lost session, too.
  */
 export class ZookeeperSession {
   /** The period in which the session cannot have expired. Check it before any action that requires a live session. */
@@ -80,6 +80,7 @@ export class ZookeeperSession {
   readonly #client: ZookeeperClient;
   readonly #heartbeat: ZookeeperHeartbeat;
   readonly #requests: SessionRequests;
+  readonly #closer: SessionCloser;
   /** The current state. Only `#enter` changes it. */
   #state: SessionState = 'suspended';
   /** The session id, which is empty until the first connection. */
@@ -91,11 +92,6 @@ export class ZookeeperSession {
   #isOpen = false;
   /** The error that explains why the session has ended. Undefined until the session is lost or closed. */
   #reason: ConnectorError | undefined;
-  /**
-   * Resolves when the session has been closed on the server, or the client has given up. Undefined until closing
-   * starts.
-   */
-  #ending: Promise<void> | undefined;
 
   private constructor(options: SessionOptions) {
     this.#options = options;
@@ -130,6 +126,7 @@ export class ZookeeperSession {
         watchFired: (path) => this.#notify(() => this.#options.onWatch(path)),
       },
     });
+    this.#closer = new SessionCloser(this.#client, logger);
     this.#heartbeat = new ZookeeperHeartbeat({
       client: this.#client,
       logger,
@@ -154,7 +151,10 @@ export class ZookeeperSession {
     const session = new ZookeeperSession(options);
     try {
       await session.#open();
-      if (last) await last.#endAt(session.#client.server);
+      if (last) {
+        last.end();
+        await last.#closer.finish(CLOSE_TIMEOUT_MS, session.#client.server);
+      }
       session.#isOpen = true;
       return session;
     } catch (error) {
@@ -281,12 +281,20 @@ export class ZookeeperSession {
   }
 
   /**
+   * Runs `work` just before this lost session is closed, if a server still accepts the session. Call this as soon as the
+   * loss is reported, without awaiting anything.
+   */
+  beforeClosing(work: LastWork): void {
+    this.#closer.runFirst(work);
+  }
+
+  /**
    * Rejects all requests from now on, and starts closing the session in the background. The client keeps trying until a
    * server has ended the session, `close` is called, or the next session is opened.
    */
   end(): void {
     this.#enter('closed', new ConnectorError('CONNECTOR_CLOSED', 'The connector is closed.'));
-    this.#ending ??= this.#client.closeSession();
+    this.#closer.start();
   }
 
   /**
@@ -323,7 +331,7 @@ export class ZookeeperSession {
   }
 
   async #abandon(): Promise<void> {
-    if (!this.#client.isConnected) this.#client.giveUp();
+    if (!this.#client.isConnected) this.#closer.giveUp();
     await this.#endWithin(ABANDON_TIMEOUT_MS);
   }
 
@@ -351,7 +359,8 @@ export class ZookeeperSession {
       sessionId: this.#id,
       state: next,
       previous,
-      ...(reason && { reason: reason.message }),
+      // A session is also closed after a failed attempt to join, while its connector keeps running.
+      ...(reason && reason.code !== 'CONNECTOR_CLOSED' && { reason: reason.message }),
     });
     if (this.#isOpen) this.#notify(() => this.#options.onState(next));
   }
@@ -380,7 +389,7 @@ export class ZookeeperSession {
   #loseIfLeaseOver(): boolean {
     if (isFinal(this.#state) || !this.#isLeaseOver()) return false;
     this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease, this.#client.failures)));
-    this.#ending ??= this.#client.closeSession();
+    this.#closer.start();
     return true;
   }
 
@@ -389,21 +398,13 @@ export class ZookeeperSession {
     // If authentication fails during `open`, report that error instead of SESSION_LOST. SESSION_LOST is retriable, and
     // would make the caller try again in vain.
     this.#enter('lost', cause && !this.#isOpen ? cause : sessionLost(this.#id, why, cause));
-    this.#client.giveUp();
+    if (cause) this.#closer.giveUp();
+    else this.#closer.reportedExpired();
   }
 
-  /** Closes the session like `close`, but first tries `server`, which is known to be available. */
-  #endAt(server: Server | undefined): Promise<void> {
-    const ended = this.close();
-    if (server) this.#client.prefer(server);
-    return ended;
-  }
-
-  async #endWithin(timeoutMs: number): Promise<void> {
+  #endWithin(timeoutMs: number): Promise<void> {
     this.end();
-    const timer = setTimeout(() => this.#client.giveUp(), timeoutMs);
-    await this.#ending;
-    clearTimeout(timer);
+    return this.#closer.finish(timeoutMs);
   }
 
   async #ready(path: string, deadline: Deadline): Promise<void> {

@@ -15,6 +15,8 @@ export interface ConnectionManager extends EventEmitter {
    * The last transaction id that the client has seen. A server that is behind this id rejects the client's connection.
    */
   zxid: Buffer;
+  sessionId: Buffer;
+  sessionPassword: Buffer;
   socket: Socket | undefined;
   /** Requests that were not sent yet. */
   readonly packetQueue: { readonly queue: unknown[] };

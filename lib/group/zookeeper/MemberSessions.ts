@@ -6,7 +6,7 @@ import { GroupMember, type GroupMemberEvents, type GroupMemberOptions } from './
 export interface MemberSessionsOptions extends Omit<GroupMemberOptions, 'onChange'> {
   readonly onChange: Omit<GroupMemberEvents, 'stateChanged'> & {
     /** Called when the session is lost, so other members may own our partitions by now. */
-    sessionLost(): void;
+    sessionLost(session: ZookeeperSession): void;
   };
 }
 
@@ -85,6 +85,6 @@ export class MemberSessions {
     this.#lostSession = session;
     const { id: sessionId, error } = session;
     this.#context.events.emit('session:lost', { sessionId, error });
-    this.#options.onChange.sessionLost();
+    this.#options.onChange.sessionLost(session);
   }
 }

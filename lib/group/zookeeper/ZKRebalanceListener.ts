@@ -8,6 +8,7 @@ import type { Context } from '../../config/Context';
 import type { Claim } from '../../consumption/Claim';
 import type { OffsetStore } from '../../offsets/OffsetStore';
 import type { SessionOffsets } from '../../offsets/sessionOffsets';
+import { writeAfterLoss } from '../../offsets/writeAfterLoss';
 import { isUnsupportedFilter } from '../../topicFilter/topicPattern';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { AttemptResult, Driver, DriverParts } from '../Driver';
@@ -88,7 +89,10 @@ export class ZKRebalanceListener implements Driver {
         topicChanged: () => trigger('topic-changed'),
         conflictGone: () => runs.retryNow(),
         ownerNodeLost: (at) => this.#ownerNodeLost(at),
-        sessionLost: () => this.#dropClaim(),
+        sessionLost: (session) => {
+          this.#commitBeforeClosing(session);
+          this.#dropClaim();
+        },
       },
     });
     this.#move = new PostponedMove(config['rebalance.backoff.ms'] / 2, () => trigger('members-changed'));
@@ -307,6 +311,19 @@ export class ZKRebalanceListener implements Driver {
     this.#parts.handover.abandon();
     this.#inputs = null;
     return this.#sessions.renew();
+  }
+
+  /**
+   * Arranges for the finished work to be committed through a session that has just been lost. Replacing a silent
+   * ZooKeeper leader takes longer than our lease, but the ensemble then still has the session and its owner znodes.
+   */
+  #commitBeforeClosing(session: ZookeeperSession): void {
+    const { config } = this.#context;
+    const { handover, cluster } = this.#parts;
+    // Only ZooKeeper can refuse the write of an expired session, and a migration may switch to the other store.
+    if (config['offsets.storage'] !== 'zookeeper' || config['group.membership'] !== 'zookeeper') return;
+    const commit = handover.prepareForLoss();
+    if (commit) session.beforeClosing((lost) => commit(writeAfterLoss(lost, config['group.id'], cluster)));
   }
 
   /** Drops all partitions at once, without requests or commits. */

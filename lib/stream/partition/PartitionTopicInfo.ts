@@ -30,8 +30,8 @@ export const END_UNKNOWN = -1;
  * - `draining`: a rebalance or shutdown waits for the application to finish its current messages.
  * - `stopped`: that wait is over. The last commit follows.
  * - `releasing`: the application can no longer seek or commit. Commits that were requested earlier are still sent.
- * - `lost`: another member may own the partition, so nothing is committed. The next rebalance waits for the application
- *   to finish its current messages.
+ * - `lost`: another member may own the partition, so no commit can be requested. The next rebalance waits for the
+ *   application to finish its current messages.
  * - `released`: the partition is given up. Its offsets are remembered in case this member gets it back.
  */
 export type PartitionState = (typeof OWNED)[number] | 'releasing' | 'lost' | 'released';
