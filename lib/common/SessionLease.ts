@@ -70,6 +70,16 @@ export class SessionLease implements Lease {
     return this.#blocks.totalMs(minMs);
   }
 
+  /**
+   * If this process has neither worked nor run its timers for `minMs` since the session was last confirmed, returns the
+   * words that say so. Otherwise returns null.
+   */
+  suspension(minMs: number): string | null {
+    const ms = this.#blocks.longestIdleMs;
+    if (ms < minMs) return null;
+    return `this process did not run for ${(ms / 1000).toFixed(1)} s, as after SIGSTOP or in a paused container`;
+  }
+
   whenValid(callback: () => void): void {
     this.#waiting.add(callback);
     this.check();
@@ -147,18 +157,24 @@ export class SessionLease implements Lease {
   }
 }
 
+type Stretch = Readonly<Record<'active' | 'idle', number>>;
+
 /**
  * Measures how long the event loop was blocked by synchronous code. The owner must call `note` from a periodic timer.
  * An event loop that is merely busy with many short tasks runs that timer on time. So a long gap between two calls of
  * `note` means that the event loop was blocked.
  */
 class EventLoopBlocks {
-  /** How long the event loop was busy between consecutive calls of `note`, with one entry per call. */
-  readonly #stretchesMs: number[] = [];
+  /** How long the event loop was busy and idle between consecutive calls of `note`, with one entry per call. */
+  readonly #stretches: Stretch[] = [];
   #noted = performance.eventLoopUtilization();
 
+  get longestIdleMs(): number {
+    return Math.max(...[...this.#stretches, this.#current()].map(({ idle }) => idle));
+  }
+
   note(): void {
-    this.#stretchesMs.push(this.#currentMs());
+    this.#stretches.push(this.#current());
     this.#noted = performance.eventLoopUtilization();
   }
 
@@ -166,13 +182,13 @@ class EventLoopBlocks {
    * Returns the total time for which the event loop was blocked, up to now. Stalls shorter than `minMs` do not count.
    */
   totalMs(minMs: number): number {
-    const blocks = [...this.#stretchesMs, this.#currentMs()].filter((ms) => ms >= minMs);
-    return blocks.reduce((sum, ms) => sum + ms, 0);
+    const blocks = [...this.#stretches, this.#current()].filter(({ active }) => active >= minMs);
+    return blocks.reduce((sum, { active }) => sum + active, 0);
   }
 
-  #currentMs(): number {
+  #current(): Stretch {
     // The result can be undefined in tests, because fake timers replace `eventLoopUtilization` with a stub.
-    const used = performance.eventLoopUtilization(this.#noted) as { active: number } | undefined;
-    return used?.active ?? 0;
+    const used = performance.eventLoopUtilization(this.#noted) as Stretch | undefined;
+    return used ?? { active: 0, idle: 0 };
   }
 }

@@ -67,6 +67,8 @@ export function whyExpired(timeoutMs: number, lease: SessionLease, { reasons }: 
   // count, because the heartbeats can keep a session alive through any number of shorter stalls.
   const busyMs = lease.blockedMs(timeoutMs / 6);
   const why = `it could not be renewed within its timeout of ${timeoutMs} ms`;
+  const suspension = lease.suspension(timeoutMs / 2);
+  if (suspension !== null) return `${why}, because ${suspension}`;
   if (busyMs < timeoutMs / 2) return why + reasons;
   return (
     `${why}, because this process was busy for ${(busyMs / 1000).toFixed(1)} s and could not respond: divide long work into ` +

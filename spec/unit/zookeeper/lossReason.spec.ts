@@ -59,6 +59,20 @@ describe('the reason for a lost session', () => {
   );
 });
 
+describe('the reason for a session that is lost while the process is suspended', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  it.each(['zookeeper', 'coordinator'] as const)('says that the process did not run (%s)', async (kind) => {
+    // Node counts the time between SIGSTOP and SIGCONT as idle.
+    jest.spyOn(performance, 'eventLoopUtilization').mockImplementation((since) => ({
+      idle: performance.now() - (since?.idle ?? 0),
+      active: 0,
+      utilization: 0,
+    }));
+    expect(await reasonWith(kind, TIMEOUT_MS)).toMatch(/because this process did not run for [\d.]+ s/);
+  });
+});
+
 describe('the reason for a session that is lost while the event loop is repeatedly blocked', () => {
   it('says that the process was busy if each stall is too long for ZooKeeper heartbeats', async () => {
     expect(await reasonWith('zookeeper', TIMEOUT_MS / 3)).toContain('this process was busy for');

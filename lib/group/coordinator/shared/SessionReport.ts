@@ -49,6 +49,8 @@ export class SessionReport {
  */
 export function whyExpired(lease: SessionLease, setting: string, ms: number): string {
   const limit = `${setting} (${ms})`;
+  const suspension = lease.suspension(ms / 2);
+  if (suspension !== null) return `no heartbeat was sent within ${limit}, because ${suspension}`;
   // Name a blocked event loop as the cause if there was one, because it keeps heartbeats from being sent.
   return lease.blockedMs(ms / 2) > 0
     ? `the event loop of this process was blocked, so no heartbeat was sent within ${limit}: divide long synchronous work, move it to a worker thread with forEachInThread, or increase that setting`
