@@ -173,6 +173,11 @@ const FAILED: Entry[] = [
   { atMs: 850, member: 'A', type: 'work failed', partition, offset: 1, deliveredMs: 200 },
 ];
 const CUT_OFF = fault(800, 950, { kind: 'break', member: 'A', target: 'all', share: 1 });
+const COMMIT_AFTER_LOSS: Lines = {
+  CUT_OFF,
+  endOfA: event(930, 'A', 'lost'),
+  lastCommit: commit(980, 'A', 2, { isConditional: true }),
+};
 const BROKER_RESTART = fault(300, 950, { kind: 'restart broker', broker: 1 });
 const SLOW: Lines = { ...REPEATED, second: read(200, 'A', 1, 1500) };
 const ZOMBIE: Lines = { endOfA: event(1300, 'A', 'lost'), zombie: read(1200, 'A', 2) };
@@ -765,6 +770,10 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     'a commit long after the schedule has deleted the owner node': [
       { ousted: { ...OUSTED, member: 'B', atMs: 15_000 } },
     ],
+    'an unconditional commit after a loss': [{ ...COMMIT_AFTER_LOSS, lastCommit: commit(980, 'A', 2) }],
+    'a commit after a loss, when the next owner has started': [
+      { ...COMMIT_AFTER_LOSS, lastCommit: commit(1050, 'A', 2, { isConditional: true }) },
+    ],
     'a commit before the claim': [{ early: commit(950, 'B', 2) }],
   },
   'offsets never go back': {
@@ -786,6 +795,9 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     'a copy of an offset that nobody has reached': [
       { ...SWITCHED, refresh: commit(5000, 'A', 9) },
       MIGRATING,
+    ],
+    'a commit of work that has ended after the loss': [
+      { ...COMMIT_AFTER_LOSS, second: read(200, 'A', 1, 960) },
     ],
     'a commit of an undelivered message': [{ earlyCommit: commit(150, 'A', 2) }],
     'a commit of an unfinished message': [{ first: read(100, 'A', 0, 180) }],
@@ -1057,6 +1069,7 @@ const ALLOWED: Cases = {
   'one more heartbeat to settle after an abandoned join': [
     { join: join(1900, 'C', [], true), survey: [survey(14_000, []), survey(17_000)] },
   ],
+  'a commit through a lost session': [COMMIT_AFTER_LOSS],
   'a repeat of what a lost owner had not committed': [
     { ...REPEATED, CUT_OFF, endOfA: event(930, 'A', 'lost') },
   ],

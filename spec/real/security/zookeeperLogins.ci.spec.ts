@@ -67,6 +67,22 @@ describe('ZooKeeper 3.8 with TLS and optional SASL', () => {
     ]);
   });
 
+  it('lets a member log in again to commit through its lost session', async () => {
+    await using group = await TestGroup.on(server.cluster, { load: true });
+    const member = await group.join({ properties: { ...tls, ...login } });
+    await group.settle();
+    await group.whileQuiet(async () => {
+      const ends = await group.ends();
+      expect(await group.stored()).not.toEqual(ends);
+      await server.cluster.stopZookeeper();
+      await group.until('the loss', () => member.eventsOf('partitions:lost').length > 0);
+      await server.cluster.startZookeeper();
+      await group.untilOwned(member, group.partitions);
+      expect(await group.stored()).toEqual(ends);
+    });
+    expect(await group.end()).toEqual(FLAWLESS);
+  });
+
   it('makes the start of a member with a wrong password fail', async () => {
     const properties = { ...tls, ...(await server.login(digestEntry('app', 'wrong'))), ...ENDLESS_WAIT };
     const { zookeeperConnect } = server.cluster;

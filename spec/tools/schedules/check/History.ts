@@ -174,6 +174,8 @@ export type WireFact =
       readonly isMarked?: boolean;
       /** It tests whether the brokers would accept that metadata. */
       readonly isTrial?: boolean;
+      /** ZooKeeper stores it only if the node still has a given version. */
+      readonly isConditional?: boolean;
     }
   /** A JoinGroup, with the partitions that its sender says it owns. */
   | {

@@ -29,7 +29,10 @@ export function* onlyOwnersCommit(
     const tenure = tenures.findLast((one) => one.member === member && one.fromMs <= sentMs);
     const node = nodes.findLast((one) => one.member === member && one.atMs < sentMs);
     if (isFirstMark(history, commit, tenure)) continue;
-    if (tenure === undefined || sentMs > tenure.toMs + marginMs) {
+    if (
+      tenure === undefined ||
+      (sentMs > tenure.toMs + marginMs && !lostTenureOf(history, tenures, commit))
+    ) {
       if (!isRenewalBeforeStart(history, commit, commits))
         yield violation('only owners commit', commit, 'without owning it');
     } else if (tenure.side === 'zookeeper' && node?.change === 'deleted' && node.atMs > tenure.fromMs) {
@@ -38,6 +41,21 @@ export function* onlyOwnersCommit(
       yield violation('only owners commit', commit, 'long after its owner node was deleted');
     }
   }
+}
+
+/**
+ * If this is a commit through a lost ZooKeeper session, returns the tenure that has ended with that session. The
+ * session's owner node keeps later owners out, unless somebody deletes it.
+ */
+function lostTenureOf(history: History, tenures: readonly Tenure[], commit: Commit): Tenure | undefined {
+  const { member, sentMs, arrivedMs, outcome, isConditional = false } = commit;
+  const { membership, commits } = history.rules;
+  if (!isConditional || membership !== 'zookeeper' || commits !== 'automatic') return undefined;
+  const tenure = tenures.findLast((one) => one.member === member && one.fromMs <= sentMs);
+  if (tenure?.end !== 'lost' || tenure.toMs > sentMs) return undefined;
+  const hasSuccessor = tenures.some(({ fromMs }) => fromMs > tenure.fromMs && fromMs < arrivedMs);
+  const isTooLate = outcome === 'stored' && hasSuccessor && !oustedBefore(history, commit, arrivedMs);
+  return isTooLate ? undefined : tenure;
 }
 
 /** A tenure begins with the listener's call. A shutdown before that releases the claim, and renews its offset. */
@@ -66,10 +84,15 @@ function isFirstMark(history: History, commit: EntryOf<'commit'>, last: Tenure |
   );
 }
 
-export function* onlyProcessedIsCommitted(_: History, partition: PartitionHistory): Iterable<Violation> {
+export function* onlyProcessedIsCommitted(
+  history: History,
+  partition: PartitionHistory,
+): Iterable<Violation> {
   let processed = 0;
   for (const commit of partition.commits.toSorted((a, b) => a.sentMs - b.sentMs)) {
-    if (commit.offset > processed) processed = firstUnprocessed(partition, commit.sentMs, processed);
+    // Work that ends after the loss of its partition does not count.
+    const byMs = lostTenureOf(history, partition.tenures, commit)?.toMs ?? commit.sentMs;
+    if (commit.offset > processed) processed = firstUnprocessed(partition, byMs, processed);
     if (commit.offset > processed) {
       yield violation(
         'only processed messages are committed',

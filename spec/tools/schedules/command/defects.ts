@@ -58,6 +58,17 @@ export const DEFECTS: readonly Defect[] = [
     ],
   },
   {
+    name: 'unfinished work committed after a loss',
+    rule: 'only processed messages are committed',
+    edits: [
+      {
+        file: 'lib/consumption/AutomaticCommits.ts',
+        find: 'this.#processedIn(sound)',
+        replace: 'wantedOf(sound, ({ reader }) => reader.deliveredOffset)',
+      },
+    ],
+  },
+  {
     name: 'release before commit',
     rule: 'only owners commit',
     edits: [

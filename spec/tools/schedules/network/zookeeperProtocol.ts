@@ -53,6 +53,8 @@ export const zookeeperProtocol: Protocol = {
         store: 'zookeeper',
         partition,
         offset: Number(data ?? -1),
+        // The request ends with the expected version.
+        ...(op === 'setData' && request.readInt32BE(request.length - 4) !== -1 && { isConditional: true }),
         ...journey,
         outcome: isDone ? 'stored' : failure,
       },
