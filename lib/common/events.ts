@@ -111,8 +111,8 @@ export interface ConnectorEvents {
     readonly partitions: readonly TopicPartition[];
   };
   /**
-   * The member has dropped these partitions without committing, for example because its session was lost or the topic
-   * was recreated.
+   * The member has dropped these partitions before it could commit them, for example because its session was lost or
+   * the topic was recreated.
    */
   'partitions:lost': {
     /** The partitions that were dropped. */
