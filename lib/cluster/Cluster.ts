@@ -16,6 +16,7 @@ import { bootstrapBrokers } from './bootstrapBrokers';
 import { BrokerPool } from './BrokerPool';
 import { ClusterIdentity, ForeignBroker, type NamedCluster } from './ClusterIdentity';
 import type { Connect } from './connectWith';
+import { CoordinatorWatch } from './CoordinatorWatch';
 import { HEAD_START_MS, KnownBrokers } from './KnownBrokers';
 import { lookUpOffsets, type OffsetLookUp } from './lookUpOffsets';
 import { MetadataCache, type Leader, type RefreshOptions } from './MetadataCache';
@@ -83,6 +84,7 @@ export interface ClusterOptions {
 export class Cluster {
   readonly pool: BrokerPool;
   readonly brokers: KnownBrokers;
+  readonly coordinatorWatch: CoordinatorWatch;
   readonly metadata: MetadataCache;
   readonly setUpWarnings: SetUpWarnings;
   readonly listeners = new Set<ClusterListener>();
@@ -119,6 +121,7 @@ export class Cluster {
     const spareMs = Math.min(SPARE_MS + periodMs, MAX_INT);
     this.pool = new BrokerPool({ connect: listeners.connect, timeoutMs, spareMs, serverTimeoutMs });
     this.brokers = new KnownBrokers(this.pool, bootstrapBrokers(config), () => this.#registry);
+    this.coordinatorWatch = new CoordinatorWatch(this, context.logger);
     this.metadata = new MetadataCache(context, {
       pool: this.pool,
       brokers: this.brokers,
@@ -415,6 +418,7 @@ export class Cluster {
   close(
     reason = new ConnectorError('BROKER_UNREACHABLE', 'the connections to the brokers are closed'),
   ): void {
+    this.coordinatorWatch.close();
     this.pool.close(reason);
   }
 

@@ -1,17 +1,18 @@
 import PQueue from 'p-queue';
 
 import { Deadline } from '../common/Deadline';
-import { MAX_INT } from '../common/delay';
+import { delay, MAX_INT } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { atAddress } from '../common/HostAddresses';
 import { thisMoment, type Moment } from '../common/lease';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../kafka/connection/brokerVersions';
-import { COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR } from '../kafka/protocol/errorCodes';
+import { COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, REQUEST_TIMED_OUT } from '../kafka/protocol/errorCodes';
 import { findCoordinatorRequest } from '../kafka/protocol/findCoordinator';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { Cluster } from './Cluster';
 import { ConnectionAttempts, type Attempt } from './ConnectionAttempts';
+import type { CoordinatorClient } from './CoordinatorWatch';
 import { findCoordinator } from './findCoordinator';
 import { HEAD_START_MS } from './KnownBrokers';
 
@@ -73,13 +74,20 @@ const BROKERS_PER_LOOK_UP = 3;
  * that the coordinator is still alive during a long JoinGroup.
  */
 const CHECK_LIMIT_MS = 5_000;
+/** While a request waits for a connection, this is the pause between further look-ups, and the time limit of each. */
+const LOOK_AGAIN_MS = 2_000;
+/**
+ * What a coordinator responds if it cannot replicate a write: the first up to Kafka 3.9, and the second from 4.0 on. It
+ * may only be slow, or it may have been replaced without knowing.
+ */
+const FAILED_WRITE = [REQUEST_TIMED_OUT, COORDINATOR_NOT_AVAILABLE];
 
 /**
  * Sends requests to a group's coordinator over a dedicated connection. It looks up the coordinator on first use, and
- * again whenever the connection is lost or the broker responds that it is not the coordinator.
+ * again whenever the connection is lost, or there is a sign that the broker is no longer the coordinator.
  */
 export class GroupCoordinator {
-  readonly #cluster: Pick<Cluster, 'pool' | 'brokers'>;
+  readonly #cluster: Pick<Cluster, 'pool' | 'brokers' | 'coordinatorWatch'>;
   readonly #group: string;
   /** The connection to the coordinator. Null while the coordinator is unknown. */
   #connection: BrokerConnection | null = null;
@@ -96,11 +104,22 @@ export class GroupCoordinator {
    * request. Never rejects.
    */
   #unanswered: Promise<unknown> | null = null;
+  /** The address of a coordinator that may have been replaced without knowing. The next look-up asks others first. */
+  #doubted: string | null = null;
+  readonly #watched: CoordinatorClient;
   #isClosed = false;
 
-  constructor(cluster: Pick<Cluster, 'pool' | 'brokers'>, group: string) {
+  constructor(cluster: Pick<Cluster, 'pool' | 'brokers' | 'coordinatorWatch'>, group: string) {
     this.#cluster = cluster;
     this.#group = group;
+    this.#watched = {
+      group,
+      broker: () => (this.#connection?.closed === false ? this.#connection.broker : undefined),
+      onReplaced: () => {
+        this.#doubted = this.#connection && brokerAddress(this.#connection.broker);
+        this.#connection?.close();
+      },
+    };
   }
 
   /** The API versions of the coordinator that received the latest request. Null before the first request. */
@@ -136,6 +155,7 @@ export class GroupCoordinator {
   /** Cancels the request in flight and all connection attempts. */
   close(): void {
     this.#isClosed = true;
+    this.#cluster.coordinatorWatch.remove(this.#watched);
     this.#opening?.abort(closed());
     this.#connection?.close();
   }
@@ -192,7 +212,12 @@ export class GroupCoordinator {
       this.#unanswered = responding.then(ended, ended);
       return responding;
     });
-    if (isNotCoordinator(response)) this.#drop();
+    if (hasError(response, [NOT_COORDINATOR, ...FAILED_WRITE])) this.#drop();
+    if (hasError(response, FAILED_WRITE)) {
+      this.#doubted = broker;
+      // The member's other connections stay until a successor is known, so a slow coordinator misses no heartbeat.
+      this.#cluster.coordinatorWatch.checkNow();
+    }
     return { response, broker, sentAt };
   }
 
@@ -220,12 +245,21 @@ export class GroupCoordinator {
     this.#drop();
     const { pool } = this.#cluster;
     const step = { isLookUp: true, what: 'no broker has named the group coordinator', ms: deadline.leftMs };
-    const opening = this.#addAttempt(async (signal) => {
-      const coordinator = await this.#lookUp(step.ms, signal);
+    const tried = new Set<string>();
+    const connectTo = (coordinator: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> => {
+      tried.add(brokerAddress(coordinator));
       step.isLookUp = false;
       step.what = `the group coordinator, ${brokerAddress(coordinator)}, could not be connected to`;
       step.ms = deadline.leftMs;
       return pool.take(coordinator, signal);
+    };
+    const opening = this.#addAttempt(async (signal) =>
+      connectTo(await this.#lookUp(step.ms, signal), signal),
+    );
+    const waiting = new AbortController();
+    // A dead host cannot be told apart from a slow login. So leave the attempt alone, and add one only for a new address.
+    void this.#keepLookingUp(waiting.signal, (named) => {
+      if (!tried.has(brokerAddress(named))) this.#opening?.add((signal) => connectTo(named, signal));
     });
     try {
       return await deadline.run(
@@ -233,7 +267,18 @@ export class GroupCoordinator {
         () => tooLate(step.what, step.ms),
       );
     } finally {
+      waiting.abort();
       if (step.isLookUp && this.#opening !== null) pool.markOverdue();
+    }
+  }
+
+  /** Looks up the coordinator again and again, until the signal is aborted. Never rejects. */
+  async #keepLookingUp(signal: AbortSignal, onNamed: (coordinator: BrokerEndpoint) => void): Promise<void> {
+    while (!signal.aborted) {
+      await delay(LOOK_AGAIN_MS, signal);
+      await new Deadline(LOOK_AGAIN_MS, signal)
+        .run((ending) => this.#lookUp(LOOK_AGAIN_MS, ending))
+        .then(onNamed, () => undefined);
     }
   }
 
@@ -246,6 +291,7 @@ export class GroupCoordinator {
           this.#opening = null;
           this.#connection = connection;
           if (this.#isClosed) connection.close();
+          if (!connection.closed) this.#cluster.coordinatorWatch.add(this.#watched);
         },
         () => (this.#opening = null),
       );
@@ -258,9 +304,13 @@ export class GroupCoordinator {
    *
    * @param wantedMs - the time within which several brokers should be tried if the first ones do not respond
    */
-  #lookUp(wantedMs: number, signal: AbortSignal): Promise<BrokerEndpoint> {
+  async #lookUp(wantedMs: number, signal: AbortSignal): Promise<BrokerEndpoint> {
     const headStartMs = Math.min(HEAD_START_MS, wantedMs / BROKERS_PER_LOOK_UP);
-    return findCoordinator(this.#cluster, this.#group, { signal, headStartMs });
+    const doubted = this.#doubted;
+    this.#doubted = null;
+    const rankOf = (broker: BrokerEndpoint): number => Number(brokerAddress(broker) === doubted);
+    const among = [...(await this.#cluster.brokers.all())].sort((a, b) => rankOf(a) - rankOf(b));
+    return findCoordinator(this.#cluster, this.#group, { signal, headStartMs, among });
   }
 
   #drop(): void {
@@ -287,11 +337,8 @@ function closed(): ConnectorError {
   return new ConnectorError('BROKER_UNREACHABLE', 'the connection to the group coordinator is closed');
 }
 
-/** Returns true if the response says that the broker is not the group's coordinator. */
-function isNotCoordinator(response: WithErrorCodes): boolean {
-  return [response]
-    .flat()
-    .some(({ errorCode }) => errorCode === NOT_COORDINATOR || errorCode === COORDINATOR_NOT_AVAILABLE);
+function hasError(response: WithErrorCodes, codes: readonly number[]): boolean {
+  return [response].flat().some(({ errorCode }) => codes.includes(errorCode));
 }
 
 function isUnreachable(error: unknown): error is ConnectorError {

@@ -81,7 +81,10 @@ export interface CommittingMember {
 
 export interface KafkaOffsetStoreOptions {
   readonly group: string;
-  readonly cluster: Pick<Cluster, 'pool' | 'brokers' | 'existingTopics' | 'confirmTopics'>;
+  readonly cluster: Pick<
+    Cluster,
+    'pool' | 'brokers' | 'coordinatorWatch' | 'existingTopics' | 'confirmTopics'
+  >;
   /** Returns true while this member's session cannot have expired. Nothing is committed if it returns false. */
   readonly isValid: () => boolean;
   /** The committing group member. Present only if the coordinator manages the group. */

@@ -6,6 +6,7 @@ export const UNKNOWN_TOPIC_OR_PARTITION = 3;
 export const INVALID_FETCH_SIZE = 4;
 export const LEADER_NOT_AVAILABLE = 5;
 export const NOT_LEADER_OR_FOLLOWER = 6;
+export const REQUEST_TIMED_OUT = 7;
 export const REPLICA_NOT_AVAILABLE = 9;
 export const OFFSET_METADATA_TOO_LARGE = 12;
 export const COORDINATOR_LOAD_IN_PROGRESS = 14;

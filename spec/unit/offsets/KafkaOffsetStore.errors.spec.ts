@@ -145,7 +145,9 @@ describe('a commit to Kafka', () => {
     });
     expect((await store.write(AT, AGAIN)).size).toBe(3);
     expect(commits(broker)).toHaveLength(3);
-    const [first = 0, second = 0, third = 0] = broker.askedMs.slice(1);
+    const [first = 0, second = 0, third = 0] = broker.askedMs.filter(
+      (_, index) => broker.asked[index] !== 'FindCoordinator',
+    );
     // Timers may fire a millisecond early.
     expect(Math.min(second - first, third - second)).toBeGreaterThanOrEqual(39);
   });

@@ -1,6 +1,7 @@
 import { BrokerPool } from '../../../../lib/cluster/BrokerPool';
 import type { Cluster } from '../../../../lib/cluster/Cluster';
 import type { Connect } from '../../../../lib/cluster/connectWith';
+import { CoordinatorWatch } from '../../../../lib/cluster/CoordinatorWatch';
 import { KnownBrokers } from '../../../../lib/cluster/KnownBrokers';
 import type { ExistingTopic } from '../../../../lib/cluster/ZookeeperRegistry';
 import type { NextOffset } from '../../../../lib/common/types';
@@ -47,9 +48,11 @@ export function kafkaStoreOf(
   const pool = new BrokerPool({ connect, timeoutMs: CONNECTING.timeoutMs, spareMs: 10_000 });
   const known = new KnownBrokers(pool, brokers, () => null);
   if (given.clusterBrokers !== undefined) known.all = given.clusterBrokers;
-  const store = new KafkaOffsetStore(contextOf({ config: configOf({ ...SETTINGS, ...settings }) }), {
+  const context = contextOf({ config: configOf({ ...SETTINGS, ...settings }) });
+  const coordinatorWatch = new CoordinatorWatch({ pool, brokers: known }, context.logger);
+  const store = new KafkaOffsetStore(context, {
     group: 'g',
-    cluster: { pool, brokers: known, existingTopics, confirmTopics },
+    cluster: { pool, brokers: known, coordinatorWatch, existingTopics, confirmTopics },
     isValid,
   });
   return Object.assign(store, {
