@@ -41,8 +41,14 @@ export class CoordinatorWatch {
     this.#logger = logger;
   }
 
+  /** Call this whenever the client has connected to a broker. */
   add(client: CoordinatorClient): void {
     this.#clients.add(client);
+    // If the connections lead to different brokers, one of them is wrong.
+    const brokers = [...this.#clients]
+      .filter(({ group }) => group === client.group)
+      .flatMap((one) => one.broker() ?? []);
+    if (new Set(brokers.map(brokerAddress)).size > 1) this.checkNow();
     if (this.#running !== null) return;
     this.#running = new AbortController();
     void this.#run(this.#running.signal);
