@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import type { Cluster, Leader } from '../cluster/Cluster';
-import { delay, type MonotonicMs } from '../common/delay';
+import { delay } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { atAddress } from '../common/HostAddresses';
 import { keyOf } from '../common/partitionNames';
@@ -19,7 +19,8 @@ import { fetchFailure, isUnauthorized, mayBeDeleted, type Failures } from './fet
 import { FetcherPartitions, type AssignedPartition, type FetchChoice } from './FetcherPartitions';
 import { FetchPositions } from './FetchPositions';
 import { FetchSession, withoutSession, type FetchContent } from './FetchSession';
-import { FetchPace, FetchTiming, SHORT_WAIT_MS } from './pacing';
+import { FetchPace, FetchTiming, holdsBack, SHORT_WAIT_MS } from './pacing';
+import { PendingFetch } from './PendingFetch';
 import { LINGER_MS, ResponseBuffers } from './ResponseBuffers';
 import { ResponseReader, type ResponseOutcome } from './ResponseReader';
 import type { Stall } from './StalledPartitions';
@@ -61,6 +62,10 @@ export interface BrokerFetcherSettings {
   readonly onReset: () => void;
   /** Called when these partitions cannot be fetched because connecting to the broker is slow. */
   readonly onWait: (partitions: readonly PartitionTopicInfo[], error: ConnectorError) => void;
+  /** Called when the broker has been silent for several seconds during a fetch of these partitions. */
+  readonly onSilent: (partitions: readonly PartitionTopicInfo[], error: ConnectorError) => void;
+  /** Called while a response keeps arriving after `SLOW_RESPONSE_MS`. */
+  readonly onSlow: (broker: string) => void;
   /** Called when the broker has returned a successful fetch response for a partition. */
   readonly onRead: (partition: PartitionTopicInfo) => void;
   /** Called when the broker throttles this client because of a quota. */
@@ -116,8 +121,8 @@ export class BrokerFetcher {
    * Wakes the fetch loop when there is something to fetch: a new partition, space in a queue, or a resumed partition.
    */
   readonly #wakeup = new Wakeup();
-  /** The time by which the broker should respond to the fetch in flight. Infinity if no fetch is in flight. */
-  #dueMs: MonotonicMs = Infinity;
+  /** The fetch that has no complete response yet, if any. */
+  #pending: PendingFetch | null = null;
   /**
    * The memory allowance per partition that the current fetch sizes are based on. When the allowance changes, the
    * fetcher must send new fetch sizes for all partitions. That includes idle partitions, because the broker's fetch
@@ -154,13 +159,15 @@ export class BrokerFetcher {
    * out.
    */
   get stalls(): Stall[] {
-    const broker = this.#broker;
-    const sinceMs = this.#dueMs;
+    const sinceMs = this.#pending?.dueMs ?? Infinity;
     if (sinceMs > performance.now()) return this.#endProbe.stalls;
-    const text = `broker ${broker}${atAddress({ address: this.#address })} has not responded to a fetch`;
-    const error = new ConnectorError('BROKER_UNREACHABLE', text, { broker });
-    const overdue = this.#partitions.all.filter(({ requested }) => requested !== null);
-    return [...overdue.map(({ partition }) => ({ partition, error, sinceMs })), ...this.#endProbe.stalls];
+    const error = this.#noResponse();
+    return [...this.#requested.map((partition) => ({ partition, error, sinceMs })), ...this.#endProbe.stalls];
+  }
+
+  /** True while a response has arrived only in part. */
+  get isReceiving(): boolean {
+    return this.#pending?.hasBegun === true;
   }
 
   get hasConnected(): boolean {
@@ -205,6 +212,8 @@ export class BrokerFetcher {
     } catch (error) {
       if (!signal.aborted) this.#lostBroker(error);
     } finally {
+      this.#pending?.end();
+      this.#pending = null;
       onEnd();
       if (link !== undefined) pool.giveBack(link.connection);
       this.#session.abandon();
@@ -212,6 +221,16 @@ export class BrokerFetcher {
       this.#settings.budget.setBacklog(this, false);
       await this.#buffers.release(0);
     }
+  }
+
+  get #requested(): PartitionTopicInfo[] {
+    return partitionsOf(this.#partitions.all.filter(({ requested }) => requested !== null));
+  }
+
+  #noResponse(): ConnectorError {
+    const broker = this.#broker;
+    const text = `broker ${broker}${atAddress({ address: this.#address })} has not responded to a fetch`;
+    return new ConnectorError('BROKER_UNREACHABLE', text, { broker });
   }
 
   async #connect(): Promise<BrokerLink> {
@@ -261,9 +280,9 @@ export class BrokerFetcher {
     if (probe === null && session.isOpen) partitions.deactivateQuiet();
     const waitMs = probe === null ? this.#timing.waitMs(leftOut) : SHORT_WAIT_MS;
     const startedMs = performance.now();
-    this.#dueMs = startedMs + this.#context.config['fetch.wait.max.ms'];
     const response = await this.#fetch(link, content, choice, pace, waitMs);
-    this.#dueMs = Infinity;
+    this.#pending?.end();
+    this.#pending = null;
     const isRepairable = probe === null && session.advance(response);
     if (response.errorCode !== NONE && !isRepairable) throw fetchFailure(response.errorCode, this.#broker);
     const tookMs = performance.now() - startedMs;
@@ -327,6 +346,15 @@ export class BrokerFetcher {
     maxWaitMs: number,
   ): Promise<FetchResponse> {
     const { config } = this.#context;
+    const { onSilent, onSlow } = this.#settings;
+    this.#pending = new PendingFetch(config['fetch.wait.max.ms'], {
+      onSilent: () => {
+        // Older brokers enforce quotas by staying silent.
+        if (this.isReceiving || !holdsBack(link.fetchVersion(maxVersion)))
+          onSilent(this.#requested, this.#noResponse());
+      },
+      onSlow: () => onSlow(this.#broker),
+    });
     return link.fetch(
       {
         // List the fields instead of spreading the object. Adding fields to a spread object is slow, and with live
@@ -341,7 +369,7 @@ export class BrokerFetcher {
         isolationLevel: config['isolation.level'],
         rack: config['client.rack'] ?? '',
       },
-      this.#buffers.allocate,
+      { allocate: this.#buffers.allocate, onProgress: this.#pending.progress },
       () => this.#settings.onThrottled(this.#broker),
     );
   }
@@ -423,7 +451,7 @@ export class BrokerFetcher {
       error,
       retryInMs: config['refresh.leader.backoff.ms'],
     });
-    this.#settings.giveBack(released, error, this.#dueMs);
+    this.#settings.giveBack(released, error, this.#pending?.dueMs);
   }
 
   /** Removes the given partitions from this fetcher. Returns those that it still had. */

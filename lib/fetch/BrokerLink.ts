@@ -5,6 +5,7 @@ import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import type { Codecs } from '../kafka/compression/codecs';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
+import type { RequestOptions } from '../kafka/connection/BrokerRequests';
 import { brokerAddress } from '../kafka/connection/brokerVersions';
 import { FETCH, fetchRequest, type FetchArguments, type FetchResponse } from '../kafka/protocol/fetch';
 import { listOffsetsRequest, type ListedOffset, type OffsetQuery } from '../kafka/protocol/listOffsets';
@@ -51,7 +52,7 @@ export class BrokerLink {
    */
   fetch(
     args: FetchArguments,
-    allocate: (sizeBytes: number) => Buffer,
+    { allocate, onProgress }: Required<Pick<RequestOptions, 'allocate' | 'onProgress'>>,
     onHeldBack: () => void,
   ): Promise<FetchResponse> {
     const { config, signal } = this.#context;
@@ -66,6 +67,7 @@ export class BrokerLink {
     return this.connection.request(request, {
       signal,
       allocate,
+      onProgress,
       timeoutMs: config['socket.timeout.ms'],
       isHeldBack,
     });

@@ -12,6 +12,7 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 import { BrokerFetcher, type ReadSource } from './BrokerFetcher';
 import { abandonedSessionsAt } from './FetchSession';
 import { LeaderFinder } from './LeaderFinder';
+import { SLOW_RESPONSE_MS } from './PendingFetch';
 import { StalledPartitions, type Stall } from './StalledPartitions';
 
 /** How long to wait before checking again whether a missing permission has been granted. */
@@ -67,6 +68,7 @@ export class ConsumerFetcherManager {
   readonly #running = new Set<Promise<void>>();
   /** True once the warning about an exceeded quota has been logged. */
   #isQuotaLogged = false;
+  #isSlowLinkLogged = false;
   /** Aborted by `stop`, to end all background loops. */
   readonly #stopping = new AbortController();
 
@@ -78,6 +80,7 @@ export class ConsumerFetcherManager {
     this.#stalled = new StalledPartitions(
       this.#context,
       (partition) => this.#assignments.get(partition)?.fetcher.hasConnected === true,
+      (partition) => this.#assignments.get(partition)?.fetcher.isReceiving === true,
     );
     this.#leaderFinder = new LeaderFinder(this.#context, {
       cluster: settings.cluster,
@@ -176,6 +179,8 @@ export class ConsumerFetcherManager {
       pool: cluster.pool,
       abandonedSessions: abandonedSessionsAt(cluster, broker),
       onWait: (partitions, error) => this.#addStalled(partitions, error),
+      onSilent: (partitions, error) => this.#stalled.warnOfSilence(partitions, error),
+      onSlow: (from) => this.#warnOfSlowLink(from),
       onRead: (partition) => this.#read(partition),
       onThrottled: (by) => this.#warnOfQuota(by),
       onUnauthorized: (partition, error) => this.#reportUnauthorized(partition, error),
@@ -259,6 +264,16 @@ export class ConsumerFetcherManager {
     logger.warn(
       `broker ${broker} throttles this member because it exceeds its quota: raise consumer_byte_rate or request_percentage for its user or ` +
         `for the client id "${config['client.id']}" (kafka-configs.sh, or quota.consumer.default), or messages will continue to arrive slowly`,
+    );
+  }
+
+  #warnOfSlowLink(broker: string): void {
+    if (this.#isSlowLinkLogged) return;
+    this.#isSlowLinkLogged = true;
+    const { config, logger } = this.#context;
+    logger.warn(
+      `a response from broker ${broker} takes over ${SLOW_RESPONSE_MS / 1000} s to arrive: to get messages sooner on a slow link, lower ` +
+        `fetch.max.bytes (${config['fetch.max.bytes']}) and fetch.message.max.bytes (${config['fetch.message.max.bytes']})`,
     );
   }
 

@@ -38,17 +38,20 @@ export class StalledPartitions {
   readonly #context: Context;
   /** Returns true if the partition's fetcher has connected to its broker. */
   readonly #isServed: Selection;
+  /** Returns true if the partition's fetcher is in the middle of a response. */
+  readonly #isReceiving: Selection;
   readonly #partitions = new Map<PartitionTopicInfo, Entry>();
   /** Wakes the checking loop when a partition has been added. */
   readonly #wakeup = new Wakeup();
 
-  constructor(context: Context, isServed: Selection) {
+  constructor(context: Context, isServed: Selection, isReceiving: Selection) {
+    this.#isReceiving = isReceiving;
     this.#isServed = isServed;
     this.#context = context;
   }
 
   get all(): Stall[] {
-    return [...this.#partitions.values()];
+    return [...this.#partitions.values()].filter((stall) => !this.#isRecovering(stall));
   }
 
   /**
@@ -64,6 +67,12 @@ export class StalledPartitions {
       this.#partitions.set(partition, { partition, sinceMs, wantedSinceMs: nowMs, error, isLogged: false });
     else known.error = error;
     this.#wakeup.wake();
+  }
+
+  /** Logs at once that a broker is silent, except for partitions whose stall has been logged before. */
+  warnOfSilence(partitions: readonly PartitionTopicInfo[], error: ConnectorError): void {
+    const unlogged = partitions.filter((partition) => this.#partitions.get(partition)?.isLogged !== true);
+    if (unlogged.length > 0) this.#warn(unlogged, error);
   }
 
   /** Forgets a partition that has recovered or is no longer consumed. */
@@ -95,25 +104,32 @@ export class StalledPartitions {
       }
       if (isResting) stall.wantedSinceMs = nowMs;
       const { wantedSinceMs, error, isLogged } = stall;
-      if (isLogged || nowMs - wantedSinceMs < WARN_AFTER_MS) continue;
+      if (isLogged || this.#isRecovering(stall) || nowMs - wantedSinceMs < WARN_AFTER_MS) continue;
       stall.isLogged = true;
       const cause = `${error.code} ${error.context.broker} ${error.context.brokerCode}`;
       const alike = due.get(cause) ?? { partitions: [], error };
       alike.partitions.push(partition);
       due.set(cause, alike);
     }
-    for (const { partitions, error } of due.values()) {
-      this.#context.logger.warn(
-        `${namesOf(partitions)} cannot be read at the moment: ${error.message}${adviceFor(error)}`,
-        {
-          error,
-        },
-      );
-    }
+    for (const { partitions, error } of due.values()) this.#warn(partitions, error);
+  }
+
+  #warn(partitions: readonly PartitionTopicInfo[], error: ConnectorError): void {
+    const text = `${namesOf(partitions)} cannot be read at the moment: ${error.message}${adviceFor(error)}`;
+    this.#context.logger.warn(text, { error });
+  }
+
+  /** A broker that is sending is not unreachable. The stall is kept all the same, because the response may break off. */
+  #isRecovering({ partition, error }: Stall): boolean {
+    return isUnreachable(error) && this.#isReceiving(partition);
   }
 }
 
-function adviceFor({ code, context: { broker, brokerCode } }: ConnectorError): string {
-  if (code !== 'BROKER_UNREACHABLE' || broker === undefined || brokerCode !== undefined) return '';
+function isUnreachable({ code, context: { broker, brokerCode } }: ConnectorError): boolean {
+  return code === 'BROKER_UNREACHABLE' && broker !== undefined && brokerCode === undefined;
+}
+
+function adviceFor(error: ConnectorError): string {
+  if (!isUnreachable(error)) return '';
   return '; check that the broker is running, and that its advertised address can be reached from here';
 }

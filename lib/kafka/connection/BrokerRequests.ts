@@ -37,6 +37,8 @@ export interface RequestOptions extends Pick<ExpectedResponse, 'allocate'> {
    * function resolves with true, the timeout restarts and the request keeps waiting.
    */
   readonly isHeldBack?: () => Promise<boolean>;
+  /** Called whenever bytes have arrived, but the response is not complete yet. */
+  readonly onProgress?: () => void;
   /**
    * Aborts the request. If the request was already sent, the connection is closed, because the unwanted response would
    * still arrive on it.
@@ -51,6 +53,8 @@ interface Pending extends ExpectedResponse {
    * `body` is only the beginning of a response that exceeds the size limit.
    */
   readonly respond: (body: Buffer, isCut: boolean) => void;
+  /** Called when bytes have arrived on the connection. */
+  readonly progress: () => void;
   readonly fail: (error: ConnectorError) => void;
 }
 
@@ -80,8 +84,6 @@ export class BrokerRequests implements LoginConnection {
   #correlationId = 0;
   /** Number of responses received. */
   #responses = 0;
-  /** Number of bytes received. */
-  #receivedBytes = 0;
   /** The current size limit for responses. It is low until `open` is called after authentication. */
   #maxFrameBytes = MAX_LOGIN_BYTES;
   /** True if the broker, rather than this client, has closed the connection. */
@@ -210,7 +212,7 @@ export class BrokerRequests implements LoginConnection {
    */
   #send<T>(
     name: string,
-    { timeoutMs = this.#options.timeoutMs, isHeldBack, signal, allocate }: RequestOptions,
+    { timeoutMs = this.#options.timeoutMs, isHeldBack, onProgress, signal, allocate }: RequestOptions,
     prepare: () => {
       id: number | null;
       frame: Buffer;
@@ -228,19 +230,17 @@ export class BrokerRequests implements LoginConnection {
         return;
       }
       const { id, frame, headBytes, read } = prepare();
-      let seenBytes = 0;
       let timer: ResponseTimer | undefined;
-      let isSettled = false;
       const expire = async (): Promise<void> => {
-        // The request times out only if no bytes arrive, so that a large response on a slow link can complete.
-        // SO_TIMEOUT in the JVM works the same way.
-        const isAlive = this.#receivedBytes !== seenBytes || (await isHeldBack?.());
-        if (isSettled) return;
+        const expired = timer;
+        const isAlive = await isHeldBack?.();
+        // Meanwhile, bytes may have arrived, or the request may have ended.
+        if (timer !== expired) return;
         if (isAlive) startTimer();
         else this.#lose(`no response to ${name} within ${timeoutMs} ms`);
       };
       const startTimer = (): void => {
-        seenBytes = this.#receivedBytes;
+        timer?.clear();
         timer = new ResponseTimer(timeoutMs, () => void expire());
       };
       startTimer();
@@ -249,8 +249,8 @@ export class BrokerRequests implements LoginConnection {
         this.#end(this.#unreachable(why, signal?.reason));
       };
       const settle = (): void => {
-        isSettled = true;
         timer?.clear();
+        timer = undefined;
         signal?.removeEventListener('abort', onAbort);
       };
       signal?.addEventListener('abort', onAbort);
@@ -263,6 +263,12 @@ export class BrokerRequests implements LoginConnection {
           const result = read(body, isCut);
           settle();
           resolve(result);
+        },
+        progress: () => {
+          // The timeout counts from the last byte, so that a large response on a slow link can complete. SO_TIMEOUT in
+          // the JVM works the same way.
+          startTimer();
+          onProgress?.();
         },
         fail: (error) => {
           settle();
@@ -279,9 +285,9 @@ export class BrokerRequests implements LoginConnection {
   }
 
   #take(buffer: Buffer, bytes: number): void {
-    this.#receivedBytes += bytes;
     try {
       this.#frames.filled(buffer, bytes);
+      for (const pending of this.#pending) pending.progress();
     } catch (error) {
       this.#options.onFailure();
       this.#end(ConnectorError.is(error) ? error : this.#refused(errorText(error), error));

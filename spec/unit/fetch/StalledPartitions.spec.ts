@@ -31,7 +31,11 @@ describe('a stalled partition', () => {
     const warn = jest.fn();
     const ending = new AbortController();
     const context = contextOf({ logger: { ...silentLogger, warn }, signal: ending.signal });
-    const stalled = new StalledPartitions(context, () => isServed);
+    const stalled = new StalledPartitions(
+      context,
+      () => isServed,
+      () => false,
+    );
     const partition = infoOf(queueOf());
     if (unread > 0) feed(partition, unread);
     stalled.add(partition, new ConnectorError('BROKER_UNREACHABLE', 'connection refused'));

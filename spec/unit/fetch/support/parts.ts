@@ -140,6 +140,8 @@ export class FetcherUnderTest implements AsyncDisposable {
       pool: this.#cluster.pool,
       abandonedSessions: [],
       onReset: () => undefined,
+      onSilent: () => undefined,
+      onSlow: () => undefined,
       onWait: () => undefined,
       onRead: () => undefined,
       onThrottled: () => void (this.throttled += 1),
