@@ -358,6 +358,23 @@ describe('connecting to the group coordinator', () => {
     expect(message).toContain(`group coordinator broker.test:${broker.endpoint.port} at 127.0.0.1 `);
   });
 
+  it('leaves a slow login alone, whether further look-ups name the same broker or fail', async () => {
+    await using broker = await ScriptedCoordinator.start();
+    const { connect, release, signals } = heldAttempts((nth) => nth > 1);
+    using store = kafkaStoreOf(
+      [broker.endpoint],
+      { 'offsets.channel.socket.timeout.ms': 60_000 },
+      { connect },
+    );
+    const writing = store.write(AT, ONCE);
+    await waitFor(() => lookUps(broker) >= 2, { description: 'another look-up' });
+    broker.findErrorCode = 15;
+    await waitFor(() => lookUps(broker) >= 3, { description: 'a failed look-up' });
+    release();
+    await expect(writing).resolves.toEqual(new Map());
+    expect(signals).toHaveLength(2);
+  });
+
   it('keeps only the oldest and the newest attempt, and ends both when it is closed', async () => {
     await using broker = await ScriptedCoordinator.start();
     const { connect, signals } = heldAttempts((nth) => nth > 1);

@@ -240,6 +240,7 @@ type SceneFact =
   | { readonly type: 'ZooKeeper emptied' }
   | { readonly type: 'cluster replaced' }
   | { readonly type: 'addresses swapped' }
+  | { readonly type: 'coordinator deposed' }
   /** The scene has been given up. */
   | { readonly type: 'stuck'; readonly goal: string };
 

@@ -43,6 +43,7 @@ export function situationsOf(history: History): Record<string, number> {
     'a long delay': readAfter(scene, scene.all('delayed')),
     'a loop that rejects': readAfter(scene, scene.all('loop rejected')),
     'brokers that swap addresses': readAfter(scene, scene.all('addresses swapped')),
+    'a deposed coordinator': readAfter(scene, scene.all('coordinator deposed')),
     'a replaced cluster': claimsAfter(scene, scene.all('cluster replaced')),
   };
 }

@@ -561,6 +561,14 @@ export const DEFECTS: readonly Defect[] = [
     ],
   },
   {
+    name: 'heartbeats stay with a deposed coordinator',
+    searchFrom: 85,
+    rule: 'one reader at a time',
+    edits: [
+      { file: 'lib/cluster/CoordinatorWatch.ts', find: 'void this.#run(this.#running.signal);', replace: '' },
+    ],
+  },
+  {
     name: 'each connection has its own look-up',
     searchFrom: 7,
     rule: 'look-ups are shared',

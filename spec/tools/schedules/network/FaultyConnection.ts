@@ -10,12 +10,16 @@ import type { Protocol } from './Protocol';
 
 /** After a silence, held frames arrive within this time. So those of an old connection may follow those of a new one. */
 export const RESEND_MS = 500;
+/** How long a coordinator tries to replicate a commit: the default of `offsets.commit.timeout.ms`. */
+const REPLICATION_MS = 5_000;
 
 export interface ConnectionOptions {
   readonly protocol: Protocol;
   readonly latency: () => Latency;
   /** The faults that affect this connection at the moment. */
   readonly faults: () => readonly NetworkFault[];
+  /** Returns the response of a deposed coordinator, or null if the server should get the request. */
+  readonly staleResponseTo: (request: Buffer) => Buffer | null;
   readonly draw: Draw;
   readonly record: (fact: WireFact) => void;
 }
@@ -97,7 +101,10 @@ export class FaultyConnection {
     const { protocol, draw } = this.#options;
     const id = this.#isHandshake ? null : protocol.idOf(request);
     this.#isHandshake = false;
-    const refusal = id !== null && this.#happens('fail requests') ? protocol.refusalOf(request, draw) : null;
+    const stale = this.#options.staleResponseTo(request);
+    if (stale !== null && protocol.isWrite(request))
+      this.#link.lanes.responses.send(REPLICATION_MS, () => undefined);
+    const refusal = id !== null && this.#happens('fail requests') ? protocol.refusalOf(request, draw) : stale;
     if (id !== null) this.#pending.push({ id, request, sentMs, arrivedMs: nowMs(), refusal });
     if (refusal === null) this.#server.write(withLength(request));
     this.#sendRefusals();

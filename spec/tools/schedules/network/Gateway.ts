@@ -2,7 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { BrokerAddress, ServerAddress } from '../../../support/cluster/clusterFiles';
 import { Draw } from '../../../support/Draw';
+import { responseOfDeposed } from '../../../support/proxy/deposedCoordinator';
 import { FaultProxy } from '../../../support/proxy/FaultProxy';
+import { KafkaRequest } from '../../../support/proxy/kafkaFrames';
 import type { WireFact } from '../check/History';
 import type { Latency, MemberPlan, NetworkFault, Side, Target } from '../plan/Schedule';
 import { FaultyConnection, RESEND_MS } from './FaultyConnection';
@@ -12,6 +14,8 @@ import { zookeeperProtocol } from './zookeeperProtocol';
 
 /** The network of one member: a proxy for each server, so that a fault can hit this member alone. */
 export class Gateway {
+  /** An isolated broker that still acts as the coordinator, and its release. */
+  deposed: { readonly broker: number; readonly kafka: string } | null = null;
   #latency: Latency;
   readonly #draw: Draw;
   readonly #record: (fact: WireFact) => void;
@@ -74,6 +78,10 @@ export class Gateway {
       latency: () => this.#latency,
       draw: this.#draw,
       record: this.#record,
+      staleResponseTo: (request: Buffer) =>
+        'id' in server && server.id === this.deposed?.broker
+          ? responseOfDeposed(new KafkaRequest(request), this.deposed.kafka)
+          : null,
     };
     const proxy = await FaultProxy.to(server, (link) => {
       const spared = this.#faults.filter((fault) => fault.kind === 'silence' && fault.sparesNew);

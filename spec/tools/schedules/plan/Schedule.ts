@@ -234,6 +234,8 @@ export interface Scene {
   readonly isQuiet: boolean;
   /** Whether the brokers exchange their addresses afterwards. */
   readonly swapsAddresses: boolean;
+  /** Whether the coordinator is replaced at the end, without knowing. */
+  readonly deposesCoordinator: boolean;
 }
 
 export const SCENE_TOPICS: readonly string[] = ['x', 'y'];

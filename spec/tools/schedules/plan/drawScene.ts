@@ -63,6 +63,7 @@ const KINDS = (Object.keys(CASTS) as Scene['kind'][]).filter((kind) => !LOOP_KIN
 
 /** These scenes leave an ordinary group behind, and together they have all kinds of group and all releases. */
 const BEFORE_SWAP: readonly Scene['kind'][] = ['offsets reset', 'retention'];
+const BEFORE_DEPOSAL: readonly Scene['kind'][] = [...BEFORE_SWAP, 'offsets deleted in a stop'];
 
 const NO_HABITS: Habits = {
   calls: [],
@@ -143,7 +144,18 @@ export function drawScene(draw: Draw, seed: number): Scene {
     !isManual && name !== 'alone' && kind !== 'empty ZooKeeper' && kind !== 'replay' && !isQuiet;
   const size = mayBeTwo ? draw.between(1, 2) : 1;
   const swapsAddresses = BEFORE_SWAP.includes(kind);
-  const scene = { kind, seed: draw.number(2 ** 31), kafka, group, member, size, isQuiet, swapsAddresses };
+  const deposesCoordinator = BEFORE_DEPOSAL.includes(kind) && group.store !== 'zookeeper';
+  const scene = {
+    kind,
+    seed: draw.number(2 ** 31),
+    kafka,
+    group,
+    member,
+    size,
+    isQuiet,
+    swapsAddresses,
+    deposesCoordinator,
+  };
   return LOOP_KINDS.includes(kind) ? withWorkLoop(draw, scene) : scene;
 }
 

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { ResetTarget } from '../../../../lib/admin';
 import { keyOf } from '../../../../lib/common/partitionNames';
+import { GroupOffsets } from '../../../support/GroupOffsets';
 import { nowMs } from '../check/History';
 import {
   BROKERS,
@@ -54,6 +55,10 @@ export async function playScene(scene: Scene, world: World, journal: Journal): P
     await restart(stage);
     if (scene.swapsAddresses) {
       await addressesSwapped(stage);
+      await restart(stage);
+    }
+    if (scene.deposesCoordinator) {
+      await coordinatorDeposed(stage);
       await restart(stage);
     }
   } catch (error) {
@@ -268,6 +273,28 @@ async function addressesSwapped(stage: Stage): Promise<void> {
   await stage.pass();
   await sleep(stage.scene.group.sessionMs);
   await stage.pass();
+}
+
+/** The coordinator is cut off from its cluster, and goes on coordinating a busy or idle group. Then a member joins. */
+async function coordinatorDeposed(stage: Stage): Promise<void> {
+  const { draw, scene, servers } = stage;
+  await stage.start();
+  await stage.pass();
+  await sleep(draw.number(scene.group.sessionMs));
+  const { id } = await new GroupOffsets(servers.cluster.brokers, GROUP).coordinator();
+  const deposed = { broker: id, kafka: scene.kafka };
+  stage.record({ type: 'coordinator deposed' });
+  servers.embedded.isolateBroker(id);
+  for (const { gateway } of stage.live) gateway.deposed = deposed;
+  if (draw.chance(0.5)) await stage.write(SCENE_TOPICS);
+  await sleep(draw.number(2 * scene.group.sessionMs));
+  if (scene.group.membership !== 'none') stage.join();
+  for (const { gateway } of stage.live) gateway.deposed = deposed;
+  await sleep(2 * scene.group.sessionMs);
+  await stage.pass();
+  await stage.commit();
+  servers.embedded.restoreBroker(id);
+  for (const { gateway } of stage.live) gateway.deposed = null;
 }
 
 /** One message is due much later. Meanwhile, messages arrive for a partition with the same stream and the same broker. */

@@ -1,0 +1,17 @@
+import { errorCodeOf, NONE } from '../../../lib/testing/kafka/protocol/errorCodes';
+import type { KafkaRequest } from './kafkaFrames';
+
+/**
+ * What a real coordinator responds after it has been replaced without knowing: it accepts heartbeats, but cannot
+ * replicate commits. An isolated embedded broker resigns instead. Null for other requests.
+ */
+export function responseOfDeposed(request: KafkaRequest, kafka: string): Buffer | null {
+  if (request.api === 'Heartbeat') return request.writeResponse('Heartbeat', { errorCode: NONE });
+  if (request.api === 'OffsetCommit')
+    return request.refusal(errorCodeOf(kafka === '4' ? 'COORDINATOR_NOT_AVAILABLE' : 'REQUEST_TIMED_OUT'));
+  const heartbeat = request.as('ConsumerGroupHeartbeat');
+  if (heartbeat === null || heartbeat.memberEpoch <= 0) return null;
+  const { memberId, memberEpoch } = heartbeat;
+  const unchanged = { errorCode: NONE, memberId, memberEpoch, heartbeatIntervalMs: 3_000, assignment: null };
+  return request.writeResponse('ConsumerGroupHeartbeat', unchanged);
+}
