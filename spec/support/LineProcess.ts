@@ -12,6 +12,8 @@ const LOG_LINES = 400;
 export interface LineProcessOptions {
   readonly command: string;
   readonly args: readonly string[];
+  /** The network namespace to run in. Default: that of this process. */
+  readonly namespace?: string | undefined;
   /** Called for each line of stdout. Returns `false` if the line belongs to the log. */
   readonly onLine: (line: string) => boolean;
   /** Called for each line of stderr, which also goes to the log. */
@@ -32,8 +34,11 @@ export class LineProcess {
   #guard: ChildProcess | null = null;
   #end: string | null = null;
 
-  constructor({ command, args, onLine, onErrorLine }: LineProcessOptions) {
-    this.#child = spawn(command, args, { cwd: ROOT, stdio: 'pipe' });
+  constructor({ command, args, namespace, onLine, onErrorLine }: LineProcessOptions) {
+    this.#child =
+      namespace === undefined
+        ? spawn(command, args, { cwd: ROOT })
+        : spawn('ip', ['netns', 'exec', namespace, command, ...args], { cwd: ROOT });
     createInterface({ input: this.#child.stdout }).on('line', (line) => {
       if (!onLine(line)) this.#keep(line);
     });

@@ -1,3 +1,4 @@
+import type { ServerAddress } from './cluster/clusterFiles';
 import type { TestCluster } from './cluster/TestCluster';
 import { connectionsOf, fourLetterWord } from './fourLetterWord';
 import { waitFor } from './waitFor';
@@ -10,12 +11,16 @@ export interface Roles {
   readonly followers: readonly number[];
 }
 
+/** Such as "leader"; undefined while the server is not serving. */
+export async function modeOf(server: ServerAddress): Promise<string | undefined> {
+  return /^Mode: (\w+)$/m.exec(await fourLetterWord(server, 'srvr'))?.[1];
+}
+
 /** Resolves when one server leads and all others follow. */
-export function rolesOf({ zookeeperServers }: TestCluster): Promise<Roles> {
+export function rolesOf({ zookeeperServers }: Pick<TestCluster, 'zookeeperServers'>): Promise<Roles> {
   return waitFor(
     async () => {
-      const responses = await Promise.all(zookeeperServers.map((server) => fourLetterWord(server, 'srvr')));
-      const modes = responses.map((text) => /^Mode: (\w+)$/m.exec(text)?.[1]);
+      const modes = await Promise.all(zookeeperServers.map(modeOf));
       const followers = modes.flatMap((mode, index) => (mode === 'follower' ? [index + 1] : []));
       const leader = modes.indexOf('leader') + 1;
       return leader > 0 && followers.length === modes.length - 1 && { leader, followers };

@@ -13,12 +13,13 @@ const FLAGS = ['-Xmx256m', '-Dzookeeper.jmx.log4j.disable=true'];
 export class ClusterProcess {
   readonly #jvm: JvmCommands;
 
-  private constructor(classpath: string[], directory: string, flags: readonly string[]) {
+  private constructor(classpath: string[], directory: string, flags: readonly string[], namespace?: string) {
     this.#jvm = new JvmCommands('The cluster', {
       classpath,
       mainClass: 'ClusterMain',
       args: [directory],
       flags: [...FLAGS, ...flags],
+      namespace,
     });
   }
 
@@ -35,8 +36,9 @@ export class ClusterProcess {
     classpath: string[],
     directory: string,
     flags: readonly string[] = [],
+    namespace?: string,
   ): Promise<ClusterProcess> {
-    const process = new ClusterProcess(classpath, directory, flags);
+    const process = new ClusterProcess(classpath, directory, flags, namespace);
     try {
       await process.#jvm.started(START_LIMIT_MS);
     } catch (error) {

@@ -11,7 +11,7 @@ const JVM_FLAGS = [
   `-Dlog4j.configuration=${pathToFileURL(path.join(__dirname, 'java', 'log4j.properties')).href}`,
 ];
 
-export interface JavaProcessOptions extends Pick<LineProcessOptions, 'onLine'> {
+export interface JavaProcessOptions extends Pick<LineProcessOptions, 'namespace' | 'onLine'> {
   readonly classpath: readonly string[];
   readonly mainClass: string;
   readonly args: readonly string[];
@@ -20,10 +20,11 @@ export interface JavaProcessOptions extends Pick<LineProcessOptions, 'onLine'> {
 
 /** A JVM whose main class exits when its stdin ends. */
 export class JavaProcess extends LineProcess {
-  constructor({ classpath, mainClass, args, flags = [], onLine }: JavaProcessOptions) {
+  constructor({ classpath, mainClass, args, flags = [], namespace, onLine }: JavaProcessOptions) {
     super({
       command: findJavaTool('java'),
       args: [...JVM_FLAGS, ...flags, '-cp', classpath.join(path.delimiter), mainClass, ...args],
+      namespace,
       onLine,
     });
   }

@@ -27,7 +27,7 @@ export const HOST = '127.0.0.1';
 const ZOOKEEPER_PLACE = { clientPortAddress: HOST, 'admin.enableServer': 'false' };
 
 /** Required to start an ensemble. The values are those of ZooKeeper's zoo_sample.cfg. */
-const ENSEMBLE_LIMITS = { initLimit: '10', syncLimit: '5' };
+export const ENSEMBLE_LIMITS = { initLimit: '10', syncLimit: '5' };
 
 /**
  * Small buffers, and few partitions and replicas of internal topics. Everything else has the broker's default value.

@@ -50,7 +50,7 @@ export interface TestGroupOptions {
   readonly topics?: Topics;
   readonly partitions?: number;
   /** Whether the topics get a steady load from the start. */
-  readonly load?: boolean | Pick<SteadyLoadOptions, 'pauseMs'>;
+  readonly load?: boolean | Pick<SteadyLoadOptions, 'pauseMs' | 'attemptMs'>;
   /** An offset to store in ZooKeeper for each partition, so that no member looks up and stores a first one. */
   readonly startAt?: number;
   /** Default: that of the cluster. */

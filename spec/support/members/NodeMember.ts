@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { performance } from 'node:perf_hooks';
 
-import type { ConnectorConfig, ConnectorEvents } from '../../../lib';
+import type { ConnectorConfig, ConnectorEvents, ConnectorSettings } from '../../../lib';
 import { LineProcess } from '../LineProcess';
 import { waitFor, withDeadline } from '../waitFor';
 import type { MemberProcessLine, MemberProcessOptions, StopPlace } from './memberProcess';
@@ -23,7 +23,7 @@ const DEFAULTS = {
 } as const;
 
 export type NodeMemberOptions = MemberSubscription & {
-  readonly zookeeperConnect: string;
+  readonly zookeeperConnect?: string;
   readonly group: string;
   /** Settings of the connector, such as "consumer.id". */
   readonly properties?: Partial<ConnectorConfig>;
@@ -33,6 +33,10 @@ export type NodeMemberOptions = MemberSubscription & {
   readonly workMs?: number;
   /** Default: memberProcess.ts of this working tree. */
   readonly script?: string;
+  /** The network namespace of the process. */
+  readonly namespace?: string;
+  /** Gets the connector's log at all levels, its events and its messages. */
+  readonly logFile?: string;
 };
 
 export interface NodeMessage {
@@ -44,6 +48,8 @@ export interface NodeMessage {
   readonly offset: number;
   readonly key: string | null;
   readonly value: string | null;
+  /** `Date.now()` at the delivery. The scripts of 1.2 and before do not report it. */
+  readonly timeMs: number;
   /** `performance.now()` of this process, when it was read. */
   readonly readMs: number;
 }
@@ -76,11 +82,12 @@ export class NodeMember implements AsyncDisposable {
   /** `performance.now()` when it reported the end of its shutdown. */
   #closedMs: number | null = null;
 
-  private constructor(options: MemberProcessOptions, consumerId: string, script: string) {
+  private constructor(options: MemberProcessOptions, consumerId: string, script: string, namespace?: string) {
     this.consumerId = consumerId;
     this.#process = new LineProcess({
       command: process.execPath,
       args: ['--require', 'tsx/cjs', script, JSON.stringify(options)],
+      namespace,
       onLine: (line) => {
         try {
           this.#receive(line);
@@ -96,16 +103,29 @@ export class NodeMember implements AsyncDisposable {
 
   /** Starts the process and does not wait for it. */
   static spawn(options: NodeMemberOptions): NodeMember {
-    const { zookeeperConnect, group, properties = {}, workMs = 0, script = SCRIPT } = options;
+    const {
+      zookeeperConnect,
+      group,
+      properties = {},
+      workMs = 0,
+      script = SCRIPT,
+      namespace,
+      logFile,
+    } = options;
     const config = {
       ...(options.hasConnectorDefaults !== true && DEFAULTS),
-      'zookeeper.connect': zookeeperConnect,
+      ...(zookeeperConnect !== undefined && { 'zookeeper.connect': zookeeperConnect }),
       'group.id': group,
       'consumer.id': `node-${process.pid}-${++started}`,
       ...properties,
-    };
+    } as ConnectorSettings;
     const consumerId = `${group}_${config['consumer.id']}`;
-    return new NodeMember({ config, workMs, ...subscriptionOf(options) }, consumerId, script);
+    return new NodeMember(
+      { config, workMs, logFile, ...subscriptionOf(options) },
+      consumerId,
+      script,
+      namespace,
+    );
   }
 
   /** Resolves when the member has its streams. */
@@ -226,8 +246,8 @@ export class NodeMember implements AsyncDisposable {
         this.#owned = new Map(Object.entries(line.partitions));
         break;
       case 'message': {
-        const { threadId, topic, partition, offset, key, value } = line;
-        this.messages.push({ at, threadId, topic, partition, offset, key, value, readMs });
+        const { threadId, topic, partition, offset, key, value, timeMs } = line;
+        this.messages.push({ at, threadId, topic, partition, offset, key, value, timeMs, readMs });
         break;
       }
       case 'error':

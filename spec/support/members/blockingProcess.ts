@@ -18,7 +18,16 @@ async function run({ config, workMs, ...subscription }: MemberProcessOptions): P
     streams.map(async (stream) => {
       const { threadId } = stream;
       for await (const { topic, partition, offset } of stream) {
-        print({ line: 'message', threadId, topic, partition, offset, key: null, value: null });
+        print({
+          line: 'message',
+          threadId,
+          topic,
+          partition,
+          offset,
+          key: null,
+          value: null,
+          timeMs: Date.now(),
+        });
         blockEventLoop(workMs);
       }
     }),

@@ -1,11 +1,14 @@
+import { appendFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 import {
   ConnectorError,
   ZookeeperConsumerConnector,
-  type ConnectorConfig,
+  type ConnectorSettings,
   type ConnectorEvents,
+  type Logger,
   type MigrationPhase,
 } from '../../../lib';
 import { EVENT_NAMES } from '../../../lib/common/events';
@@ -13,9 +16,10 @@ import { subscribe, type MemberSubscription } from './subscription';
 
 /** The first argument, as JSON. */
 export type MemberProcessOptions = MemberSubscription & {
-  readonly config: ConnectorConfig;
+  readonly config: ConnectorSettings;
   /** The processing time of each message. */
   readonly workMs: number;
+  readonly logFile?: string | undefined;
 };
 
 /**
@@ -37,6 +41,7 @@ export type MemberProcessLine =
       readonly offset: number;
       readonly key: string | null;
       readonly value: string | null;
+      readonly timeMs: number;
     }
   | { readonly line: 'error'; readonly code: string | null; readonly message: string }
   /** The last line before the process stops itself. */
@@ -51,6 +56,17 @@ function print(line: MemberProcessLine): void {
 function printError(error: unknown): void {
   const code = ConnectorError.is(error) ? error.code : null;
   print({ line: 'error', code, message: error instanceof Error ? error.message : String(error) });
+}
+
+function fileLogger(file: string): Logger {
+  const at =
+    (level: keyof Logger) =>
+    (message: string, fields?: object): void => {
+      const details =
+        fields === undefined ? '' : inspect(fields, { depth: 4, compact: true, breakLength: Infinity });
+      appendFileSync(file, `${new Date().toISOString()} ${level} ${message} ${details}\n`);
+    };
+  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
 /** Nothing in this process runs from here on until the parent sends SIGCONT. */
@@ -68,8 +84,9 @@ function stopItself(): void {
  *
  * The end of stdin before "shutdown" ends the process at once.
  */
-async function run({ config, workMs, ...subscription }: MemberProcessOptions): Promise<void> {
-  const connector = new ZookeeperConsumerConnector(config);
+async function run({ config, workMs, logFile, ...subscription }: MemberProcessOptions): Promise<void> {
+  const logger = logFile === undefined ? undefined : fileLogger(logFile);
+  const connector = new ZookeeperConsumerConnector(config, logger && { logger });
   let isShuttingDown = false;
   let stopPlace: StopPlace | null = null;
   const stopIf = (place: StopPlace): boolean => {
@@ -102,6 +119,7 @@ async function run({ config, workMs, ...subscription }: MemberProcessOptions): P
   for (const event of EVENT_NAMES) {
     connector.on(event, (payload) => {
       print({ line: 'event', event, payload });
+      logger?.debug(`event ${event}`, payload);
       if (event.startsWith('partitions:') || event === 'rebalance:finished') printOwned();
     });
   }
@@ -114,7 +132,9 @@ async function run({ config, workMs, ...subscription }: MemberProcessOptions): P
       streams.map(async (stream) => {
         for await (const { topic, partition, offset, key, value } of stream) {
           const text = { key: key?.toString() ?? null, value: value?.toString() ?? null };
-          print({ line: 'message', threadId: stream.threadId, topic, partition, offset, ...text });
+          const timeMs = Date.now();
+          print({ line: 'message', threadId: stream.threadId, topic, partition, offset, ...text, timeMs });
+          logger?.debug(`delivered ${topic}/${partition}@${offset}`);
           if (!stopIf('in the loop body') && workMs > 0) await delay(workMs);
         }
       }),

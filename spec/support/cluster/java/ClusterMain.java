@@ -47,9 +47,8 @@ public final class ClusterMain {
   }
 
   private void startZookeepers(File directory) throws Exception {
-    List<File> zookeeperFiles = files(directory, "zookeeper");
-    for (File file : zookeeperFiles) {
-      ZookeeperNode node = new ZookeeperNode(file, load(file), zookeeperFiles.size() > 1);
+    for (File file : files(directory, "zookeeper")) {
+      ZookeeperNode node = new ZookeeperNode(file, load(file));
       zookeepers.put(number(file), node);
       node.start();
     }

@@ -7,7 +7,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Properties;
 
-/** One ZooKeeper server: standalone, or a member of an ensemble in this JVM. */
+/** One ZooKeeper server: standalone, or a member of an ensemble. */
 final class ZookeeperNode {
   private static final long START_LIMIT_MS = 40_000;
 
@@ -19,10 +19,10 @@ final class ZookeeperNode {
   private Thread thread;
   private volatile Throwable failure;
 
-  ZookeeperNode(File file, Properties properties, boolean ensemble) {
+  ZookeeperNode(File file, Properties properties) {
     this.file = file.getPath();
     this.port = Integer.parseInt(properties.getProperty("clientPort").trim());
-    this.ensemble = ensemble;
+    this.ensemble = properties.containsKey("server.1");
   }
 
   void start() throws Exception {
