@@ -60,8 +60,17 @@ jobs:
         run: |
           sudo apt-get update
           sudo DEBIAN_FRONTEND=noninteractive apt-get install --yes \
-            kcat postgresql pgbouncer prometheus krb5-kdc krb5-admin-server krb5-user libkrb5-dev build-essential python3
+            kcat postgresql pgbouncer prometheus krb5-kdc krb5-admin-server krb5-user libkrb5-dev build-essential python3 \
+            iproute2 nftables
       - run: npm ci
-      - run: npm run test:release -- "$ARGUMENT"
+      - if: matrix.name != 'network'
+        run: npm run test:release -- "$ARGUMENT"
         env:
           ARGUMENT: ${{ matrix.argument }}
+      - if: matrix.name == 'network'
+        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" npm run network
+      - if: matrix.name == 'network' && failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: network-logs
+          path: build/network

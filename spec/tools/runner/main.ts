@@ -1,5 +1,3 @@
-import { spawn, type SpawnOptions } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import path from 'node:path';
@@ -9,6 +7,7 @@ import type { Run } from './plan';
 import { codeHash, SLICES, type Command } from './release';
 import { usesJava, whatLacks } from './requirements';
 import { Results, type Step } from './Results';
+import { runProgram } from './runProgram';
 import { belowSpec, selectCommands, selectRuns } from './select';
 
 const ROOT = path.resolve(__dirname, '../../..');
@@ -19,33 +18,6 @@ const RUNS_NO_TESTS = ['listTests', 'collectTests', 'showConfig', 'clearCache'];
 
 const folder = mkdtempSync(path.join(tmpdir(), 'specs-'));
 const temporaryResults = path.join(folder, 'results.jsonl');
-
-/** Runs a program, and then sends `endSignal` to whatever it has left behind. Returns whether it succeeded. */
-async function runProgram(
-  program: string,
-  args: readonly string[],
-  endSignal: NodeJS.Signals,
-  options: SpawnOptions,
-): Promise<boolean> {
-  const hasGroups = process.platform !== 'win32';
-  const child = spawn(program, args, {
-    detached: hasGroups,
-    stdio: ['ignore', 'inherit', 'inherit'],
-    ...options,
-  });
-  const killAll = (): void => {
-    try {
-      if (child.pid !== undefined) process.kill(hasGroups ? -child.pid : child.pid, endSignal);
-    } catch {
-      // Nothing was left.
-    }
-  };
-  process.prependOnceListener('exit', killAll);
-  await once(child, 'exit');
-  process.off('exit', killAll);
-  killAll();
-  return child.exitCode === 0;
-}
 
 const isWatching = ({ jest }: Options): boolean => jest.watch === true || jest.watchAll === true;
 

@@ -50,6 +50,7 @@ export const COMMANDS: readonly Command[] = [
   ),
   ...slices('embedded-seeds', 2000, 100, seeds),
   ...slices('real-seeds', 50, 10, (first, count) => [...seeds(first, count), '--real']),
+  whole('network', script('network')),
   whole('soak', script('soak')),
   ...PARTS.map((name) => ({
     part: 'benchmarks',

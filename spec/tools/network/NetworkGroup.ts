@@ -1,0 +1,70 @@
+import path from 'node:path';
+
+import type { ConnectorConfig } from '../../../lib';
+import { TestGroup } from '../../support/group/TestGroup';
+import { NodeMember } from '../../support/members/NodeMember';
+import type { Host, Network } from './Network';
+import type { NetworkCluster } from './NetworkCluster';
+
+/** All other settings have their defaults. */
+const SETTINGS = {
+  zookeeper: {},
+  'cooperative-zookeeper': { 'rebalance.protocol': 'cooperative' },
+  coordinator: { 'group.membership': 'coordinator' },
+} satisfies Record<string, Partial<ConnectorConfig>>;
+export type Kind = keyof typeof SETTINGS;
+
+/** Only broker 1 follows the others, so that a failed coordinator holds up no writes but those that it leads. */
+const ASSIGNMENT = [1, 2, 3, 1, 2, 3].map((leader) => [leader, leader === 1 ? 2 : 1]);
+/** 24 messages per second, from a producer that soon gives up on a silent leader. */
+const LOAD = { pauseMs: 750, attemptMs: 2000 };
+
+export interface Place {
+  readonly network: Network;
+  readonly cluster: NetworkCluster;
+  /** The folder for the members' logs. */
+  readonly logs: string;
+}
+
+/** A group under load whose members are processes on the hosts of a network. */
+export class NetworkGroup extends TestGroup<NetworkCluster> {
+  readonly processes: NodeMember[] = [];
+  readonly #place: Place;
+  readonly #kind: Kind;
+
+  constructor(place: Place, kind: Kind) {
+    super(place.cluster, {
+      name: kind,
+      membership: kind === 'coordinator' ? kind : 'zookeeper',
+      topics: { [kind]: { assignment: ASSIGNMENT } },
+      load: LOAD,
+    });
+    this.#place = place;
+    this.#kind = kind;
+  }
+
+  /** Resolves when members on the first two hosts are reading. */
+  async start(): Promise<void> {
+    await this.setUp();
+    await this.joinOn('member1');
+    await this.joinOn('member2');
+    await this.settle();
+    await this.countFromNow();
+  }
+
+  async joinOn(host: Host): Promise<void> {
+    const servers =
+      this.membership === 'zookeeper'
+        ? { 'zookeeper.connect': this.zookeeperConnect }
+        : { 'bootstrap.servers': this.bootstrapServers };
+    const member = await NodeMember.start({
+      group: this.name,
+      topics: { [this.topic]: 1 },
+      properties: { ...SETTINGS[this.#kind], ...servers, 'consumer.id': host },
+      hasConnectorDefaults: true,
+      namespace: this.#place.network.namespaceOf(host),
+      logFile: path.join(this.#place.logs, `${this.name}-${host}.log`),
+    });
+    this.processes.push(this.add(member));
+  }
+}

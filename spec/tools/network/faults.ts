@@ -1,0 +1,180 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { modeOf } from '../../support/ensemble';
+import { GroupOffsets } from '../../support/GroupOffsets';
+import { waitFor } from '../../support/waitFor';
+import { pausesOf, type Counts } from './counts';
+import { ZOOKEEPERS, type Host } from './Network';
+import { zookeeperOn } from './NetworkCluster';
+import type { Kind, NetworkGroup, Place } from './NetworkGroup';
+
+export interface Scene extends Place {
+  readonly groups: readonly NetworkGroup[];
+  /** The ZooKeeper server to which the first member of each ZooKeeper group is connected. */
+  readonly server: Host;
+  /** Reports what has happened, with the time since the start of the fault. */
+  readonly note: (text: string) => void;
+}
+
+export interface Fault {
+  /** The groups that go through it together. */
+  readonly kinds: readonly Kind[];
+  /** The role of `Scene.server`. Default: 'follower'. */
+  readonly server?: 'leader';
+  /** Starts the fault, and rejects unless it takes effect. The network is healed afterwards. */
+  readonly play: (scene: Scene) => Promise<void>;
+  /** The highest counts that pass, where they differ from those in play.ts. */
+  readonly limits?: (counts: Counts) => Partial<Counts>;
+}
+
+const POLLING = { timeoutMs: 90_000, intervalMs: 250 };
+const IN_ZOOKEEPER: readonly Kind[] = ['zookeeper', 'cooperative-zookeeper'];
+const OF_BOTH: readonly Kind[] = ['zookeeper', 'coordinator'];
+
+/** A member has at most one message in progress. */
+const onlyUnfinished = ({ lostSessions }: Counts): Partial<Counts> => ({ repeated: lostSessions });
+
+export const FAULTS: Readonly<Record<string, Fault>> = {
+  'leader-vanishes': {
+    kinds: IN_ZOOKEEPER,
+    server: 'leader',
+    limits: onlyUnfinished,
+    async play(scene) {
+      scene.network.unplug(scene.server);
+      await untilElected(scene);
+      await untilReading(scene);
+    },
+  },
+  'leader-isolated': {
+    kinds: IN_ZOOKEEPER,
+    server: 'leader',
+    limits: onlyUnfinished,
+    async play(scene) {
+      scene.network.separate(scene.server, ZOOKEEPERS);
+      await untilElected(scene);
+      await untilReading(scene);
+    },
+  },
+  'follower-isolated': {
+    kinds: IN_ZOOKEEPER,
+    async play(scene) {
+      scene.network.separate(scene.server, ZOOKEEPERS);
+      await until(
+        scene,
+        'the follower has stopped serving',
+        async () => (await modeOf(zookeeperOn(scene.server))) === undefined,
+      );
+      await untilReading(scene);
+    },
+  },
+  'member-cut-off': {
+    kinds: OF_BOTH,
+    async play(scene) {
+      scene.network.unplug('member1');
+      await untilTakenOver(scene);
+    },
+  },
+  // It could still fetch, so only its lease keeps it from being a second reader.
+  'member-isolated': {
+    kinds: OF_BOTH,
+    async play(scene) {
+      scene.network.separate('member1', [...ZOOKEEPERS, 'broker3']);
+      await untilTakenOver(scene);
+    },
+  },
+  'member-deaf': {
+    kinds: OF_BOTH,
+    async play(scene) {
+      scene.network.deafen('member1');
+      await untilTakenOver(scene);
+    },
+  },
+  'coordinator-deposed': {
+    kinds: ['coordinator'],
+    // Members learn of the change only when a commit times out. A second reader that stayed would exceed this even
+    // on a single partition, which gets 240 messages in the minute below.
+    limits: () => ({ repeated: 199, unexplained: 199, twoReaders: 199 }),
+    async play(scene) {
+      scene.network.separate('broker3', ZOOKEEPERS);
+      await Promise.all([untilNewCoordinator(scene), delay(30_000)]);
+      for (const group of scene.groups) await group.joinOn('member3');
+      scene.note('a third member has joined');
+      await delay(60_000);
+      await untilCommitting(scene);
+    },
+  },
+  'coordinator-vanishes': {
+    kinds: ['coordinator'],
+    async play(scene) {
+      scene.network.unplug('broker3');
+      await untilNewCoordinator(scene);
+      const readyMs = Date.now();
+      await untilReading(scene);
+      const waits = scene.groups.flatMap(({ processes }) =>
+        pausesOf(processes, readyMs).map(([first = 0]) => first),
+      );
+      scene.note(`they resumed ${range(waits)} after the new coordinator was ready`);
+      await untilCommitting(scene);
+    },
+  },
+};
+
+export function faultOf(name: string): Fault {
+  const fault = FAULTS[name];
+  if (fault !== undefined) return fault;
+  throw new Error(`Unknown fault "${name}". Valid values: ${Object.keys(FAULTS).join(', ')}`);
+}
+
+export const seconds = (ms: number): string => (ms / 1000).toFixed(1);
+export const range = (ms: readonly number[]): string =>
+  `${seconds(Math.min(...ms))} to ${seconds(Math.max(...ms))} s`;
+
+async function until({ note }: Scene, description: string, condition: () => unknown): Promise<void> {
+  await waitFor(condition, { ...POLLING, description });
+  note(description);
+}
+
+function untilElected(scene: Scene): Promise<void> {
+  const others = ZOOKEEPERS.filter((host) => host !== scene.server).map(zookeeperOn);
+  return until(scene, 'another ZooKeeper server leads', async () =>
+    (await Promise.all(others.map(modeOf))).includes('leader'),
+  );
+}
+
+async function untilReading(scene: Scene): Promise<void> {
+  await Promise.all(scene.groups.map((group) => group.progress()));
+  scene.note('all partitions are being read');
+}
+
+async function untilTakenOver(scene: Scene): Promise<void> {
+  await until(scene, 'the second member owns all partitions', () =>
+    scene.groups.every(({ processes, partitions }) => processes[1]?.owned.size === partitions.length),
+  );
+  await untilReading(scene);
+}
+
+/** As the controller knows them, since a broker that is cut off still takes itself for the coordinator. */
+const offsetsOf = ({ cluster, name }: NetworkGroup): GroupOffsets =>
+  new GroupOffsets(cluster.brokers.slice(0, 1), name);
+
+async function untilNewCoordinator(scene: Scene): Promise<void> {
+  for (const group of scene.groups) {
+    const offsets = offsetsOf(group);
+    await until(
+      scene,
+      'a new coordinator is ready',
+      async () => (await offsets.coordinator()).id !== 3 && (await offsets.stored(group.topic, 0)) >= 0,
+    );
+  }
+}
+
+async function untilCommitting(scene: Scene): Promise<void> {
+  for (const group of scene.groups) {
+    const stored = (): Promise<number[]> =>
+      Promise.all(group.partitions.map((n) => offsetsOf(group).stored(group.topic, n)));
+    const before = await stored();
+    await until(scene, 'the new coordinator gets commits of all partitions', async () =>
+      (await stored()).every((offset, n) => offset > (before[n] ?? 0)),
+    );
+  }
+}
