@@ -10,7 +10,7 @@ import type { Kind, NetworkGroup, Place } from './NetworkGroup';
 
 export interface Scene extends Place {
   readonly groups: readonly NetworkGroup[];
-  /** The ZooKeeper server to which the first member of each ZooKeeper group is connected. */
+  /** The ZooKeeper server to which each group's first member is connected, and its second member is not. */
   readonly server: Host;
   /** Reports what has happened, with the time since the start of the fault. */
   readonly note: (text: string) => void;
@@ -91,8 +91,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'coordinator-deposed': {
     kinds: ['coordinator'],
-    // Members learn of the change only when a commit times out. A second reader that stayed would exceed this even
-    // on a single partition, which gets 240 messages in the minute below.
+    // Members need a few seconds to learn of the change. A second reader that stayed would exceed this even on a
+    // single partition, which gets 240 messages in the minute below.
     limits: () => ({ repeated: 199, unexplained: 199, twoReaders: 199 }),
     async play(scene) {
       scene.network.separate('broker3', ZOOKEEPERS);
@@ -134,9 +134,12 @@ async function until({ note }: Scene, description: string, condition: () => unkn
   note(description);
 }
 
-function untilElected(scene: Scene): Promise<void> {
+async function untilElected(scene: Scene): Promise<void> {
   const others = ZOOKEEPERS.filter((host) => host !== scene.server).map(zookeeperOn);
-  return until(scene, 'another ZooKeeper server leads', async () =>
+  await until(scene, 'each group has lost a session', () =>
+    scene.groups.every(({ processes }) => processes.some((one) => one.eventsOf('session:lost').length > 0)),
+  );
+  await until(scene, 'another ZooKeeper server leads', async () =>
     (await Promise.all(others.map(modeOf))).includes('leader'),
   );
 }

@@ -20,12 +20,11 @@ export async function play(fault: Fault, place: Place): Promise<string[]> {
     const { leader } = await rolesOf(place.cluster);
     const server = ZOOKEEPERS.find((_, n) => (n + 1 === leader) === (fault.server === 'leader'));
     if (server === undefined) throw new Error(`Unknown ZooKeeper server ${leader}`);
-    await place.network.withoutRoutes(
-      'member1',
-      ZOOKEEPERS.filter((host) => host !== server),
-      async () => {
+    const others = ZOOKEEPERS.filter((host) => host !== server);
+    await place.network.withoutRoutes('member1', others, () =>
+      place.network.withoutRoutes('member2', [server], async () => {
         for (const group of groups) await group.start();
-      },
+      }),
     );
     await delay(BEFORE_MS);
 
