@@ -10,12 +10,9 @@ const SUBNET = '10.77.0';
 export const addressOf = (host: Host): string => `${SUBNET}.${HOSTS.indexOf(host) + 1}`;
 
 function ip(args: readonly string[], lines: readonly string[] = []): string {
-  return execFileSync('ip', args, {
-    input: lines.join('\n'),
-    encoding: 'utf8',
-    stdio: 'pipe',
-    timeout: 60_000,
-  });
+  // Detached, or a second Ctrl-C would interrupt the removal of the namespaces.
+  const options = { detached: true, encoding: 'utf8', stdio: 'pipe', timeout: 60_000 } as const;
+  return execFileSync('ip', args, { ...options, input: lines.join('\n') });
 }
 
 /**
