@@ -60,8 +60,7 @@ jobs:
         run: |
           sudo apt-get update
           sudo DEBIAN_FRONTEND=noninteractive apt-get install --yes \
-            kcat postgresql pgbouncer prometheus krb5-kdc krb5-admin-server krb5-user libkrb5-dev build-essential python3 \
-            iproute2 nftables
+            kcat postgresql pgbouncer prometheus krb5-kdc krb5-admin-server krb5-user libkrb5-dev build-essential python3 iproute2 nftables
       - run: npm ci
       - if: matrix.name != 'network'
         run: npm run test:release -- "$ARGUMENT"
