@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 
 export const ZOOKEEPERS = ['zookeeper1', 'zookeeper2', 'zookeeper3'] as const;
 export const BROKERS = ['broker1', 'broker2', 'broker3'] as const;
@@ -10,9 +10,12 @@ const SUBNET = '10.77.0';
 export const addressOf = (host: Host): string => `${SUBNET}.${HOSTS.indexOf(host) + 1}`;
 
 function ip(args: readonly string[], lines: readonly string[] = []): string {
-  // Detached, or a second Ctrl-C would interrupt the removal of the namespaces.
-  const options = { detached: true, encoding: 'utf8', stdio: 'pipe', timeout: 60_000 } as const;
-  return execFileSync('ip', args, { ...options, input: lines.join('\n') });
+  return execFileSync('ip', args, {
+    input: lines.join('\n'),
+    encoding: 'utf8',
+    stdio: 'pipe',
+    timeout: 60_000,
+  });
 }
 
 /**
@@ -31,7 +34,15 @@ export class Network {
     return `${this.#name}-${host}`;
   }
 
+  /** The namespaces last until this process ends. */
   create(): void {
+    // A shell outside the terminal's reach waits for that. A second Ctrl-C would kill the commands of an exit handler.
+    const names = (['switch', ...HOSTS] as const).map((host) => this.namespaceOf(host));
+    spawn('/bin/sh', ['-c', 'read line; for name; do ip netns delete "$name"; done', 'sh', ...names], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+    }).unref();
+
     this.#add('switch');
     this.#configure('switch', ['link add br0 up type bridge', `address add ${SUBNET}.254/24 dev br0`]);
     for (const host of HOSTS) {
@@ -42,17 +53,6 @@ export class Network {
       ]);
       this.#configure(host, [`address add ${addressOf(host)}/24 dev eth0`, 'link set eth0 up']);
     }
-  }
-
-  /** Also works if `create` has failed halfway. */
-  remove(): void {
-    const own = ip(['netns', 'list'])
-      .split(/\s/)
-      .filter((name) => name.startsWith(`${this.#name}-`));
-    ip(
-      ['-force', '-batch', '-'],
-      own.map((name) => `netns delete ${name}`),
-    );
   }
 
   /** The host still sends, but no TCP packet reaches it. */

@@ -46,10 +46,7 @@ async function main(): Promise<void> {
 
   const directory = mkdtempSync(path.join(tmpdir(), 'faults-'));
   const network = new Network(path.basename(directory));
-  process.once('exit', () => {
-    network.remove();
-    rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
-  });
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true, maxRetries: 3 }));
   network.create();
   const program = [
     process.execPath,
