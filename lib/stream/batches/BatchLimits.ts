@@ -31,6 +31,7 @@ export interface BatchSizes {
 
 /** What is known about a batch when its processing starts. */
 export interface StartedBatch extends Pick<MeasuredBatch, 'at' | 'size'> {
+  readonly minMessages: number;
   /** How `DrainLimit` counts the batch. Null if it does not. */
   readonly kind: 'whole' | 'cut' | null;
   /** How many sessions the member had lost by then. */
@@ -89,11 +90,11 @@ export class BatchLimits {
     // A retry keeps its size, so it can be larger than the limit.
     const limit = Math.max(minMessages, this.#topics.get(at.topic)?.drain.of(at) ?? Infinity);
     const kind = limit < maxMessages ? (size <= limit ? 'cut' : null) : 'whole';
-    return { at, size, kind: counts ? kind : null, lostSessions: this.#lostSessions };
+    return { at, size, minMessages, kind: counts ? kind : null, lostSessions: this.#lostSessions };
   }
 
   /** Adjusts the limits after a batch has been processed. */
-  end({ at, size, kind, lostSessions }: StartedBatch, result: BatchResult): void {
+  end({ at, size, minMessages, kind, lostSessions }: StartedBatch, result: BatchResult): void {
     const { tookMs, blockedMs, isComplete, isLeftOut } = result;
     if (Math.max(tookMs, blockedMs) < this.#quickMs && !this.#topics.has(at.topic)) return;
     const { drainMs, pollMs } = this.times;
@@ -101,7 +102,7 @@ export class BatchLimits {
     const limits = this.#limitsOf(at);
     const { block, drain } = limits;
 
-    const isCutForBlock = block.adjust(batch);
+    const isCutForBlock = block.adjust(batch, minMessages);
     if (lostSessions !== this.#lostSessions) block.sessionLost();
     if (isCutForBlock) this.#warnOfBlock(batch, block.of(at));
 

@@ -4,25 +4,39 @@ import { fittingSize, KEPT_BATCHES, NO_SHORTER, SizeLimit, type MeasuredBatch } 
 
 /** A block that is this many times as long as an earlier one has another cause. */
 const MUCH_LONGER = 1.5;
-/** Only a batch with at most this fraction of the earlier size shows whether a cut has helped. */
-const MUCH_SMALLER = 0.75;
+/**
+ * Only a batch with at most this fraction of the earlier size shows whether cuts have helped. A larger one is too
+ * likely to hold an expensive message again.
+ */
+const MUCH_SMALLER = 1 / 8;
+/** How many batches must show a fixed cost before it is believed. */
+const SAMPLES = 3;
 /** If a single message blocks for less than this, a batch of two is safe enough to try. */
 const SAFE_TO_DOUBLE_MS = 1_000;
 /** A lost session is blamed on a block that ended at most this long before the member learned of the loss. */
 const BLAME_MS = 30_000;
 
+/** One cut, together with the later ones that blocks of about the same length have caused. */
+interface Cut {
+  readonly cause: MeasuredBatch;
+  readonly limitBefore: SizeLimit;
+  /** How many much smaller batches have blocked about as long as the cause. */
+  noEffectCount: number;
+  /** How many batches in a row have blocked much longer than their size explains. */
+  fixedPartCount: number;
+}
+
 /**
  * Limits the batches of one topic if they block the event loop for so long that heartbeats are late.
  *
  * A cut assumes that the block is proportional to the size. But it may come from a fixed cost per call, or from other
- * code. So if a smaller batch blocks about as long, the cut is undone, and such blocks are tolerated for a while.
+ * code. So if much smaller batches block about as long, the cut is undone, and such blocks are tolerated for a while.
  */
 export class BlockLimit {
   readonly #dangerousMs: number;
   #limit = new SizeLimit();
-  /** The last cut, if it may be undone. */
-  #cut: { readonly cause: MeasuredBatch; readonly limitBefore: SizeLimit; hasFixedPart?: boolean } | null =
-    null;
+  /** Null unless there is a cut that may be undone. */
+  #cut: Cut | null = null;
   /** The length of the blocks that a cut has failed to shorten. */
   #tolerated = { blockedMs: 0, untilMs: 0 };
   #lastBlock: { readonly batch: MeasuredBatch; readonly endMs: MonotonicMs } | null = null;
@@ -37,10 +51,16 @@ export class BlockLimit {
     return this.#limit.of(at);
   }
 
-  /** Returns true if the batch has caused a cut. */
-  adjust(batch: MeasuredBatch): boolean {
+  /**
+   * Returns true if the batch has caused a cut.
+   *
+   * @param minSize - the size below which the loop ignores this limit
+   */
+  adjust(batch: MeasuredBatch, minSize: number): boolean {
     const { at, size, blockedMs } = batch;
+    const cut = this.#cut;
     if (blockedMs <= this.#dangerousMs / 4) {
+      if (cut !== null) cut.fixedPartCount = 0;
       this.#limit.double(batch);
       return false;
     }
@@ -49,9 +69,11 @@ export class BlockLimit {
     const isCautious = nowMs < this.#cautiousUntilMs;
     if (isDangerous) this.#lastBlock = { batch, endMs: nowMs };
 
-    const cut = this.#cut;
-    const showsEffect = cut !== null && size >= this.of(at) && size <= cut.cause.size * MUCH_SMALLER;
-    if (showsEffect && isAboutAsLong(blockedMs, cut.cause.blockedMs)) {
+    const isNoShorter =
+      cut !== null && size < cut.cause.size && isAboutAsLong(blockedMs, cut.cause.blockedMs);
+    const showsNoEffect =
+      isNoShorter && size >= this.of(at) && size <= Math.max(minSize, cut.cause.size * MUCH_SMALLER);
+    if (showsNoEffect && ++cut.noEffectCount >= SAMPLES) {
       this.#limit = cut.limitBefore;
       this.#cut = null;
       this.#tolerated = { blockedMs: cut.cause.blockedMs, untilMs: nowMs + KEPT_BATCHES * batch.tookMs };
@@ -73,10 +95,8 @@ export class BlockLimit {
       return true;
     }
     // A batch above the limit was already running at the last cut, so it only repeats that cut.
-    this.#cut = {
-      cause: batch,
-      limitBefore: cut !== null && size > this.of(at) ? cut.limitBefore : this.#limit,
-    };
+    const limitBefore = cut !== null && size > this.of(at) ? cut.limitBefore : this.#limit;
+    this.#cut = isNoShorter ? cut : { cause: batch, limitBefore, noEffectCount: 0, fixedPartCount: 0 };
     this.#cutToFit(batch);
     return true;
   }
@@ -93,14 +113,17 @@ export class BlockLimit {
   }
 
   /**
-   * A block that is much longer than the last cut expected has a fixed part, so it may never get short enough to
+   * Blocks that keep being much longer than the cut expected have a fixed part, so they may never get short enough to
    * double the size. The size then grows only as far as is safe even without a fixed part.
    */
   #growIfFixed({ at, size, blockedMs }: MeasuredBatch): void {
     const cut = this.#cut;
     if (cut === null || size < this.of(at)) return;
-    cut.hasFixedPart ||= blockedMs >= (MUCH_LONGER * cut.cause.blockedMs * size) / cut.cause.size;
-    if (cut.hasFixedPart) this.#limit.set(at, Math.ceil((size * this.#dangerousMs) / blockedMs));
+    const expectedMs = (cut.cause.blockedMs * size) / cut.cause.size;
+    if (cut.fixedPartCount < SAMPLES)
+      cut.fixedPartCount = blockedMs >= MUCH_LONGER * expectedMs ? cut.fixedPartCount + 1 : 0;
+    if (cut.fixedPartCount === SAMPLES)
+      this.#limit.set(at, Math.ceil((size * this.#dangerousMs) / blockedMs));
   }
 
   #cutToFit({ size, blockedMs }: MeasuredBatch): void {

@@ -12,7 +12,7 @@ export interface MeasuredBatch {
 
 /**
  * A decision about the batch size is kept for this many times as long as the batch took that led to it. Trying the
- * other size again then costs about 1% of the time.
+ * other size again then costs a few percent of the time.
  */
 export const KEPT_BATCHES = 100;
 /** A smaller batch counts as no shorter if it takes at least this fraction of the time of the larger one. */

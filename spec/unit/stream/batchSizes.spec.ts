@@ -77,7 +77,7 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
   });
 
   it('is restored if smaller batches block the event loop just as long', async () => {
-    expect(await sizesOf(5, () => block(1_250))).toEqual([400, 160, 400, 400, 400]);
+    expect(await sizesOf(8, () => block(1_250))).toEqual([400, 160, 64, 25, 10, 4, 400, 400]);
   });
 
   it('shrinks in one step to fit the drain timeout, with one warning that gives the new size', async () => {

@@ -1,5 +1,6 @@
 import { silentLogger } from '../../../../lib/common/logger';
 import { BatchLimits, type BatchResult, type BatchSizes } from '../../../../lib/stream/batches/BatchLimits';
+import { Draw } from '../../../support/Draw';
 import { useStoppedClock } from '../support/stoppedClock';
 
 const TIMES = { dangerousMs: 750, drainMs: 2_000, pollMs: 300_000 };
@@ -53,18 +54,20 @@ describe('batches that block the event loop', () => {
     expect(limits.sizeFor({ topic: 'u', partition: 0 }, DEFAULT_SIZES)).toBe(1_000);
   });
 
-  it('shrink only about once in a hundred batches if shrinking does not help', () => {
-    expect(sizesOf(200, fixed).filter((size) => size < 1_000)).toEqual([468, 468]);
+  it('shrink only about five times in a hundred batches if shrinking does not help', () => {
+    expect(sizesOf(200, fixed).filter((size) => size < 1_000)).toEqual([
+      468, 219, 102, 47, 22, 468, 219, 102, 47, 22,
+    ]);
   });
 
-  it('keep their size if other code blocks during every second batch', () => {
+  it('return to their size if other code blocks during every second batch', () => {
     const work = blocks((_, index) => (index % 2 === 0 ? 1_500 : 0));
-    expect(sizesOf(6, work, { sizes: CHOSEN_SIZES })).toEqual([1_000, 250, 500, 1_000, 1_000, 1_000]);
+    expect(sizesOf(100, work, { sizes: CHOSEN_SIZES }).slice(11)).toEqual(Array(89).fill(1_000));
   });
 
   it('grow to the full size if batches of one message have blocked just as long', () => {
     sizesOf(3, fixed, { backlog: 1 });
-    expect(sizesOf(12, fixed).at(-1)).toBe(1_000);
+    expect(sizesOf(14, fixed).at(-1)).toBe(1_000);
   });
 
   it('grow back after one long block, if the others take 600 ms whatever their size', () => {
@@ -80,6 +83,35 @@ describe('batches that block the event loop', () => {
     expect([sizes[0], sizes.at(-1)]).toEqual([1, 1_000]);
   });
 
+  it('return to the full size if batches of minMessages block just as long', () => {
+    const sizes = { ...DEFAULT_SIZES, minMessages: 300 };
+    expect(sizesOf(6, fixed, { sizes })).toEqual([1_000, 468, 300, 300, 300, 1_000]);
+  });
+
+  it('keep most of their size if a fixed cost varies', () => {
+    const draw = new Draw(1);
+    expect(
+      sum(
+        sizesOf(
+          500,
+          blocks(() => 700 + draw.number(400)),
+          { sizes: CHOSEN_SIZES },
+        ),
+      ) / 500,
+    ).toBeGreaterThan(900);
+  });
+
+  it('stay small if some messages are expensive', () => {
+    let offset = 0;
+    const work = blocks((size) => sum(Array.from({ length: size }, () => (++offset % 300 === 0 ? 800 : 1))));
+    expect(Math.max(...sizesOf(500, work).slice(1))).toBeLessThan(400);
+  });
+
+  it('do not grow because single ones block longer than expected', () => {
+    const work = blocks((size, index) => 3 * size + (index % 2) * 250);
+    expect(sizesOf(10, work).slice(1)).toEqual(Array(9).fill(125));
+  });
+
   it('stay at one message if each message blocks', () => {
     expect(
       sizesOf(
@@ -90,7 +122,7 @@ describe('batches that block the event loop', () => {
   });
 
   it('shrink again if they start to block much longer', () => {
-    sizesOf(3, fixed);
+    sizesOf(7, fixed);
     expect(
       sizesOf(
         3,
@@ -102,7 +134,7 @@ describe('batches that block the event loop', () => {
   it.each(['after', 'during'])(
     'stay smaller if the session is lost %s a block that was considered harmless',
     (when) => {
-      sizesOf(3, fixed);
+      sizesOf(7, fixed);
       jest.advanceTimersByTime(40_000);
       sizesOf(1, () => {
         if (when === 'during') limits.sessionLost();
@@ -114,7 +146,7 @@ describe('batches that block the event loop', () => {
   );
 
   it('do not shrink if the session is lost much later', () => {
-    sizesOf(3, fixed);
+    sizesOf(7, fixed);
     jest.advanceTimersByTime(40_000);
     limits.sessionLost();
     expect(sizesOf(1, fixed)).toEqual([1_000]);
