@@ -223,7 +223,8 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    * wait for an earlier message with the same key. The partition pauses when this many have piled up. Default: 1,000.
    * `forEachBatch` counts batches instead of messages, with a default of 100.
    *
-   * If you leave this unset with `order: 'key'`, the partition also pauses while about a second of work waits for one key.
+   * If you leave this unset with `order: 'key'`, a partition with a lag above 1,000 also pauses while about a second of
+   * work waits for one key. That does not apply without `group.id`.
    */
   maxAhead?: number | undefined;
   /**

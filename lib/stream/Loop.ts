@@ -19,6 +19,8 @@ import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicIn
 import { maxMessagesOf } from './streamOptions';
 
 export interface LoopSettings {
+  /** Empty if `group.id` is not set. */
+  readonly groupId: string;
   readonly threadId: string;
   /** Aborting this signal ends all loops of the stream. */
   readonly signal?: AbortSignal | undefined;

@@ -41,7 +41,6 @@ const NO_LEASE: Lease = { endsAtMs: -Infinity, isValid: false, whenValid: () => 
 /** The settings and callbacks that a stream gets from its connector. */
 export interface MessageStreamSettings<K, V>
   extends StreamOptions<K, V>, LoopSettings, Omit<BlockingQueueSettings, 'wakeLoop'> {
-  readonly groupId: string;
   readonly topic: string | null;
   readonly isolationLevel: IsolationLevel;
   /** Commits the offsets of the messages that the application has processed in this stream's partitions. */
@@ -135,7 +134,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   ): Promise<void> {
     assertWork('forEach', work);
     assertLoopOptions('forEach', options);
-    const plan = messagePlan(tracedWork(work, this.settings), options, this.decoder);
+    const plan = messagePlan(tracedWork(work, this.settings), options, this);
     await new ForEachLoop(this, plan, options).run();
   }
 

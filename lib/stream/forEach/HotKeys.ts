@@ -41,8 +41,9 @@ export class KeyQueue {
 }
 
 /**
- * Stops the reading of a partition while one key has a long queue. Messages that overtake that queue cannot be
- * committed before it is done, so a rebalance that times out would repeat them all.
+ * Stops the reading of a backlog while one key has a long queue. Messages that overtake that queue cannot be
+ * committed before it is done, so a rebalance that times out would repeat them all. A partition that lags by no more
+ * than `maxAhead` is never stopped, because its messages are live, and those of other keys must not wait.
  *
  * Stopping costs no speed if the key stays hot, because the partition cannot be faster than that key anyway. It does
  * cost speed if the key has only a burst of messages, and other keys follow. So once a queue has turned out to be a
@@ -50,23 +51,25 @@ export class KeyQueue {
  */
 export class HotKeys {
   readonly #maxAhead: number;
+  readonly #lag: () => number;
   /** The mean duration of the calls that other messages have waited for. Null until one has ended. */
   #callMs: number | null = null;
-  /** The queue that has grown last. No other can have passed the limit since, because that stops the reading. */
+  /** The queue that has grown last. Any other long queue stops the reading when its next message comes. */
   #latest: KeyQueue | null = null;
   readonly #haveStopped = new WeakSet<KeyQueue>();
   #burstEntries = 0;
 
-  constructor(maxAhead: number) {
+  constructor(maxAhead: number, lag: () => number) {
     this.#maxAhead = maxAhead;
+    this.#lag = lag;
   }
 
-  /** True if a key has a long queue. Reading may then become possible just because time passes. */
+  /** True if a key of a backlog has a long queue. Reading may then become possible just because time passes. */
   get hasLongQueue(): boolean {
     const queue = this.#latest;
     if (queue === null || queue.entries < MIN_ENTRIES || queue.totalEntries <= this.#burstEntries)
       return false;
-    return queue.tasks.length * (this.#callMs ?? Infinity) >= MAX_QUEUE_MS;
+    return queue.tasks.length * (this.#callMs ?? Infinity) >= MAX_QUEUE_MS && this.#lag() > this.#maxAhead;
   }
 
   /** A call counts as hanging once it has taken as long as a whole queue should. */

@@ -82,7 +82,7 @@ export class PartitionWork {
     this.#schedule = source.schedule;
     this.#returned = new ReturnedTasks(source.alarm, source.returned);
     const { order, stopsAtHotKeys, maxAhead, notBefore } = source.schedule;
-    this.#hotKeys = stopsAtHotKeys ? new HotKeys(maxAhead) : null;
+    this.#hotKeys = stopsAtHotKeys ? new HotKeys(maxAhead, () => this.#lag()) : null;
     this.#keys = order === 'key' ? new KeyOrder(this.#hotKeys) : null;
     this.#dueTimes = notBefore === undefined ? null : new DueTimes(notBefore, source.alarm);
   }
@@ -140,6 +140,11 @@ export class PartitionWork {
    */
   #isOpen(): boolean {
     return this.#partition.state === 'reading';
+  }
+
+  /** Returns how many offsets the partition has, from the oldest unfinished task on. */
+  #lag(): number {
+    return this.#oldest === null ? 0 : this.#partition.fetch.readableEnd - this.#oldest.offset;
   }
 
   /**

@@ -27,7 +27,7 @@ export interface Schedule {
   readonly concurrency: number;
   readonly order: 'partition' | 'key' | 'none';
   readonly maxAhead: number;
-  /** True if a key's long queue stops the reading before `maxAhead` is reached (see `HotKeys`). */
+  /** True if a key's long queue stops the reading of a backlog before `maxAhead` is reached (see `HotKeys`). */
   readonly stopsAtHotKeys: boolean;
   /** The maximum number of messages in one task. */
   readonly maxMessages: number;
@@ -103,7 +103,7 @@ export interface Plan<Item, Raw> extends Schedule, FailureOptions {
 export function messagePlan<K, V>(
   call: Call<Message<K, V>>,
   options: ForEachOptions<Message<K, V>>,
-  decoder: MessageDecoder<K, V>,
+  { decoder, settings }: LoopSource<K, V>,
 ): Plan<Message<K, V>, Message> {
   return {
     ...withDefaults(options),
@@ -111,7 +111,8 @@ export function messagePlan<K, V>(
     failsFirstOnly: false,
     call,
     maxAhead: options.maxAhead ?? DEFAULT_MESSAGES_AHEAD,
-    stopsAtHotKeys: options.order === 'key' && options.maxAhead === undefined,
+    // Without `group.id` nothing is committed, so stopping would prevent no repeats.
+    stopsAtHotKeys: options.order === 'key' && options.maxAhead === undefined && settings.groupId !== '',
     maxMessages: 1,
     afterReturn: () => 1,
     decode: (messages) => decoder.decode(firstOf(messages)),

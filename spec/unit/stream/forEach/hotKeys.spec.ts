@@ -13,11 +13,13 @@ async function read(
   keyOf: (n: number) => string,
   work: (message: Message) => Promise<void>,
   options: ForEachOptions = {},
+  { groupId = 'g', count = 3_000 } = {},
 ): Promise<{ finished: number; ahead: number }> {
-  const { stream, a } = parts();
+  const { stream, a } = parts({ groupId });
+  a.fetch.foundEnds(count, count);
   feedKeys(
     a,
-    Array.from({ length: 3_000 }, (_, n) => keyOf(n)),
+    Array.from({ length: count }, (_, n) => keyOf(n)),
   );
   let [finished, newest] = [0, 0];
   const counted = async (message: Message): Promise<void> => {
@@ -46,6 +48,21 @@ describe('forEach by key', () => {
     const keyOf = (n: number): string => (n % 20 < 4 ? 'hot' : `k${n}`);
     const { ahead } = await read(10_000, keyOf, () => sleep(50));
     expect(Math.round(ahead / 20)).toBe(5);
+  });
+
+  it.each([
+    ['at a lag of maxAhead', { count: 1_000 }],
+    ['without group.id', { groupId: '' }],
+  ])('does not let a hot key hold up the others %s', async (_, reading) => {
+    const { finished } = await read(5_000, everyFifth, () => sleep(50), {}, reading);
+    expect(finished).toBeGreaterThan(880);
+  });
+
+  it('reads on as soon as the lag has fallen to maxAhead', async () => {
+    const aheadAfter = async (ms: number): Promise<number> =>
+      (await read(ms, everyFifth, () => sleep(50), {}, { count: 1_300 })).ahead;
+    expect(await aheadAfter(2_900)).toBeLessThan(110);
+    expect(await aheadAfter(3_900)).toBeGreaterThan(170);
   });
 
   it('reads as far ahead as an explicit maxAhead allows', async () => {
