@@ -99,6 +99,7 @@ export class StreamFactory {
         isolationLevel: config['isolation.level'],
         timeoutMs: config['consumer.timeout.ms'],
         maxPollRecords: config['max.poll.records'],
+        fetchBytes: config['fetch.message.max.bytes'],
         batchLimits: this.#batchLimits,
         workFailures: this.workFailures,
         onFailure: ({ topic, partition }, error) =>

@@ -30,6 +30,8 @@ export interface LoopSettings {
   readonly timeoutMs: number;
   /** The default for the maximum number of messages in a batch (`max.poll.records`). */
   readonly maxPollRecords: number;
+  /** A batch continues into the next fetch result while the results together fit this (`fetch.message.max.bytes`). */
+  readonly fetchBytes: number;
   /** Null if the connector is not a member of a group, and so has no time limits. */
   readonly batchLimits: BatchLimits | null;
   readonly workFailures: WorkFailures;
@@ -99,6 +101,8 @@ export abstract class Loop<K, V> {
   protected wasIdle = false;
   /** The value of Date.now() during the last call of `mayDeliver`. */
   protected checkedMs = 0;
+  /** See `PartitionReader.take`. */
+  readonly #joinBytes: number;
   readonly #signals: readonly AbortSignal[];
   readonly #until: LoopOptions['until'];
   /**
@@ -119,6 +123,7 @@ export abstract class Loop<K, V> {
     this.source = source;
     this.batchTimer = deliversBatches ? batchTimerOf(source, options) : null;
     this.filler = options.minMessages === undefined ? null : new BatchFiller(options, this.alarm);
+    this.#joinBytes = deliversBatches && this.filler === null ? source.settings.fetchBytes : 0;
     this.#signals = [source.settings.signal, options.signal].filter((signal) => signal !== undefined);
     this.#until = options.until;
   }
@@ -180,8 +185,8 @@ export abstract class Loop<K, V> {
   }
 
   /**
-   * Takes the partition's next messages. They normally come from a single fetch result, but with `minMessages` they are
-   * collected from several. Returns undefined if there are no messages, or if the batch must wait for more.
+   * Takes the partition's next messages. Returns undefined if there are none, or if the batch must wait until it has
+   * `minMessages`.
    */
   take<K2, V2>(
     partition: PartitionTopicInfo,
@@ -199,7 +204,7 @@ export abstract class Loop<K, V> {
       if (reader.fill(decoder, size, maxBytes) && this.filler.mustWait(partition)) return undefined;
       this.filler.forget(partition);
     }
-    return reader.take(decoder, size, maxBytes, isDue);
+    return reader.take(decoder, size, maxBytes, isDue, this.#joinBytes);
   }
 
   /**

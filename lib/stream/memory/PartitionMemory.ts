@@ -7,6 +7,7 @@ const MIN_FETCH_BYTES = 1024;
 
 /** Accounts for the memory of one chunk, which is the data that one fetch returned for one partition. */
 export interface ChunkMemory extends SetMemory {
+  readonly fetchedBytes: number;
   /** Returns the chunk's memory to the budget. Called when the chunk has been read to its end. */
   release(): void;
 }
@@ -78,6 +79,7 @@ export class PartitionMemory {
     this.#holdings.add(holding);
     this.#addFetched(fetchedBytes);
     return {
+      fetchedBytes,
       allowedBytes: () => budget.setBytesFor(holding.inflatedBytes),
       keep: (bytes, setBytes) => {
         if (!this.#holdings.has(holding)) return;

@@ -42,6 +42,8 @@ export class PartitionReader {
    */
   #buffer: Message[] = [];
   #chunk: Chunk | null = null;
+  /** The fetched size of the chunk that was opened last. */
+  #chunkBytes = 0;
   #waiting: (Chunk | Notice)[] = [];
   /** The index of the next message in `#buffer`. `#bufferBytes` is the size of the messages from that index on. */
   #bufferAt = 0;
@@ -215,6 +217,7 @@ export class PartitionReader {
   open(): boolean {
     if (!this.canOpen) return false;
     this.#chunk = this.#waiting.shift() as Chunk;
+    this.#chunkBytes = this.#chunk.memory.fetchedBytes;
     this.#middleOffset = Math.floor((this.#readOffset + this.#chunk.nextOffset) / 2);
     this.#partition.queue.freed(this.#partition);
     return true;
@@ -256,28 +259,36 @@ export class PartitionReader {
   }
 
   /**
-   * Reads messages from the current chunk (fetch result), up to the given limits. Returns undefined if there are none.
+   * Reads messages up to the given limits. Returns undefined if the current chunk (fetch result) has none.
    *
    * @param isDue - called for each message. If it returns false, reading stops, and the message is kept for later. Only
    *   undecoded messages can be kept. So if you pass `isDue`, pass a `decoder` that leaves keys and values as bytes.
+   * @param joinBytes - reading continues into the next chunks as long as all chunks together have at most this size.
+   *   Live traffic comes in small chunks, each of which would otherwise wait for a turn of its own.
    */
   take<K, V>(
     decoder: MessageDecoder<K, V>,
     maxMessages: number,
     maxBytes: number,
     isDue?: (raw: Message) => boolean,
+    joinBytes = 0,
   ): Message<K, V>[] | undefined {
     const jumps = this.#jumps;
     const first = this.read(decoder);
     if (first === undefined || (isDue !== undefined && !this.#admits(first as Message, isDue)))
       return undefined;
     const messages = [first];
+    let joinedBytes = this.#chunkBytes;
     for (
       let bytes = this.#lastBytes;
       messages.length < maxMessages && bytes < maxBytes;
       bytes += this.#lastBytes
     ) {
-      const message = this.read(decoder);
+      let message = this.read(decoder);
+      while (message === undefined && this.#openWithin(joinBytes - joinedBytes)) {
+        joinedBytes += this.#chunkBytes;
+        message = this.read(decoder);
+      }
       if (message === undefined || (isDue !== undefined && !this.#admits(message as Message, isDue))) break;
       messages.push(message);
     }
@@ -366,6 +377,11 @@ export class PartitionReader {
     this.#readOffset = cursor.offset + 1;
     if (cursor.offset >= this.#middleOffset) this.#passMiddle();
     return isForNextLoop ? null : cursor;
+  }
+
+  #openWithin(maxBytes: number): boolean {
+    const next = this.#waiting[0];
+    return next?.kind === 'messages' && next.memory.fetchedBytes <= maxBytes && this.open();
   }
 
   #passMiddle(): void {

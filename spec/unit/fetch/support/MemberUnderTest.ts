@@ -96,6 +96,7 @@ export class MemberUnderTest implements AsyncDisposable {
         turn,
         workFailures: new WorkFailures(context.logger),
         maxPollRecords: config['max.poll.records'],
+        fetchBytes: 1024 * 1024,
         batchLimits: null,
         logger,
         commit: (own) => this.positions.commitAll(own),

@@ -159,13 +159,13 @@ describe('markProcessed in forEachBatch', () => {
   });
 
   it.each([
-    [0, '0@1,2'],
+    [0, '0@1,2,3'],
     [2, '0@3'],
   ])('at offset %d, followed by a failure, makes the next loop start with %s', async (offset, next) => {
     const { stream, a, call, loop, work, started } = start();
     feed(a, 3);
-    feed(a, 1);
     const first = await call('0@0,1,2');
+    feed(a, 1);
     first.mark(offset);
     await first.end(new Error('broken'));
     expect([await loop, a.reader.processedOffset]).toEqual([new Error('broken'), offset + 1]);

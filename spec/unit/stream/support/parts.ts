@@ -100,6 +100,7 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     ...queueSettings(),
     timeoutMs: -1,
     maxPollRecords: 1000,
+    fetchBytes: 1024,
     batchLimits: null,
     workFailures: new WorkFailures(silentLogger),
     turn: new EventLoopTurn(),
