@@ -2,7 +2,7 @@ import type { Logger } from '../../common/logger';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import { BlockLimit } from './BlockLimit';
-import { DrainLimit } from './DrainLimit';
+import { DrainLimit, type Finding } from './DrainLimit';
 import { fittingSize, SizeLimit, type MeasuredBatch } from './SizeLimit';
 
 /**
@@ -41,6 +41,8 @@ export interface StartedBatch extends Pick<MeasuredBatch, 'at' | 'size'> {
 export interface BatchResult extends Pick<MeasuredBatch, 'tookMs' | 'blockedMs'> {
   /** False if the application threw, or finished only a part of the batch. */
   readonly isComplete: boolean;
+  /** True if the application has called `markProcessed`, so that a rebalance does not repeat the whole batch. */
+  readonly hasMarked: boolean;
   /** True if the stream has lost its partitions after `max.poll.interval.ms`. */
   readonly isLeftOut: boolean;
 }
@@ -60,7 +62,7 @@ export class BatchLimits {
   readonly times: BatchTimes;
   readonly #logger: Logger;
   readonly #topics = new Map<string, TopicLimits>();
-  readonly #warned = new Set<'blocked' | 'slow'>();
+  readonly #warned = new Set<keyof TopicLimits>();
   readonly #quickMs: number;
   #lostSessions = 0;
 
@@ -95,9 +97,9 @@ export class BatchLimits {
 
   /** Adjusts the limits after a batch has been processed. */
   end({ at, size, minMessages, kind, lostSessions }: StartedBatch, result: BatchResult): void {
-    const { tookMs, blockedMs, isComplete, isLeftOut } = result;
+    const { tookMs, blockedMs, isComplete, hasMarked, isLeftOut } = result;
     if (Math.max(tookMs, blockedMs) < this.#quickMs && !this.#topics.has(at.topic)) return;
-    const { drainMs, pollMs } = this.times;
+    const { pollMs } = this.times;
     const batch = { at, size, tookMs, blockedMs };
     const limits = this.#limitsOf(at);
     const { block, drain } = limits;
@@ -106,13 +108,13 @@ export class BatchLimits {
     if (lostSessions !== this.#lostSessions) block.sessionLost();
     if (isCutForBlock) this.#warnOfBlock(batch, block.of(at));
 
-    if (isComplete && kind === 'cut') drain.afterCutBatch(batch);
-    else if (isComplete && kind === 'whole' && !isCutForBlock && drain.afterWholeBatch(batch))
-      this.#warnOfSlow(batch, `more than half of rebalance.drain.timeout.ms (${drainMs})`, drain.of(at));
+    if (isComplete && kind === 'cut') this.#warnOfDrain(drain.afterCutBatch(batch), hasMarked);
+    else if (isComplete && kind === 'whole' && !isCutForBlock)
+      this.#warnOfDrain(drain.afterWholeBatch(batch), hasMarked);
 
     if (isLeftOut && tookMs > pollMs / 2) {
       limits.poll = new SizeLimit(fittingSize(size, tookMs, pollMs / 2));
-      this.#warnOfSlow(batch, `too long for max.poll.interval.ms (${pollMs})`, limits.poll.of(at));
+      this.#warnOfPoll(batch, limits.poll.of(at));
     } else if (isComplete && tookMs <= pollMs / 4) limits.poll.double(batch);
   }
 
@@ -137,26 +139,49 @@ export class BatchLimits {
 
   #warnOfBlock({ at, size, blockedMs }: MeasuredBatch, limit: number): void {
     this.#warnOnce(
-      'blocked',
+      'block',
       `the event loop was blocked for ${Math.round(blockedMs)} ms during a batch of ${keyOf(at)} ` +
         `(size ${size}), which delays heartbeats and can make the session expire. Batches of this topic ` +
         `are limited to ${limit} or minMessages, whichever is more, as long as that shortens the ` +
-        'blocks. Lower maxMessages, or run the work in a thread with forEachInThread',
+        'blocks. If it does, lower maxMessages. Or run the work in a thread with forEachInThread',
     );
   }
 
-  #warnOfSlow({ at, size, tookMs }: MeasuredBatch, tooLong: string, limit: number): void {
-    if (size === 1) return;
+  #warnOfDrain(finding: Finding | null, hasMarked: boolean): void {
+    if (finding === null || finding.slow.size === 1) return;
+    const tooLong = `${durationText(finding.slow)}, which is more than half of rebalance.drain.timeout.ms (${this.times.drainMs})`;
+    const harm = hasMarked
+      ? 'Other partitions and rebalances may have to wait for such batches'
+      : 'A rebalance can repeat such batches';
+    const advice =
+      finding.fittingSize === null
+        ? 'Smaller ones have lowered the throughput, so raise that timeout'
+        : sizeAdvice(finding.fittingSize);
+    this.#warnOnce('drain', `${tooLong}. ${harm}. ${advice}`);
+  }
+
+  #warnOfPoll(batch: MeasuredBatch, limit: number): void {
+    if (batch.size === 1) return;
     this.#warnOnce(
-      'slow',
-      `a batch of ${keyOf(at)} (size ${size}) took ${Math.round(tookMs)} ms, which is ${tooLong}, so a rebalance can repeat such ` +
-        'batches. The connector now tries smaller ones, but every process starts with the full size. ' +
-        `Set maxMessages to ${limit}, and any minMessages no higher. If your work needs large batches, raise that timeout instead`,
+      'poll',
+      `${durationText(batch)}, which is too long for max.poll.interval.ms (${this.times.pollMs}), so its stream ` +
+        `has lost its partitions. ${sizeAdvice(limit)}`,
     );
   }
 
-  #warnOnce(about: 'blocked' | 'slow', text: string): void {
+  #warnOnce(about: keyof TopicLimits, text: string): void {
     if (!this.#warned.has(about)) this.#logger.warn(text);
     this.#warned.add(about);
   }
+}
+
+function durationText({ at, size, tookMs }: MeasuredBatch): string {
+  return `a batch of ${keyOf(at)} (size ${size}) took ${Math.round(tookMs)} ms`;
+}
+
+function sizeAdvice(size: number): string {
+  return (
+    'The connector now makes batches smaller, but every process starts with the full size. ' +
+    `Set maxMessages to ${size}, and any minMessages no higher. If your work needs large batches, raise that timeout instead`
+  );
 }

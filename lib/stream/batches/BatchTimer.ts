@@ -80,14 +80,15 @@ export class BatchTimer {
     return batch;
   }
 
-  /** @param isComplete - true if the application has processed the whole batch */
-  end(batch: TimedBatch, isComplete: boolean): void {
+  /** Ends a measurement. `BatchResult` explains the flags. */
+  end(batch: TimedBatch, isComplete: boolean, hasMarked = false): void {
     if (!this.#running.delete(batch)) return;
     this.#sample(batch);
     this.#limits.end(batch.started, {
       tookMs: performance.now() - batch.startedMs,
       blockedMs: batch.longestMs,
       isComplete,
+      hasMarked,
       isLeftOut: this.#stream.isLeftOut(),
     });
   }

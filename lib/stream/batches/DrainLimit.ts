@@ -17,10 +17,17 @@ const OUTLIER_COST = 1.2;
 
 type Cost = Pick<MeasuredBatch, 'size' | 'tookMs'>;
 
+/** What a cut has shown about batches that take too long. */
+export interface Finding {
+  readonly slow: MeasuredBatch;
+  /** The size that fits the allowed time. Null if smaller batches cost speed. */
+  readonly fittingSize: number | null;
+}
+
 interface Cut {
   readonly limit: SizeLimit;
   /** The whole batch that took too long. */
-  readonly cause: Cost;
+  readonly cause: MeasuredBatch;
   /** How much longer the cut batches have taken than `ALLOWED_COST` permits. Negative if they were faster. */
   lossMs: number;
   /** The same for the last cut batch alone. */
@@ -55,33 +62,35 @@ export class DrainLimit {
     return this.#cut?.limit.of(at) ?? Infinity;
   }
 
-  /** Returns true if the batch has caused a cut. */
-  afterWholeBatch(batch: MeasuredBatch): boolean {
+  /** Returns a finding if the batch has taken too long, and a cut has been tried in vain. */
+  afterWholeBatch(batch: MeasuredBatch): Finding | null {
     const { at, size, tookMs } = batch;
     const nowMs = performance.now();
     const mean = this.#means.get(at.partition) ?? { size, tookMs };
     // A cut that was undone is not tried again soon, unless whole batches have become just as slow as the cut ones.
     const isCostly =
       nowMs < this.#undone.untilMs && this.#undone.messageMs > ALLOWED_COST * messageMsOf(mean);
-    const cuts = tookMs > this.#allowedMs && !isCostly;
+    const isSlow = tookMs > this.#allowedMs;
+    const cuts = isSlow && !isCostly;
     // The batch that causes a cut may be an outlier, so the cut is compared with earlier batches if there are any.
     this.#means.set(at.partition, cuts ? mean : meanWith(batch, mean));
-    if (!cuts) return false;
+    if (!cuts) return isSlow ? { slow: batch, fittingSize: null } : null;
     this.#cut = {
       limit: new SizeLimit(fittingSize(size, tookMs, GOAL * this.#allowedMs)),
-      cause: { size, tookMs },
+      cause: batch,
       lossMs: Math.max(0, this.#cut?.lossMs ?? 0),
       lastLossMs: 0,
       totals: new Map(),
       ageMs: 0,
       lastEndMs: nowMs,
     };
-    return true;
+    return null;
   }
 
-  afterCutBatch({ at, size, tookMs }: MeasuredBatch): void {
+  /** Returns a finding if the batch confirms the cut. */
+  afterCutBatch({ at, size, tookMs }: MeasuredBatch): Finding | null {
     const cut = this.#cut;
-    if (cut === null) return;
+    if (cut === null) return null;
     const { limit, cause } = cut;
     const nowMs = performance.now();
     const whole = this.#means.get(at.partition) ?? cause;
@@ -98,10 +107,8 @@ export class DrainLimit {
     cut.ageMs += Math.min(tookMs, nowMs - cut.lastEndMs);
     cut.lastEndMs = nowMs;
 
-    const wasOutlier =
-      this.#means.has(at.partition) &&
-      total.tookMs > whole.tookMs &&
-      messageMsOf(whole) > OUTLIER_COST * messageMsOf(total);
+    const isMuchFaster = messageMsOf(whole) > OUTLIER_COST * messageMsOf(total);
+    const wasOutlier = this.#means.has(at.partition) && total.tookMs > whole.tookMs && isMuchFaster;
     if (isUseless || cut.lossMs > MAX_LOSS * cause.tookMs) {
       // A slow phase of the application can make a cheap cut look costly, so the result expires.
       const keptMs = Math.max(
@@ -116,6 +123,12 @@ export class DrainLimit {
     } else if (tookMs > this.#allowedMs) limit.set(at, fittingSize(size, tookMs, GOAL * this.#allowedMs));
     else
       limit.set(at, Math.max(limit.of(at), Math.min(2 * size, fittingSize(size, tookMs, this.#allowedMs))));
+
+    // After a single slow call, a cut batch may take the expected time by chance, but the limit then keeps growing.
+    const isConfirmed = this.of(at) <= size && cut.lossMs <= 0 && !isMuchFaster;
+    return isConfirmed
+      ? { slow: cause, fittingSize: fittingSize(total.size, total.tookMs, GOAL * this.#allowedMs) }
+      : null;
   }
 
   #undo(): void {

@@ -86,7 +86,7 @@ class Attempts<Item, Raw> {
     task.call = null;
     const doneCount = this.#plan.afterReturn(task, this.#count);
     if (this.#timed !== undefined)
-      this.#owner.batchTimer?.end(this.#timed, doneCount === task.messages.length);
+      this.#owner.batchTimer?.end(this.#timed, doneCount === task.messages.length, task.markedCount > 0);
     return task.complete(doneCount);
   }
 

@@ -170,3 +170,15 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
     expect(await sizesOf(1, () => undefined, options, { maxPollRecords: 30 })).toEqual([size]);
   });
 });
+
+it('a loop that marks its messages is not told that its slow batches are repeated', async () => {
+  const { stream, a } = parts({ batchLimits: limitsOf() });
+  feed(a, 1_500);
+  const loop = stream.forEachBatch(async ({ messages, nextOffset }, { markProcessed }) => {
+    for (const message of messages) await sleep(10).then(() => markProcessed(message));
+    if (nextOffset === 1_500) stream.close();
+  });
+  await passUntil(loop);
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/Other partitions.*Set maxMessages to 80,/)]]);
+  expect(warn).not.toHaveBeenCalledWith(expect.stringContaining('repeat'));
+});

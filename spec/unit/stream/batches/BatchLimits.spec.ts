@@ -19,9 +19,13 @@ interface Reading {
 }
 
 let limits: BatchLimits;
+let warnings: string[];
 
 useStoppedClock();
-beforeEach(() => void (limits = new BatchLimits(TIMES, silentLogger)));
+beforeEach(() => {
+  warnings = [];
+  limits = new BatchLimits(TIMES, { ...silentLogger, warn: (text) => warnings.push(text) });
+});
 
 const waits =
   (msOf: Duration): Work =>
@@ -40,7 +44,7 @@ function sizesOf(count: number, work: Work, reading: Reading = {}): number[] {
     const started = limits.start(at, size, backlog, sizes);
     const { blockedMs = 0, tookMs = blockedMs, isComplete = true, isLeftOut = false } = work(size, index);
     jest.advanceTimersByTime(tookMs);
-    limits.end(started, { tookMs, blockedMs, isComplete, isLeftOut });
+    limits.end(started, { tookMs, blockedMs, isComplete, hasMarked: false, isLeftOut });
     return size;
   });
 }
@@ -247,5 +251,51 @@ describe('batches that used to be very quick', () => {
         waits((_, index) => (index === 0 ? 3_200 : 1)),
       ),
     ).toEqual([1_000, 250, 500, 1_000]);
+  });
+});
+
+describe.each([1, 12])('the warning about slow batches on %i partitions', (partitions) => {
+  it.each([
+    [0, 8_000, 50],
+    [0, 8_000, 800],
+    [0, 8_000, 900],
+    [0, 30_000, 990],
+    [20, 8_000, 600],
+  ])('is not logged if call %i takes %i ms, and all others %i ms', (slowIndex, slowMs, ms) => {
+    const sizes = sizesOf(
+      500,
+      waits((_, index) => (index === slowIndex ? slowMs : ms)),
+      { partitions },
+    );
+    expect(Math.min(...sizes)).toBeLessThanOrEqual(100);
+    expect(warnings).toEqual([]);
+  });
+
+  it('advises a size once cut batches have confirmed it', () => {
+    const draw = new Draw(1);
+    const work = waits((size) => sum(Array.from({ length: size }, () => 25 + draw.number(51))));
+    sizesOf(1, work);
+    expect(warnings).toEqual([]);
+    sizesOf(3 * partitions, work, { partitions });
+    expect(warnings).toEqual([expect.stringMatching(/size 1000.*can repeat.*Set maxMessages to 1[4-7],/)]);
+  });
+
+  it.each([
+    [4_000, 0],
+    [500, 2],
+  ])('advises only a longer drain for inserts of %i ms and %i ms per row', (fixedMs, rowMs) => {
+    sizesOf(
+      50,
+      waits((size) => fixedMs + rowMs * size),
+      { partitions },
+    );
+    expect(warnings).toEqual([
+      expect.stringMatching(/drain.*lowered the throughput, so raise that timeout$/),
+    ]);
+  });
+
+  it('comes at once for max.poll.interval.ms', () => {
+    sizesOf(1, () => ({ tookMs: 400_000, isLeftOut: true }));
+    expect(warnings).toEqual([expect.stringMatching(/max.poll.interval.ms.*Set maxMessages to 375,/)]);
   });
 });
