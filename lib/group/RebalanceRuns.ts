@@ -252,7 +252,7 @@ export class RebalanceRuns {
         events.emit('rebalance:failed', { attempt, error, retryInMs });
         this.#callWait?.attemptFailed(error);
         failingSinceMs ??= performance.now();
-        logFailure(this.context.logger, error, performance.now() - failingSinceMs);
+        logFailure(this.context.logger, error, performance.now() - failingSinceMs, config);
         if (attempt >= config['rebalance.max.retries']) this.#joined();
         for (const request of this.#served) {
           if (++request.failures >= config['rebalance.max.retries'] || request.isEnough())

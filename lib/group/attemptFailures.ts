@@ -11,8 +11,8 @@ import {
 /** The maximum backoff between failed rebalance attempts, unless `rebalance.backoff.ms` is higher. */
 const MAX_BACKOFF_MS = 30_000;
 /**
- * After rebalance attempts have been failing for this long, even routine failures are logged as warnings. A healthy
- * group finishes its rebalance sooner, and users need to know why no messages arrive.
+ * After rebalance attempts have been failing for this long beyond `orderlyWaitMs`, even routine failures are logged as
+ * warnings. A healthy group finishes its rebalance sooner, and users need to know why no messages arrive.
  */
 const WARN_AFTER_MS = 5_000;
 /**
@@ -94,13 +94,30 @@ export function isRoutine(error: ConnectorError): boolean {
   return kindOfFailure(error) === 'contention' || error.code === 'SESSION_LOST' || isElection(error);
 }
 
+type DrainConfig = Pick<ResolvedConfig, 'rebalance.drain.timeout.ms'>;
+
+/**
+ * Returns how long a rebalance or migration may wait for the slowest member's work before its time counts towards any
+ * warning. In a ZooKeeper group, the attempts of the other members fail meanwhile, because the partitions are still owned.
+ *
+ * @param error - why the last attempt has failed, if it has
+ */
+export function orderlyWaitMs(error: ConnectorError | null, config: DrainConfig): number {
+  return error === null || kindOfFailure(error) === 'contention' ? config['rebalance.drain.timeout.ms'] : 0;
+}
+
 /**
  * Logs a failed attempt: at level info while the failure is routine and recent, and otherwise as a warning.
  *
  * @param failingMs - how long the attempts have been failing
  */
-export function logFailure(logger: Logger, error: ConnectorError, failingMs: number): void {
-  if (isRoutine(error) && failingMs < WARN_AFTER_MS)
+export function logFailure(
+  logger: Logger,
+  error: ConnectorError,
+  failingMs: number,
+  config: DrainConfig,
+): void {
+  if (isRoutine(error) && failingMs < orderlyWaitMs(error, config) + WARN_AFTER_MS)
     logger.info('a rebalance attempt failed; trying again', { error });
   else logger.warn('the rebalance keeps failing; trying again until it succeeds', { error });
 }

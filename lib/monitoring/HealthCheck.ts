@@ -3,7 +3,7 @@ import type { ConnectorError } from '../common/errors';
 import { barePartition, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
-import { kindOfFailure } from '../group/attemptFailures';
+import { orderlyWaitMs } from '../group/attemptFailures';
 import { currentKind } from '../group/GroupMembership';
 import { BROKER_TOPICS_PATH } from '../zookeeper/paths';
 import type { Monitored } from './Monitored';
@@ -126,11 +126,8 @@ export class HealthCheck {
   }
 
   #thresholdOf({ code, thresholdMs = PROBLEMS[code].thresholdMs }: Symptom): number {
-    // An orderly rebalance waits for the slowest member's work. In a ZooKeeper group, the attempts of the other members
-    // fail meanwhile, because the partitions are still owned.
-    const isOrderly = this.#rebalanceError === null || kindOfFailure(this.#rebalanceError) === 'contention';
-    const waitsForDrain = isOrderly && (code === 'NO_OWNER' || code === 'REBALANCE_FAILED');
-    return thresholdMs + (waitsForDrain ? this.#context.config['rebalance.drain.timeout.ms'] : 0);
+    const waitsForDrain = code === 'NO_OWNER' || code === 'REBALANCE_FAILED';
+    return thresholdMs + (waitsForDrain ? orderlyWaitMs(this.#rebalanceError, this.#context.config) : 0);
   }
 
   *#symptoms(): Generator<Symptom> {
@@ -154,8 +151,11 @@ export class HealthCheck {
         migration.phase === null
           ? 'this member reads nothing, because it does not know whether its group is in ZooKeeper or at the coordinator'
           : `the group reads nothing while its migration is in the phase "${migration.phase}"`;
+      const waitMs =
+        migration.phase === null ? 0 : orderlyWaitMs(migration.error ?? this.#rebalanceError, config);
       yield {
         code: 'MIGRATION_STALLED',
+        thresholdMs: PROBLEMS.MIGRATION_STALLED.thresholdMs + waitMs,
         partitions: this.#assigned,
         message: withCause(text, migration.error),
       };

@@ -9,7 +9,7 @@ import { namesOf, shortList } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { ResolvedConfig } from '../../config/configTable';
 import type { GenerationIdentity } from '../../kafka/protocol/groupRequests';
-import { asRebalanceError, kindOfFailure } from '../attemptFailures';
+import { asRebalanceError, kindOfFailure, orderlyWaitMs } from '../attemptFailures';
 import { EXPIRY_WARNING } from './KafkaGroup';
 import type { RecordedState } from './MigrationNodes';
 import { obstaclesAmong, obstaclesAtCoordinator } from './obstacles';
@@ -380,9 +380,13 @@ export class Steward {
   }
 
   async #tell(waitingFor: string, visit: Visit): Promise<void> {
-    const { nodes, logger } = this.#options;
+    const { config, nodes, logger } = this.#options;
     const waitedMs = performance.now() - visit.sinceMs;
-    if (waitingFor !== '' && waitedMs > WARN_AFTER_MS && visit.hasWarned !== true) {
+    if (
+      waitingFor !== '' &&
+      waitedMs > orderlyWaitMs(null, config) + WARN_AFTER_MS &&
+      visit.hasWarned !== true
+    ) {
       logger.warn(`the migration is still in the phase "${visit.phase}", and waits for ${waitingFor}`);
       visit.hasWarned = true;
     }

@@ -11,6 +11,7 @@ import {
 } from '../../../lib';
 import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import { MigratingGroup } from '../../support/group/MigratingGroup';
 import { LocalMember } from '../../support/members/LocalMember';
 import { monitoredMember, SPLIT_ORDERS, type MonitoredMember } from '../../support/members/MonitoredMember';
 import { StandInResolver } from '../../support/names/StandInResolver';
@@ -121,8 +122,31 @@ it.concurrent.each(KINDS)(
     await using joined = await joining;
     expect(seen).toEqual(Array(2).fill(['rebalancing', []]));
     await recovered(joined);
+    for (const { member } of [idle, joined])
+      expect(member.logged.warnings).not.toContainEqual(containing('keeps failing'));
   },
 );
+
+it.concurrent('reports nothing while a migration waits for slow work within its limit', async () => {
+  const gate = new AbortController();
+  const handle = jest.fn(() => gate.signal.aborted || once(gate.signal, 'abort'));
+  await using cluster = await startCluster({ kafka: '3.9' });
+  await using group = await MigratingGroup.on(cluster, {
+    properties: { 'rebalance.drain.timeout.ms': 90_000 },
+  });
+  const member = await group.join({ consume: false });
+  void member.stream().forEach(handle);
+  cluster.produce(group.topic, ['slow']);
+  await group.until('the slow work', () => handle.mock.calls.length > 0);
+  const switched = group.switch();
+  await group.untilPhase('switching');
+  await delay(17_000);
+  const health = member.connector.health();
+  gate.abort();
+  await switched;
+  expect(health).toEqual({ ok: true, problems: [], migrationPhase: 'switching' });
+  expect(member.logged.warnings).not.toContainEqual(containing('still in the phase'));
+});
 
 it.concurrent.each(['stuck', 'stale'])('reports the partitions of another member that is %s', async (how) => {
   await using cluster = await startCluster(SPLIT_ORDERS);

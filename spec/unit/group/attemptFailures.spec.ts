@@ -1,5 +1,6 @@
 import { ConnectorError } from '../../../lib/common/errors';
-import { kindOfFailure, pauseAfter } from '../../../lib/group/attemptFailures';
+import { silentLogger } from '../../../lib/common/logger';
+import { kindOfFailure, logFailure, pauseAfter } from '../../../lib/group/attemptFailures';
 
 const CONFIG = { 'rebalance.backoff.ms': 2000, 'rebalance.max.retries': 4 };
 
@@ -36,4 +37,18 @@ it('only failures that a person must correct are permanent', () => {
     kindOfFailure(new ConnectorError(code, '')),
   );
   expect(kinds).toEqual(['permanent', 'permanent', 'outage', 'contention']);
+});
+
+it.each([
+  ['REBALANCE_FAILED', 30_000],
+  ['SESSION_LOST', 5_000],
+] as const)('with a drain timeout of 25 s, %s causes a warning after %i ms', (code, ms) => {
+  const warn = jest.fn();
+  const counts = [ms - 1, ms].map((failingMs) => {
+    logFailure({ ...silentLogger, warn }, new ConnectorError(code, ''), failingMs, {
+      'rebalance.drain.timeout.ms': 25_000,
+    });
+    return warn.mock.calls.length;
+  });
+  expect(counts).toEqual([0, 1]);
 });
