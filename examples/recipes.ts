@@ -37,7 +37,7 @@ export async function stoppingEarly({ stream, store }: Application): Promise<voi
         markProcessed(message);
       }
     },
-    { autoMark: false },
+    { autoMark: false, maxMessages: 20 },
   );
 }
 
