@@ -1,10 +1,11 @@
-import { copyFile, mkdtemp, rm } from 'node:fs/promises';
+import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { npmInstall, run } from './support/commands';
 import { allReadWithout, NATIVE_LIBRARIES, READ_CODECS } from './support/readCodecs';
 import { TARBALL } from './support/tarball';
+import { runThreadProgram, threadProgram } from './support/threadProgram';
 
 describe('the package on other runtimes', () => {
   let folder: string;
@@ -25,6 +26,18 @@ describe('the package on other runtimes', () => {
 
   it('reads all codecs on Deno', async () => {
     expect(await runOn('deno', 'run', '--allow-all')).toBe(allReadWithout());
+  });
+
+  it('lets work in a thread check its signal on Deno', async () => {
+    const work =
+      'export default (_, { signal }) => { signal.throwIfAborted(); console.log(String(signal.aborted)); };';
+    await writeFile(path.join(folder, 'work.mjs'), work);
+    await writeFile(path.join(folder, 'thread.cjs'), threadProgram('cjs', './work.mjs'));
+    const deno = path.join(folder, 'node_modules', '.bin', 'deno');
+    expect(await runThreadProgram(deno, ['run', '--allow-all', 'thread.cjs'], folder)).toEqual({
+      lines: ['false', 'false'],
+      committed: 2,
+    });
   });
 
   it('reads all codecs on Deno if native modules are forbidden', async () => {

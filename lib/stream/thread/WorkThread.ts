@@ -1,4 +1,4 @@
-import { setEnvironmentData, Worker } from 'node:worker_threads';
+import { setEnvironmentData, type Worker } from 'node:worker_threads';
 
 import { ConnectorError } from '../../common/errors';
 import { errorText } from '../../common/errorText';
@@ -6,6 +6,7 @@ import type { Logger } from '../../common/logger';
 import { packError, unpackError } from './packedError';
 import type { PackedMessages } from './packedMessages';
 import { SharedProgress } from './SharedProgress';
+import { startWorker } from './startWorker';
 import { FLUSH_MS, SETUP_KEY, type Command, type Report, type ThreadSetup } from './threadMessages';
 import { threadScript } from './threadScript';
 
@@ -61,7 +62,7 @@ export class WorkThread {
     const { entry, options, loaders } = threadScript();
     this.loaded = new Promise((resolve) => (this.#endLoad = resolve));
     setEnvironmentData(SETUP_KEY, { url, loaders, memory: this.progress.memory } satisfies ThreadSetup);
-    this.#worker = new Worker(entry, { ...options, workerData });
+    this.#worker = startWorker(entry, { ...options, workerData });
     this.#worker.on('message', (report: Report | null | undefined) => this.#onReport(report));
     this.#worker.on('error', (error) => (this.#crash ??= { error }));
     this.#worker.on('exit', (code) => this.#onExit(code));

@@ -19,6 +19,9 @@ import {
 
 type ThreadWork = Work<Message, AttemptContext>;
 
+/** Deno's `receiveMessageOnPort` throws for the parent's port. There, only work that awaits can notice an abort. */
+const CAN_POLL = process.versions['deno'] === undefined;
+
 const port = parentPort as MessagePort;
 const post = (report: Report): void => port.postMessage(report);
 
@@ -127,7 +130,7 @@ function pollingController(): AbortController {
   const isAborted = (): boolean => {
     // Poll the message port for an `abort` command only while a batch is running. Between batches, the next command may
     // be `run`. Polling would remove that command from the port, so the port's listener would never receive it.
-    const received = isRunning ? receiveMessageOnPort(port) : undefined;
+    const received = isRunning && CAN_POLL ? receiveMessageOnPort(port) : undefined;
     if (received !== undefined) obey(received.message as Command);
     return Reflect.get(AbortSignal.prototype, 'aborted', signal);
   };

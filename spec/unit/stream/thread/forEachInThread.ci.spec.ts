@@ -322,6 +322,21 @@ describe('the module of forEachInThread', () => {
     ]);
   });
 
+  it('starts with NODE_OPTIONS that apply to the whole process, and obeys the others', async () => {
+    const preload = await moduleOf('preload.cjs', 'globalThis.isPreloaded = true;');
+    const module = await moduleOf(
+      'options.cjs',
+      'module.exports = () => { throw new Error(`${isPreloaded} ${process.env.NODE_OPTIONS}`); };',
+    );
+    const given = `--use-openssl-ca --title "a b" --v8-pool-size=2 --require ${JSON.stringify(preload)}`;
+    const env = jest.replaceProperty(process, 'env', { ...process.env, NODE_OPTIONS: given });
+    const { stream, a } = recordingParts();
+    feedActions(a, 'ok');
+    await expect(forEachInThread(stream, module).finally(() => env.restore())).rejects.toThrow(
+      `true ${given}`,
+    );
+  });
+
   it('sees an entry file, and no variables of CommonJS if it is an ES module', async () => {
     const { stream, a } = recordingParts();
     feedActions(a, 'ok');
