@@ -51,6 +51,11 @@ export class Ledger {
     return this.#entries.flat().filter(({ finishes }) => finishes === 0).length;
   }
 
+  /** How long each message has waited for the handler, by partition and offset. */
+  get waitsMs(): number[] {
+    return this.#entries.flat().map(({ sentMs, begunMs }) => Math.min(begunMs, Date.now()) - sentMs);
+  }
+
   perSecond({ fromMs, toMs }: Period): number {
     const finished = this.#entries
       .flat()

@@ -1,31 +1,30 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-
-import { ZookeeperConsumerConnector, type Message } from '../../../lib';
+import { ZookeeperConsumerConnector, type KafkaStream } from '../../../lib';
 import { waitFor } from '../../support/waitFor';
 import { SimulatedProcess, type Simulation } from '../schedules/simulated/Simulation';
-import type { Ledger } from './Ledger';
-import { READ } from './loops';
-import { GROUPS, type Workload } from './Workload';
 
 export const TOPIC = 'orders';
 
 /** The members of the group, each in a simulated process. */
 export class Service {
-  /** Once this is false, the handler takes no time. */
-  isSlow = true;
+  lostSessions = 0;
   readonly #simulation: Simulation;
   readonly #zookeeperConnect: string;
-  readonly #workload: Workload;
-  readonly #ledger: Ledger;
+  readonly #partitions: number;
+  readonly #read: (stream: KafkaStream) => Promise<void>;
   readonly #members: { process: SimulatedProcess; connector: ZookeeperConsumerConnector }[] = [];
   /** Counts down, so that a new member sorts first and gets partition 0. */
   #nextId = 9;
 
-  constructor(simulation: Simulation, zookeeperConnect: string, workload: Workload, ledger: Ledger) {
+  constructor(
+    simulation: Simulation,
+    zookeeperConnect: string,
+    partitions: number,
+    read: (stream: KafkaStream) => Promise<void>,
+  ) {
     this.#simulation = simulation;
     this.#zookeeperConnect = zookeeperConnect;
-    this.#workload = workload;
-    this.#ledger = ledger;
+    this.#partitions = partitions;
+    this.#read = read;
   }
 
   async startMember(): Promise<void> {
@@ -38,10 +37,10 @@ export class Service {
     await this.#runIn(process, async () => {
       const connector = new ZookeeperConsumerConnector(settings, { logger: null });
       this.#members.push({ process, connector });
+      connector.on('session:lost', () => (this.lostSessions += 1));
       const streams = await connector.createMessageStreams({ [TOPIC]: 1 });
       // A loop that rejects ends the run as an unhandled rejection.
-      for (const stream of streams.get(TOPIC) ?? [])
-        void READ[this.#workload.loop](stream, (messages) => this.#handle(messages));
+      for (const stream of streams.get(TOPIC) ?? []) void this.#read(stream);
     });
     await this.#settle();
   }
@@ -55,22 +54,12 @@ export class Service {
     await this.#settle();
   }
 
-  async #handle(messages: readonly Message[]): Promise<void> {
-    const isBulk = this.#workload.handler.endsWith('per batch');
-    for (const call of isBulk ? [messages] : messages.map((message) => [message])) {
-      const entries = call.map((message) => this.#ledger.begin(message));
-      if (this.isSlow) await sleep(entries[0]?.workMs);
-      for (const entry of entries) this.#ledger.finish(entry);
-    }
-  }
-
   async #settle(): Promise<void> {
     const connectors = this.#members.map(({ connector }) => connector);
-    const { partitions } = GROUPS[this.#workload.change];
     await waitFor(
       () =>
         connectors.every(({ state }) => state === 'running') &&
-        connectors.flatMap((connector) => connector.ownedPartitions()).length === partitions,
+        connectors.flatMap((connector) => connector.ownedPartitions()).length === this.#partitions,
       { description: 'the end of the rebalance' },
     );
   }

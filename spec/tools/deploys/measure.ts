@@ -4,6 +4,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 
 import { bundle, ROOT } from '../schedules/command/bundle';
+import type { UnevenFigures, UnevenWork } from './unevenWork';
 import type { Figures, Workload } from './Workload';
 
 /** Below the repository, so that the program finds its packages. */
@@ -13,7 +14,9 @@ const SEED = 1;
 const LIMIT_MS = 300_000;
 
 /** Plays the workload in a process of its own, because the simulation replaces its timers and sockets for good. */
-export async function measure(workload: Workload): Promise<Figures> {
+export function measure(workload: Workload): Promise<Figures>;
+export function measure(workload: UnevenWork): Promise<UnevenFigures>;
+export async function measure(workload: Workload | UnevenWork): Promise<unknown> {
   await mkdir(FOLDER, { recursive: true });
   const folder = await mkdtemp(path.join(FOLDER, 'program-'));
   try {
@@ -21,7 +24,7 @@ export async function measure(workload: Workload): Promise<Figures> {
     await bundle(path.join(__dirname, 'worker.ts'), program, { edits: [], commit: undefined });
     const args = [program, JSON.stringify({ workload, seed: SEED })];
     const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: LIMIT_MS });
-    return JSON.parse(stdout) as Figures;
+    return JSON.parse(stdout) as unknown;
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

@@ -8,9 +8,13 @@ import { SimulatedNetwork } from '../schedules/simulated/SimulatedNetwork';
 import { simulateTime } from '../schedules/simulated/simulateTime';
 import { Simulation } from '../schedules/simulated/Simulation';
 import { play } from './play';
+import { playUneven, type UnevenWork } from './unevenWork';
 import type { Workload } from './Workload';
 
-const { workload, seed } = JSON.parse(process.argv[2] ?? '') as { workload: Workload; seed: number };
+const { workload, seed } = JSON.parse(process.argv[2] ?? '') as {
+  workload: Workload | UnevenWork;
+  seed: number;
+};
 const simulation = new Simulation();
 const network = new SimulatedNetwork(simulation);
 
@@ -25,5 +29,7 @@ Object.defineProperty(EventLoopTurn, 'shared', { get: () => simulation.current.t
 Math.random = randomOf(seed);
 
 void simulation.run(async () => {
-  process.stdout.write(JSON.stringify(await play(simulation, workload, seed)));
+  const playing =
+    typeof workload === 'string' ? playUneven(simulation, workload, seed) : play(simulation, workload, seed);
+  process.stdout.write(JSON.stringify(await playing));
 });
