@@ -24,6 +24,8 @@ export class Streams implements Iterable<ConnectorStream> {
   readonly #streams = new Map<string, ConnectorStream>();
   /** The number and size of the messages that were read by streams that have since been removed. */
   readonly #removed = { records: 0, bytes: 0 };
+  /** Resolves when the worker threads of all removed streams have ended. */
+  #removedThreads = Promise.resolve();
 
   constructor(context: Context) {
     this.#context = context;
@@ -64,6 +66,7 @@ export class Streams implements Iterable<ConnectorStream> {
       this.#streams.delete(key);
       this.#removed.records += stream.queue.totals.records;
       this.#removed.bytes += stream.queue.totals.bytes;
+      this.#removedThreads = this.threadsEnded([stream]);
     }
   }
 
@@ -96,9 +99,12 @@ export class Streams implements Iterable<ConnectorStream> {
     for (const stream of this) stream.close(failure);
   }
 
-  /** Resolves when the worker threads of the closed streams have exited, or have been abandoned. */
-  async threadsEnded(): Promise<void> {
-    await Promise.allSettled([...this].flatMap(({ threadCalls }) => [...threadCalls]));
+  /** Resolves when the worker threads of these closed streams, and of all removed ones, have exited, or have been abandoned. */
+  async threadsEnded(streams = [...this]): Promise<void> {
+    await Promise.allSettled([
+      this.#removedThreads,
+      ...streams.flatMap(({ threadCalls }) => [...threadCalls]),
+    ]);
   }
 
   /**

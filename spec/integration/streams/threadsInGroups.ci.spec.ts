@@ -54,17 +54,21 @@ describe('forEachInThread', () => {
     expect(offsets).toEqual([range(0, 84), range(0, 84)]);
   });
 
-  it('ends before shutdown() resolves, so that the program may exit then', async () => {
-    await using group = await TestGroup.on(cluster, { partitions: 1 });
-    using probe = new ThreadProbe();
-    await produceValues(cluster, group.topic, ['ok']);
-    const member = await group.join({ consume: false });
-    const loop = probe.read(member.stream()).then(() => 'the thread');
-    await probe.untilCalls(1);
-    const shutdown = member.connector.shutdown().then(() => nextTurn('the shutdown'));
-    expect(await Promise.race([loop, shutdown])).toBe('the thread');
-    await shutdown;
-  });
+  it.each(['subscribed', 'removed'])(
+    'ends before shutdown() resolves, so that the program may exit then: a %s topic',
+    async (how) => {
+      await using group = await TestGroup.on(cluster, { partitions: 1 });
+      using probe = new ThreadProbe();
+      await produceValues(cluster, group.topic, ['leaveTimer']);
+      const member = await group.join({ consume: false });
+      const loop = probe.read(member.stream()).then(() => 'the thread');
+      await probe.untilCalls(1);
+      if (how === 'removed') await member.connector.removeMessageStreams([group.topic]);
+      const shutdown = member.connector.shutdown().then(() => nextTurn('the shutdown'));
+      expect(await Promise.race([loop, shutdown])).toBe('the thread');
+      await shutdown;
+    },
+  );
 
   it('does not let a thread in a native call hold up a shutdown, which commits the messages before it', async () => {
     const folder = await mkdtemp(path.join(tmpdir(), 'threads-'));

@@ -31,6 +31,7 @@ const ACTIONS = {
     if (attempt <= Number(times ?? Infinity)) process.exit(7);
   },
   exitLater: () => void setTimeout(() => process.exit(8), 20),
+  leaveTimer: () => void sleep(600_000),
   crash: () => sleep(1).then(() => new Promise(() => setTimeout(() => JSON.parse('{')))),
   /** Stays in a native call, where Node cannot terminate the thread, until the spec has written to this FIFO. */
   readFifo: (file) => readFileSync(file),
