@@ -1,6 +1,10 @@
 import type { Mutation } from './mutation';
 
 const file = 'unit/zookeeper/ZookeeperSession.recovery.spec.ts';
+const afterLoss = (test: string): Mutation['spec'] => ({
+  file: 'integration/zookeeperGroup/commitAfterLoss.ci.spec.ts',
+  test: `a ZooKeeper session that outlives its lease ${test}`,
+});
 
 /** Faults in the lease, and in the recovery from an outage. */
 export const SESSION_MUTATIONS: readonly Mutation[] = [
@@ -23,7 +27,7 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/zookeeper/ZookeeperSession.ts',
-        find: "this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease, this.#client.failures)));\n    this.#ending ??= this.#client.closeSession();",
+        find: "this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease, this.#client.failures)));\n    this.#closer.start();",
         replace:
           "this.#enter('lost', sessionLost(this.#id, whyExpired(this.timeoutMs, this.lease, this.#client.failures)));",
       },
@@ -32,6 +36,43 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
       file,
       test: 'a session that is lost while no server is available is closed on the first server that comes back, however long that takes',
     },
+  },
+  {
+    fault: 'a lost session commits without its owner node',
+    edits: [
+      {
+        file: 'lib/offsets/writeAfterLoss.ts',
+        find: 'owner?.ephemeralOwner !== id',
+        replace: 'Date.now() < 0',
+      },
+    ],
+    spec: afterLoss('stores nothing for a partition whose owner node was deleted'),
+  },
+  {
+    fault: 'a lost session overwrites any version of an offset',
+    edits: [{ file: 'lib/offsets/writeAfterLoss.ts', find: 'node.version', replace: '-1' }],
+    spec: afterLoss('keeps an offset that is stored between its read and its write'),
+  },
+  {
+    fault: 'a lost session commits to a recreated topic',
+    edits: [{ file: 'lib/offsets/writeAfterLoss.ts', find: '!unchanged.has(at.identity)', replace: 'false' }],
+    spec: afterLoss('stores nothing for a topic that was recreated (Kafka 4)'),
+  },
+  {
+    fault: 'a lost session commits a position in a truncated log',
+    edits: [
+      {
+        file: 'lib/consumption/AutomaticCommits.ts',
+        find: 'fetch.history === reader.history',
+        replace: 'true',
+      },
+    ],
+    spec: afterLoss('stores no position in a part of the log that is known to be truncated'),
+  },
+  {
+    fault: 'a lost session counts as expired on the word of one server',
+    edits: [{ file: 'lib/zookeeper/SessionCloser.ts', find: 'this.#isReportedExpired = true;', replace: '' }],
+    spec: afterLoss('commits and is closed even if a deposed leader has reported it as expired'),
   },
   {
     fault: 'a silent server uses up the whole time for a connection attempt',
