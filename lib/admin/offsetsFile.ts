@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { consoleLogger } from '../common/consoleLogger';
 import { MAX_INT } from '../common/delay';
 import { errorText } from '../common/errorText';
-import { excerpt } from '../common/excerpt';
+import { excerpt, quotedPath } from '../common/excerpt';
 import { guarded, silentLogger, type Logger } from '../common/logger';
 import { keyOf } from '../common/partitionNames';
 import type { NextOffset } from '../common/types';
@@ -49,7 +49,11 @@ export async function loadOffsets(
 ): Promise<NextOffset[]> {
   const { logger = consoleLogger(group ?? '') } = options;
   const open = (): AsyncIterable<Buffer> => createReadStream(file);
-  return readOffsets({ name: `Offsets file ${excerpt(file)}`, open }, group, guarded(logger ?? silentLogger));
+  return readOffsets(
+    { name: `Offsets file ${quotedPath(file)}`, open },
+    group,
+    guarded(logger ?? silentLogger),
+  );
 }
 
 /** Reads offsets as `loadOffsets` does, but from any source, such as standard input. */

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { GroupAdmin } from '../admin/GroupAdmin';
 import { ConnectorError } from '../common/errors';
 import { errorText } from '../common/errorText';
-import { excerpt } from '../common/excerpt';
+import { excerpt, quotedPath } from '../common/excerpt';
 import { untilAnyAborted } from '../common/signals';
 import { rightNames } from '../common/wrongArguments';
 import { loadConsumerProperties } from '../config/loadConsumerProperties';
@@ -109,7 +109,7 @@ async function run(args: readonly string[], terminal: Terminal, signal: AbortSig
   }
   if (extra !== undefined)
     throw usageError(
-      `${excerpt(extra)} belongs to no option. Example: zkconsumer ${name} ${command.examples[0]}`,
+      `${quotedPath(extra)} belongs to no option. Example: zkconsumer ${name} ${command.examples[0]}`,
     );
   const known: readonly string[] = [...COMMON_OPTIONS, ...command.options];
   const unsupported = Object.keys(values).find((option) => !known.includes(option));

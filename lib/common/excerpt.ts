@@ -1,9 +1,19 @@
 const EXCERPT_CHARS = 80;
+/** The longest path that Linux accepts. */
+const MAX_PATH_CHARS = 4_096;
 
 /** Quotes, escapes and shortens an untrusted string, so that it can be included in an error or log message. */
 export function excerpt(text: string): string {
   if (text.length <= EXCERPT_CHARS) return quoted(text);
   return `${quoted(text.slice(0, EXCERPT_CHARS))}... (${text.length} characters)`;
+}
+
+/**
+ * Quotes a path in full, because its end names the file. The content of a file, passed instead of its path, is still
+ * shortened: it may hold passwords.
+ */
+export function quotedPath(path: string): string {
+  return path.length > MAX_PATH_CHARS || path.includes('\n') ? excerpt(path) : quoted(path);
 }
 
 /**

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { inspect } from 'node:util';
 
 import { ConnectorError } from '../common/errors';
-import { excerpt } from '../common/excerpt';
+import { quotedPath } from '../common/excerpt';
 import { shownValue } from '../common/shownValue';
 import type { ConnectorConfig } from './ConnectorConfig';
 import { isSecretProperty } from './misplacedSecrets';
@@ -125,7 +125,7 @@ function fileProblem(stats: Stats): string | undefined {
 }
 
 function subjectOf(file: string): string {
-  return `Properties file ${excerpt(resolve(file))}`;
+  return `Properties file ${quotedPath(resolve(file))}`;
 }
 
 function invalid(subject: string, problem: string, cause?: unknown): ConnectorError {

@@ -1,4 +1,4 @@
-import { excerpt } from '../common/excerpt';
+import { quotedPath } from '../common/excerpt';
 import { configProviders, PlaceholderError, type ConfigProvider } from './configProviders';
 import { isSecretProperty } from './misplacedSecrets';
 import { isSecretSetting, isSettingName } from './propertyNames';
@@ -70,7 +70,7 @@ function replaced(
     const [providerName = '', ...parts] = content.split(':');
     const provider = parts.length > 0 ? providers.get(providerName) : undefined;
     if (provider === undefined && (isSecret || parts.length === 0 || providers.size === 0)) {
-      kept ??= isSecret ? '${…}' : excerpt(placeholder);
+      kept ??= isSecret ? '${…}' : quotedPath(placeholder);
       return placeholder;
     }
     try {
@@ -85,7 +85,7 @@ function replaced(
       // In a secret setting, the error shows only the provider's name. The rest of the placeholder may contain a
       // password that the user meant as a default, as in `${env:PASSWORD:default}`.
       const shown = isSecret ? `\${${providerName}:…}` : placeholder;
-      throw new PlaceholderError(`cannot replace ${excerpt(shown)}: ${error.message}`);
+      throw new PlaceholderError(`cannot replace ${quotedPath(shown)}: ${error.message}`);
     }
   });
   return {

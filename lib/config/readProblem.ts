@@ -4,6 +4,7 @@ const READ_PROBLEMS: ReadonlyMap<unknown, string> = new Map([
   ['ENOENT', 'the file does not exist'],
   ['ENOTDIR', 'the file does not exist'],
   ['EISDIR', 'it is a directory'],
+  ['ENAMETOOLONG', 'its name is too long'],
   ['EACCES', 'permission denied'],
 ]);
 

@@ -3,7 +3,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 
-import { excerpt } from '../../common/excerpt';
+import { quotedPath } from '../../common/excerpt';
 import { readProblem } from '../../config/readProblem';
 import { usageError } from '../options';
 
@@ -42,7 +42,7 @@ export async function loadPassword(file: string | undefined, signal: AbortSignal
     const text = process.env[PASSWORD_VARIABLE];
     return text === undefined ? null : new Password(text, PASSWORD_VARIABLE);
   }
-  const source = `--password-file: ${excerpt(file)}`;
+  const source = `--password-file: ${quotedPath(file)}`;
   const bytes = await buffer(createReadStream(file, { end: MAX_FILE_BYTES, signal })).catch(
     (error: unknown) => {
       signal.throwIfAborted();

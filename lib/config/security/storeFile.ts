@@ -1,6 +1,7 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 
+import { quotedPath } from '../../common/excerpt';
 import { hiddenValue } from '../../common/shownValue';
 import { looksLikePath } from '../misplacedSecrets';
 import { readProblem } from '../readProblem';
@@ -53,7 +54,7 @@ export function readStoreFile(input: SecurityInput, role: StoreFile['role']): St
     );
     return undefined;
   }
-  const path = JSON.stringify(resolve(location));
+  const path = quotedPath(resolve(location));
   try {
     if (!input.mayOpenPipes && !statSync(location).isFile()) throw new Error('it is not a regular file');
     const content = firstBytes(location, MAX_FILE_BYTES + 1);
