@@ -4,6 +4,8 @@ import { isSecretProperty } from './misplacedSecrets';
 import { isSecretSetting, isSettingName } from './propertyNames';
 
 const PLACEHOLDER = /\$\{([^{}]+)\}/g;
+/** Splits `path:key` or `key`. The colon of a Windows drive, as in `C:/secrets:key`, belongs to the path. */
+const PATH_AND_KEY = /^(?:((?:[a-z]:[\\/])?[^:]*):)?(.*)$/is;
 /**
  * The maximum number of characters that `${provider:path:key}` placeholders may insert into one setting's value. It is
  * enough for the largest key store or trust store in PEM format.
@@ -75,8 +77,8 @@ function replaced(
     }
     try {
       if (provider === undefined) throw new PlaceholderError('its provider is not in config.providers');
-      const path = parts.length > 1 ? parts.shift() : undefined;
-      const found = provider(path ?? '', parts.join(':'));
+      const [, path = '', key = ''] = PATH_AND_KEY.exec(parts.join(':')) ?? [];
+      const found = provider(path, key);
       inserted += found.length;
       if (inserted > MAX_INSERTED_CHARACTERS) throw new PlaceholderError('the value would exceed 4 MiB');
       return found;

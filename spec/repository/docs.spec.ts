@@ -7,7 +7,9 @@ const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8
 
 function filesIn(folder: string, ending: string): string[] {
   const names = readdirSync(path.join(ROOT, folder), { recursive: true, encoding: 'utf8' });
-  return names.filter((name) => name.endsWith(ending)).map((name) => `${folder}/${name}`);
+  return names
+    .filter((name) => name.endsWith(ending))
+    .map((name) => `${folder}/${name.replaceAll(path.sep, '/')}`);
 }
 
 function capturesOf(pattern: RegExp, text: string): string[] {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { ConnectorError } from '../../../lib/common/errors';
 import { loadConsumerProperties } from '../../../lib/config/loadConsumerProperties';
 import { resolveConfig } from '../../../lib/config/resolveConfig';
+import { exceptOnWindows } from '../../support/exceptOnWindows';
 import { keywords, withKeywords } from '../../support/keywords';
 import { WAIT_LIMIT_MS, withDeadline } from '../../support/waitFor';
 
@@ -38,7 +39,7 @@ async function errorOf(loading: Promise<unknown>): Promise<ConnectorError> {
 async function problemOf(content: string | Buffer): Promise<string> {
   const { message, context } = await errorOf(load(content));
   const [problem = ''] = context.faults ?? [];
-  expect(message).toMatch(keywords(`${file} … ${problem}`));
+  expect(message).toMatch(keywords(`${JSON.stringify(file)} … ${problem}`));
   return problem;
 }
 
@@ -143,7 +144,7 @@ describe('loadConsumerProperties', () => {
     const loaded = (await load('group.id=SECRET\nzookeeper.connect=h\ngroup.id=b\n')) as object;
     const { config, warnings } = resolveConfig({ ...loaded, 'client.id': 'c' });
     expect(config['group.id']).toBe('b');
-    expect(warnings).toEqual([withKeywords(`${file} … "group.id" … line 1 … line 3`)]);
+    expect(warnings).toEqual([withKeywords(`${JSON.stringify(file)} … "group.id" … line 1 … line 3`)]);
   });
 
   it.each([
@@ -153,7 +154,7 @@ describe('loadConsumerProperties', () => {
   ])('lets the connector warn about a probable mistake: %s', async (line, advice) => {
     const loaded = await load(Buffer.from(`group.id=g\nzookeeper.connect=h\n${line}`));
     expect(resolveConfig(loaded).warnings).toContainEqual(
-      withKeywords(`${file} … "ssl.key.password" … line 3 … ${advice}`),
+      withKeywords(`${JSON.stringify(file)} … "ssl.key.password" … line 3 … ${advice}`),
     );
   });
 
@@ -193,20 +194,31 @@ describe('A properties file that cannot be read', () => {
     ['does not exist', (): string => join(folder, 'no.properties'), 'does not exist'],
     ['is below another file', (): string => join(file, 'x'), 'does not exist'],
     ['is a directory', (): string => folder, 'directory'],
-    ['is a device', (): string => '/dev/null', 'device, pipe or socket'],
   ])('causes an error with its path if it %s', async (_what, pathOf, problem) => {
     await writeFile(file, 'a=1');
     const path = pathOf();
     const { message, context } = await errorOf(loadConsumerProperties(path));
     expect(context.faults).toEqual([withKeywords(problem)]);
-    expect(message).toMatch(keywords(`${path} … ${problem}`));
+    expect(message).toMatch(keywords(`${JSON.stringify(path)} … ${problem}`));
   });
 
-  it('causes an error immediately if it is a pipe', async () => {
-    const pipe = join(folder, 'pipe');
-    execFileSync('mkfifo', [pipe]);
-    const { message } = await withDeadline(errorOf(loadConsumerProperties(pipe)), WAIT_LIMIT_MS, 'an error');
-    expect(message).toContain('device, pipe or socket');
+  exceptOnWindows(() => {
+    it('causes an error with its path if it is a device', async () => {
+      const { message, context } = await errorOf(loadConsumerProperties('/dev/null'));
+      expect(context.faults).toEqual([withKeywords('device, pipe or socket')]);
+      expect(message).toMatch(keywords('/dev/null … device, pipe or socket'));
+    });
+
+    it('causes an error immediately if it is a pipe', async () => {
+      const pipe = join(folder, 'pipe');
+      execFileSync('mkfifo', [pipe]);
+      const { message } = await withDeadline(
+        errorOf(loadConsumerProperties(pipe)),
+        WAIT_LIMIT_MS,
+        'an error',
+      );
+      expect(message).toContain('device, pipe or socket');
+    });
   });
 
   it('causes an error with a cause if the system reports another reason', async () => {

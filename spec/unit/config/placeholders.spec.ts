@@ -1,6 +1,7 @@
-import { writeFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 
+import { exceptOnWindows } from '../../support/exceptOnWindows';
 import { problemsOf, resolve } from './support/securitySettings';
 import { StoreFiles } from './support/tlsFixtures';
 
@@ -79,6 +80,31 @@ describe('placeholders', () => {
     [`\${file:${PROPERTIES}:nested}`, '${env:SPEC_GROUP}'],
   ])('insert their value as it is (%#)', (value, group) => {
     expect(resolve({ ...PROVIDERS, ...COORDINATED, 'group.id': value }).config['group.id']).toBe(group);
+  });
+
+  it('can have colons in their key', () => {
+    const value = `\${file:${files.text(String.raw`a\:/b\:c=billing`)}:a:/b:c}`;
+    expect(resolve({ ...PROVIDERS, 'group.id': value }).config['group.id']).toBe('billing');
+  });
+
+  // A name with a colon stands in for the drive. Windows allows no such name, and has a real drive in all other tests.
+  exceptOnWindows(() => {
+    it.each([
+      ['${file:C:/secrets/kafka:group}', 'C:/secrets/kafka', 'group=billing'],
+      ['${file:d:\\kafka:group}', 'd:\\kafka', 'group=billing'],
+      ['${dir:C:/secrets:group}', 'C:/secrets/group', 'billing'],
+      ['${file:E:/group}', 'E', '/group=billing'],
+    ])('tell a drive letter from a file: %s reads %s', (value, file, content) => {
+      const before = process.cwd();
+      process.chdir(files.folder);
+      try {
+        mkdirSync(dirname(file), { recursive: true });
+        writeFileSync(file, content);
+        expect(resolve({ ...PROVIDERS, 'group.id': value }).config['group.id']).toBe('billing');
+      } finally {
+        process.chdir(before);
+      }
+    });
   });
 
   it('are ignored in properties that have no effect', () => {

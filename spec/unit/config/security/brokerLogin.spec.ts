@@ -7,6 +7,7 @@ import { resolveConfig, type ConfigResult } from '../../../../lib/config/resolve
 import { assertConnectorOptions } from '../../../../lib/ConnectorOptions';
 import { oauthBearer } from '../../../../lib/security/sasl/oauthBearer';
 import { connectorErrorOf } from '../../../support/connectorErrorOf';
+import { exceptOnWindows } from '../../../support/exceptOnWindows';
 import { withKeywords } from '../../../support/keywords';
 import {
   problemsOf,
@@ -32,20 +33,30 @@ describe('Kerberos', () => {
     delete process.env['KRB5_CLIENT_KTNAME'];
   });
 
-  it('says why it cannot use a keytab', () => {
-    expect(resolve(withOptions('useTicketCache=true useKeyTab=true keyTab=missing')).warnings).toEqual([
-      expect.stringMatching(/keyTab .ENOENT.*Correct that/),
-    ]);
-    const settings = { ...SASL, [SERVICE]: 'kafka' };
-    process.env['KRB5_CLIENT_KTNAME'] = 'missing';
-    expect(resolve(settings).warnings).toEqual([expect.stringContaining('KRB5_CLIENT_KTNAME (ENOENT)')]);
-    process.env['KRB5_CLIENT_KTNAME'] = `FILE:${__filename}`;
-    expect(resolve(settings).warnings).toEqual([]);
-  });
+  // Windows has no keytabs.
+  exceptOnWindows(() => {
+    it('says why it cannot use a keytab', () => {
+      expect(resolve(withOptions('useTicketCache=true useKeyTab=true keyTab=missing')).warnings).toEqual([
+        expect.stringMatching(/keyTab .ENOENT.*Correct that/),
+      ]);
+      const settings = { ...SASL, [SERVICE]: 'kafka' };
+      process.env['KRB5_CLIENT_KTNAME'] = 'missing';
+      expect(resolve(settings).warnings).toEqual([expect.stringContaining('KRB5_CLIENT_KTNAME (ENOENT)')]);
+      process.env['KRB5_CLIENT_KTNAME'] = `FILE:${__filename}`;
+      expect(resolve(settings).warnings).toEqual([]);
+    });
 
-  it('is the default mechanism, and may have its service name in the login module', () => {
-    const settings = { ...withOptions(`${KEYTAB} storeKey=true serviceName=kafka`), [SERVICE]: undefined };
-    expect(resolve(settings)).toMatchObject({ security: { sasl: { mechanism: 'GSSAPI' } }, warnings: [] });
+    it('is the default mechanism, and may have its service name in the login module', () => {
+      const settings = { ...withOptions(`${KEYTAB} storeKey=true serviceName=kafka`), [SERVICE]: undefined };
+      expect(resolve(settings)).toMatchObject({ security: { sasl: { mechanism: 'GSSAPI' } }, warnings: [] });
+    });
+
+    it.each([
+      ['cannot read the file in keyTab (ENOENT)', withOptions('useKeyTab=true keyTab=missing')],
+      ['keyTab is not a file', withOptions('useKeyTab=true keyTab="."')],
+    ])('reports: %s', (why, settings) => {
+      expect(problemsOf(settings)).toEqual([expect.stringContaining(why)]);
+    });
   });
 
   it.each([
@@ -59,9 +70,7 @@ describe('Kerberos', () => {
   it.each([
     ['no source of tickets', withOptions('principal=app')],
     ['keyTab is missing', withOptions('useKeyTab=true')],
-    ['cannot read the file in keyTab (ENOENT)', withOptions('useKeyTab=true keyTab=missing')],
-    ['keyTab is not a file', withOptions('useKeyTab=true keyTab="."')],
-    ['differs from serviceName', withOptions(`${KEYTAB} serviceName=other`)],
+    ['differs from serviceName', withOptions('useTicketCache=true serviceName=other')],
     ['a host or a realm', { ...SASL, [SERVICE]: 'kafka/broker1@EXAMPLE.COM' }],
     ['Kerberos requires it, and is used because sasl.mechanism is missing', SASL],
     ['sasl.mechanism is missing, which means GSSAPI', { ...SASL, 'sasl.jaas.config': PLAIN_LOGIN }],

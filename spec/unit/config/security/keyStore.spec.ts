@@ -1,3 +1,5 @@
+import { resolve } from 'node:path';
+
 import { keywords, withKeywords } from '../../../support/keywords';
 import { resolveTls, tlsProblemsOf, type GivenSettings } from '../support/securitySettings';
 import { fixture, StoreFiles } from '../support/tlsFixtures';
@@ -53,7 +55,7 @@ describe('A key store', () => {
     [
       'a file that does not exist',
       location('/nonexistent'),
-      'ssl.keystore.location: cannot read "/nonexistent"',
+      `ssl.keystore.location: cannot read ${JSON.stringify(resolve('/nonexistent'))}`,
     ],
     ['PEM text as location', location(KEY), 'belongs in ssl.keystore.key and ssl.keystore.certificate.chain'],
     ['a file without a key', location(files.text(CERTIFICATE)), 'it contains no private key'],
@@ -175,7 +177,7 @@ describe('A key store', () => {
   it('in a file appears in messages with its path', () => {
     const path = files.text(CERTIFICATE);
     expect(tlsProblemsOf(location(path))[0]).toMatch(
-      keywords(`ssl.keystore.location: … ${path} … no private key`),
+      keywords(`ssl.keystore.location: … ${JSON.stringify(path)} … no private key`),
     );
   });
 

@@ -96,7 +96,7 @@ describe('a token endpoint', () => {
     using server = await TokenServer.start(() => GRANTED, SERVER);
     await expect(loginWith(tokenSettings(server.url, ACCOUNT))()).rejects.toThrow('ssl.* options');
     expect(server.requests).toEqual([]);
-    const trust = `ssl.truststore.location="${files.text(CA)}" ssl.truststore.type="PEM"`;
+    const trust = `ssl.truststore.location=${JSON.stringify(files.text(CA))} ssl.truststore.type="PEM"`;
     expect(await loginWith(tokenSettings(server.url, `${ACCOUNT} ${trust}`))()).toContain('Bearer abc');
   });
 

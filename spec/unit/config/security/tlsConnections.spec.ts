@@ -10,6 +10,7 @@ import { setUpClient } from '../../../../lib/setUpClient';
 import type { EmbeddedCluster } from '../../../../lib/testing';
 import { openServerSocket } from '../../../../lib/zookeeper/serverSocket';
 import { startCluster } from '../../../support/cluster/startCluster';
+import { exceptOnWindows } from '../../../support/exceptOnWindows';
 import { CA, CLIENT_CA, SERVER } from '../../kafka/support/tlsFixtures';
 import { certificateBag, keyBag, pkcs12File } from '../support/pkcs12Files';
 import { resolveTls, type GivenSettings } from '../support/securitySettings';
@@ -201,24 +202,27 @@ describe.each([
     },
   );
 
-  it('reloads the key store and its password when a symlink points to a new file', async () => {
-    using front = await frontOf(peer, MUTUAL);
-    const link = `${files.text('')}.link`;
-    symlinkSync(files.text(LEFTOVER), link);
-    const password = files.text('old-secret');
-    const client = clientOf(peer, front, {
-      ...trust,
-      'config.providers': 'dir',
-      'config.providers.dir.class': 'org.apache.kafka.common.config.provider.DirectoryConfigProvider',
-      'ssl.keystore.location': link,
-      [peer === 'broker' ? 'ssl.key.password' : 'ssl.keystore.password']:
-        `\${dir:${files.folder}:${basename(password)}}`,
+  // By default, Windows lets only administrators create symbolic links.
+  exceptOnWindows(() => {
+    it('reloads the key store and its password when a symlink points to a new file', async () => {
+      using front = await frontOf(peer, MUTUAL);
+      const link = `${files.text('')}.link`;
+      symlinkSync(files.text(LEFTOVER), link);
+      const password = files.text('old-secret');
+      const client = clientOf(peer, front, {
+        ...trust,
+        'config.providers': 'dir',
+        'config.providers.dir.class': 'org.apache.kafka.common.config.provider.DirectoryConfigProvider',
+        'ssl.keystore.location': link,
+        [peer === 'broker' ? 'ssl.key.password' : 'ssl.keystore.password']:
+          `\${dir:${files.folder}:${basename(password)}}`,
+      });
+      writeFileSync(password, 'key-secret');
+      symlinkSync(files.text(fixture('client-encrypted.key'), fixture('client.pem')), `${link}.new`);
+      renameSync(`${link}.new`, link);
+      await client.visit();
+      expect(front.names).toHaveLength(1);
     });
-    writeFileSync(password, 'key-secret');
-    symlinkSync(files.text(fixture('client-encrypted.key'), fixture('client.pem')), `${link}.new`);
-    renameSync(`${link}.new`, link);
-    await client.visit();
-    expect(front.names).toHaveLength(1);
   });
 
   it('uses a trust store that has changed', async () => {

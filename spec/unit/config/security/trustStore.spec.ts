@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
 
 import { withKeywords } from '../../../support/keywords';
 import { resolveTls, tlsProblemsOf } from '../support/securitySettings';
@@ -37,12 +38,16 @@ describe('A trust store', () => {
   });
 
   it.each([
-    ['that does not exist', '/nonexistent/ca.pem', '"/nonexistent/ca.pem" … does not exist'],
+    [
+      'that does not exist',
+      '/nonexistent/ca.pem',
+      `${JSON.stringify(resolve('/nonexistent/ca.pem'))} … does not exist`,
+    ],
     ['below another file', `${fixturePath('ca.pem')}/x`, 'the file does not exist'],
     [
       'with a relative path',
       'nonexistent.pem',
-      `cannot read ${JSON.stringify(`${process.cwd()}/nonexistent.pem`)}`,
+      `cannot read ${JSON.stringify(join(process.cwd(), 'nonexistent.pem'))}`,
     ],
     ['that is a directory', tmpdir(), 'it is a directory'],
     ['that is empty', files.text(''), 'it is empty'],
