@@ -17,6 +17,12 @@ const NOTHING = /^([\s,;"]*|#.*|"?sep=.?"?)$/;
 const ENTRY = '{ topic, partition, nextOffset }';
 /** What kafka-consumer-groups.sh prints between the tables of several groups. */
 const GROUP_NOTE = /^(Warning: )?Consumer group '.*' (has no active members|is rebalancing)\.$/;
+/** Matches a line that Kafka's tools log, which ends with the logger's name, or a warning of their logging libraries. */
+const LOG_LINE = /^(\[\d{4}-\d\d-\d\d [\d:,]+\] [A-Z]+ .*\([\w.$]+\)$|SLF4J: |log4j:WARN )/;
+/** Matches the lines that ConsumerOffsetChecker prints below its table for `--broker-info`. */
+const BROKER_LINE = /^(BROKER INFO|\d+ -> \S+:\d+)$/;
+/** What ConsumerOffsetChecker prints instead of a row. It has as many words, and would pass for the group "No". */
+const NO_BROKER = /^No broker for partition /;
 /** Matches the values that Kafka's tools print for a partition without a committed offset. */
 const NO_OFFSET = /^(-|-1|unknown)$/;
 
@@ -63,7 +69,9 @@ interface Header extends Columns {
 export function tableIn(text: string): Table {
   const start = startOfJson(text) ?? text.search(/\S/);
   if (text[start] === '{') throw new Error(`it contains a JSON object; expected a list of ${ENTRY}`);
-  if (text[start] === '[') return { unknownTitles: [], rows: () => jsonRows(text, start + 1) };
+  // A bracket before a year starts a log line.
+  if (/^\[(?!\d{4}-)/.test(text.slice(start)))
+    return { unknownTitles: [], rows: () => jsonRows(text, start + 1) };
   const header = headerOf(text);
   if (header === null) checkComments(text.slice(0, MAX_ROW_CHARS));
   return { unknownTitles: header?.unknownTitles ?? [], rows: () => textRows(text, header) };
@@ -118,6 +126,7 @@ function cellsOf(line: string, separator: string | undefined): string[] {
 function headerOf(text: string): Header | null {
   let rowsAbove = 0;
   for (const line of linesOf(text)) {
+    if (toolNoteIn(line) !== null) continue;
     const separator = separatorOf(line);
     const titles = cellsOf(line.raw, separator);
     const columns = columnsOf(titles, line.where);
@@ -144,12 +153,24 @@ function checkComments(text: string): void {
 function* textRows(text: string, header: Header | null): Generator<Row> {
   let index = 0;
   for (const line of linesOf(text)) {
+    const note = toolNoteIn(line);
+    if (note !== null) {
+      yield note;
+      continue;
+    }
     if (header === null) yield plainRow(line);
     else if (index < header.rowsAbove || GROUP_NOTE.test(line.text))
       yield { ...line, fields: [], leftOut: 'with a title' };
     else if (index > header.rowsAbove) yield rowBelow(header, line);
     index += 1;
   }
+}
+
+/** Returns a skipped row if the line is one that a tool prints besides its rows, and otherwise null. */
+function toolNoteIn({ where, text }: Line): Row | null {
+  if (LOG_LINE.test(text)) return { where, text, fields: [], leftOut: 'with a log message' };
+  if (NO_BROKER.test(text)) return { where, text, fields: [], leftOut: 'of a partition without a leader' };
+  return BROKER_LINE.test(text) ? { where, text, fields: [], leftOut: 'of the list of brokers' } : null;
 }
 
 function plainRow(line: Line): Row {

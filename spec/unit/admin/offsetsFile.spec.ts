@@ -205,3 +205,48 @@ it.each([
 ])('a large file that repeats %j is rejected at its first line or entry', async (piece, reason) => {
   await expect(load(piece.repeat(1000) + 'x'.repeat(100_000))).rejects.toThrow(reason);
 });
+
+describe("ConsumerOffsetChecker's output", () => {
+  const LOG = '[2017-01-02 03:04:05,678] WARN This tool is old. (kafka.tools.ConsumerOffsetChecker$)';
+  const withRow = (row: string): string =>
+    [
+      ...Array<string>(6).fill(LOG),
+      'SLF4J: There are several bindings.',
+      'log4j:WARN There is no appender.',
+      'Group   Topic  Pid Offset logSize Lag Owner',
+      'billing orders 0   12     100     88  none',
+      LOG,
+      row,
+      'BROKER INFO',
+      '1 -> kafka1:9092',
+      '2 -> ::1:9092',
+      LOG,
+    ].join('\r\n');
+
+  it('may have log lines anywhere, and a list of brokers', async () => {
+    const warnings: string[] = [];
+    expect(await load(withRow('billing orders 1 0 5 5 none'), (text) => warnings.push(text))).toEqual(
+      OFFSETS,
+    );
+    expect(warnings).toEqual([
+      expect.stringContaining(
+        '10 with a log message (first in line 1), 3 of the list of brokers (first in line 13)',
+      ),
+    ]);
+  });
+
+  it('causes a warning if a partition had no leader', async () => {
+    const warn = jest.fn();
+    expect(await load(withRow('No broker for partition orders - 1'), warn)).toEqual(OFFSETS.slice(0, 1));
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('without a leader (line 12)'));
+  });
+
+  it.each([
+    'billing orders 1 5 5 none',
+    'billing orders 1 O 5 5 none',
+    `billing orders 1 0${LOG}`,
+    `${LOG}billing orders 1 0 5 5 none`,
+  ])('is refused with the damaged row %s', async (row) => {
+    await expect(load(withRow(row))).rejects.toThrow('line 12');
+  });
+});
