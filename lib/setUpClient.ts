@@ -15,13 +15,22 @@ export interface ClientSetup {
   readonly openSession: OpenSession;
 }
 
-/** Checks settings and options, and logs their warnings. Does not connect. */
-export function setUpClient(settings: unknown, options: ConnectorOptions): ClientSetup {
+/**
+ * Checks settings and options, and logs their warnings. Does not connect.
+ *
+ * @param logsGroup - false if `group.id` is only a stand-in, which the log should not name
+ */
+export function setUpClient(
+  settings: unknown,
+  options: ConnectorOptions,
+  { logsGroup = true } = {},
+): ClientSetup {
   assertConnectorOptions(options);
   const resolved = resolveConfig(settings, options, (warning) => logger.warn(warning));
   const { config, security, zookeeper, warnings } = resolved;
-  const { logger: given = consoleLogger(config['group.id'] || '(none)') } = options;
-  const logger: Logger = guarded(given ?? silentLogger);
+  const group = logsGroup ? config['group.id'] : '';
+  const { logger: given = consoleLogger(group) } = options;
+  const logger: Logger = guarded(given ?? silentLogger, group);
   for (const warning of warnings) logger.warn(warning);
   const network = { socketFactory: options.socketFactory, addresses: new HostAddresses(logger) };
   return {

@@ -47,7 +47,7 @@ export async function loadOffsets(
   group?: string,
   options: Pick<AdminOptions, 'logger'> = {},
 ): Promise<NextOffset[]> {
-  const { logger = consoleLogger(group ?? '') } = options;
+  const { logger = consoleLogger(group) } = options;
   const open = (): AsyncIterable<Buffer> => createReadStream(file);
   return readOffsets(
     { name: `Offsets file ${quotedPath(file)}`, open },

@@ -53,6 +53,7 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
       ...(usesZookeeper && { 'zookeeper.connection.timeout.ms': serverTimeoutMs }),
     },
     clientOptions,
+    { logsGroup: false },
   );
   const { properties } = replacePlaceholders(new Map(Object.entries(given)));
   return {

@@ -9,9 +9,10 @@ import { printable } from './printable';
  * Returns the default logger. It writes each warning and error to the console as one self-contained line, and ignores
  * the other levels.
  */
-export function consoleLogger(group: string): Logger {
+export function consoleLogger(group = ''): Logger {
+  const subject = group === '' ? '' : `group ${group}: `;
   const lineOf = (message: string, fields?: object): string =>
-    printable(`[zookeeper-consumer-connector] group ${group}: ${messageLine(message, fields)}`);
+    printable(`[zookeeper-consumer-connector] ${subject}${messageLine(message, fields)}`);
   return {
     ...silentLogger,
     warn: (message, fields) => console.warn(lineOf(message, fields)),

@@ -26,22 +26,21 @@ const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 /**
  * Wraps the application's logger so that it never throws, because a failure to log must not stop the consumer.
  *
+ * @param group - the group that the entries are about, if any
  * @throws ConnectorError CONFIG_INVALID if the logger lacks one of the four methods
  */
-export function guarded(logger: Logger): Logger {
+export function guarded(logger: Logger, group = ''): Logger {
   const missing = LEVELS.filter((level) => typeof (logger as Partial<Logger> | null)?.[level] !== 'function');
   if (missing.length > 0) {
     const problem = `logger must have the methods ${LEVELS.join(', ')}; it lacks ${missing.join(', ')}`;
     throw new ConnectorError('CONFIG_INVALID', problem, { faults: [problem] });
   }
-  const argumentsOf = logArguments(logger);
+  const argumentsOf = logArguments(logger, group);
   const guard =
     (level: keyof Logger) =>
     (message: string, fields?: object): void => {
       try {
-        // Omit the second argument instead of passing `undefined`, which a console would print.
-        if (fields === undefined) logger[level](message);
-        else (logger[level] as (...args: unknown[]) => void)(...argumentsOf(message, fields));
+        (logger[level] as (...args: unknown[]) => void)(...argumentsOf(message, fields));
       } catch {
         // Ignore the error, because it cannot be reported when the logger itself has failed.
       }

@@ -229,9 +229,15 @@ function givenProperties(input: unknown): Map<string, unknown> {
     // A getter or a proxy threw an error.
     throw configError([`The settings cannot be read: ${String(error)}`]);
   }
-  // Describe the value without quoting it, because it may contain passwords.
-  const got = types.isPromise(input) ? 'a promise (await it first)' : hiddenValue(input);
-  throw configError([`The settings: got ${got}; expected a plain object such as { 'group.id': 'billing' }`]);
+  throw configError([
+    `The settings: got ${kindOfInput(input)}; expected a plain object such as { 'group.id': 'billing' }`,
+  ]);
+}
+
+/** Describes the value without quoting it, because it may contain passwords. */
+function kindOfInput(input: unknown): string {
+  if (types.isPromise(input)) return 'a promise (await it first)';
+  return types.isMap(input) ? 'a Map (convert it with Object.fromEntries)' : hiddenValue(input);
 }
 
 /**

@@ -44,7 +44,13 @@ export const OFFSET_SETTINGS = {
       expected: 'an ISO 8601 duration such as PT1H30M or P7D',
       problem: durationProblem,
     },
-    hints: { by_duration: 'write it in lower case and with a duration, as in "by_duration:PT1H"' },
+    hints: {
+      by_duration: 'write it in lower case and with a duration, as in "by_duration:PT1H"',
+      // The words of librdkafka.
+      beginning: 'write "earliest"',
+      end: 'write "latest"',
+      error: 'write "none"',
+    },
     doc: [
       'Where to start reading a partition whose committed offset is missing or out of range:',
       '',

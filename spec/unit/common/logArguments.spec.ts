@@ -1,5 +1,8 @@
 import { format } from 'node:util';
 
+import { ZookeeperConsumerConnector } from '../../../lib';
+import { GroupAdmin } from '../../../lib/admin';
+import { consoleLogger } from '../../../lib/common/consoleLogger';
 import { ConnectorError } from '../../../lib/common/errors';
 import { guarded, silentLogger } from '../../../lib/common/logger';
 
@@ -7,6 +10,7 @@ const MESSAGE = 'group "a%db" fails';
 const cause = new AggregateError([new Error('refused')], 'no address');
 const error = new ConnectorError('BROKER_UNREACHABLE', 'no broker', { topic: 'orders', cause });
 const FIELDS = {
+  groupId: 'billing',
   partition: 1,
   error: {
     name: 'ConnectorError',
@@ -28,7 +32,7 @@ function argumentsFor(members: readonly PropertyKey[], fields: object = { partit
       this.args = args;
     },
   };
-  guarded(logger).warn(MESSAGE, fields);
+  guarded(logger, 'billing').warn(MESSAGE, fields);
   return logger.args;
 }
 
@@ -64,4 +68,22 @@ it('an error that is its own cause can be logged', () => {
     { error: { cause: { message: 'again' } } },
     MESSAGE,
   ]);
+});
+
+it.each([
+  ['a connector', { groupId: 'billing' }, ZookeeperConsumerConnector],
+  ['GroupAdmin', {}, GroupAdmin],
+])('with a bare message of %s, pino receives %j', (_, fields, Client) => {
+  const logger = { ...silentLogger, [Symbol.for('pino.serializers')]: {}, warn: jest.fn() };
+  const settings = { 'zookeeper.connect': '127.0.0.1:1', 'group.id': 'billing', 'no.such.setting': 1 };
+  new Client(settings, { logger });
+  expect(logger.warn.mock.calls).toEqual([[fields, expect.stringContaining('no.such.setting')]]);
+});
+
+afterEach(() => jest.restoreAllMocks());
+
+it('the default logger names no group if there is none', () => {
+  const warn = jest.spyOn(console, 'warn').mockReturnValue();
+  consoleLogger().warn('a row is left out');
+  expect(warn.mock.calls).toEqual([['[zookeeper-consumer-connector] a row is left out']]);
 });

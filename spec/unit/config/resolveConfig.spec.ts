@@ -199,6 +199,10 @@ describe('resolveConfig', () => {
 });
 
 describe('An input that is not a plain object', () => {
+  it('is named if it is a Map', () => {
+    expect(() => resolveConfig(new Map(Object.entries(REQUIRED)))).toThrow(/a Map.*Object\.fromEntries/);
+  });
+
   it.each([
     ['undefined', undefined],
     ['null', null],
@@ -357,4 +361,14 @@ describe('Warnings', () => {
     expect(warnings({ ...order, 'partition.assignment.strategy': 'roundrobin' })).toEqual([]);
     expect(warnings({ 'partition.assignment.strategy': 'roundrobin' })).toEqual([]);
   });
+});
+
+it.each([
+  ['beginning', 'earliest'],
+  ['end', 'latest'],
+  ['error', 'none'],
+])("librdkafka's auto.offset.reset=%s is refused with the advice to write %s", (word, ours) => {
+  expect(() => resolveConfig({ ...REQUIRED, 'auto.offset.reset': word })).toThrow(
+    `got "${word}" (string): write "${ours}"`,
+  );
 });
