@@ -15,13 +15,18 @@ concurrency:
 
 jobs:
   test:
-    name: npm test on Node ${{ matrix.node }}
-    runs-on: ubuntu-24.04
+    name: npm test on Node ${{ matrix.node }}, ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24]
+        os: [ubuntu-24.04]
+        # 20.11 is the oldest release that the README names for a clone.
+        node: ['20.11.0', 20, 22, 24]
+        include:
+          - os: macos-latest
+            node: 24
     steps:
       - uses: actions/checkout@v5
         with:
@@ -32,6 +37,27 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm test
+
+  demo:
+    name: The demo on Node ${{ matrix.node }}, ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 15
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: windows-latest, node: 24 }
+          - { os: macos-latest, node: 24 }
+          - { os: ubuntu-24.04, node: '20.11.0' }
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - run: npm ci && npm run demo
 
   ci:
     # .ci/run installs a JDK, Maven and Chromium only as root, so the runner must provide them. This image has Maven

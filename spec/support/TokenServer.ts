@@ -52,7 +52,8 @@ export class TokenServer implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#server.close().closeAllConnections();
+    this.#server.close();
+    this.#server.closeAllConnections();
   }
 }
 

@@ -32,6 +32,25 @@ const RED = '❌';
 /** Shown for what a release does not support, or what is not tested here. */
 const NONE = '–';
 
+const PLATFORMS = `## Platforms
+
+**Run, all on Linux (x64):**
+
+- The tests on Node.js 20, 22 and 24, the README's demo and \`npm test\` on 20.11, and the installed package on 20.0.
+- With version 1.2.0, a short check of groups, codecs, threads and \`zkconsumer\` on Node.js 26, on Bun 1.5, and with a
+  read-only root file system. Deno 2.9 passed it too, except for a thread's \`signal\`.
+
+**Only emulated:**
+
+- **arm64:** the same check, under QEMU.
+- **Windows:** the same check, the demo and some specs, in Wine 8. They were compiled on Linux, and ran without TCP
+  keep-alive, which that Wine lacks. \`npm ci\`, tsx, jest and Ctrl-C were not tried.
+- **macOS:** only its temporary folder, which has a long path and lies behind a symbolic link.
+
+**Never run:** a real Mac, real Windows, Alpine (musl), and serverless hosts. The GitHub workflow has jobs for macOS and
+Windows, but has not run yet.
+`;
+
 const CLIENTS = `## Other clients
 
 These clients are tested as members of the same group as this package:
@@ -121,7 +140,16 @@ export function compatibilityMarkdown(results: MatrixResults, releases: readonly
     ...lacks.map((lack) => `${lack}: no run covers it`),
   ];
   if (wrong.length > 0) parts.push('## Failures\n', wrong.map((text) => `- ${RED} ${text}\n`).join(''));
-  parts.push(GROUPS, table([GROUP_COLUMNS, ...groupRows(groups)]), REPEAT, KRAFT, CLIENTS, KAFKA_0_9, KIPS);
+  parts.push(
+    GROUPS,
+    table([GROUP_COLUMNS, ...groupRows(groups)]),
+    REPEAT,
+    KRAFT,
+    CLIENTS,
+    PLATFORMS,
+    KAFKA_0_9,
+    KIPS,
+  );
   return parts.join('\n');
 }
 
