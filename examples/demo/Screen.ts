@@ -1,9 +1,9 @@
-import { styleText } from 'node:util';
-
 const REDRAW_MS = 150;
 const CLEAR_BELOW = '\u001b[J';
 const HIDE_CURSOR = '\u001b[?25l';
 const SHOW_CURSOR = '\u001b[?25h';
+/** The codes that turn each style on and off. Node's own `styleText` needs Node 20.12. */
+const STYLES = { bold: [1, 22], dim: [2, 22], green: [32, 39] } as const;
 
 /**
  * Prints the demo's text line by line. On a terminal, a live table stays below the last line. Piped output has only the
@@ -90,8 +90,9 @@ export class Screen {
     return HIDE_CURSOR + textOf(lines);
   }
 
-  #style(format: 'bold' | 'green' | 'dim', text: string): string {
-    return this.#isColoured ? styleText(format, text) : text;
+  #style(format: keyof typeof STYLES, text: string): string {
+    const [on, off] = STYLES[format];
+    return this.#isColoured ? `\u001b[${on}m${text}\u001b[${off}m` : text;
   }
 }
 

@@ -1,4 +1,6 @@
-import { crc32, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
+
+import { crc32 } from '@node-rs/crc32';
 
 import { ByteWriter } from './bytes';
 
