@@ -187,10 +187,11 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    * It can be called only once; use `addMessageStreams` to add topics later. An empty map joins the group without
    * consuming. If `shutdown()` is called while this call is pending, it resolves with streams that end immediately.
    *
-   * @throws ConnectorError ZOOKEEPER_UNREACHABLE, SESSION_LOST, CHROOT_MISSING or BROKER_UNREACHABLE if the problem
-   * lasts longer than `zookeeper.connection.timeout.ms` (in a coordinator group, `socket.timeout.ms`); NO_AUTH,
-   * CONSUMER_ID_IN_USE or BROKER_ERROR immediately. After any of those errors, you can call the method again. It also
-   * throws CONFIG_INVALID, STREAMS_EXIST, and CONNECTOR_CLOSED after `shutdown()`.
+   * @throws ConnectorError ZOOKEEPER_UNREACHABLE, SESSION_LOST, CHROOT_MISSING or BROKER_UNREACHABLE if the servers in
+   * the settings cannot be used for `zookeeper.connection.timeout.ms` (in a coordinator group, `socket.timeout.ms`);
+   * CONSUMER_ID_IN_USE after waiting for the other session to expire; NO_AUTH or BROKER_ERROR immediately. After any of
+   * those errors, you can call the method again. It also throws CONFIG_INVALID, STREAMS_EXIST, and CONNECTOR_CLOSED
+   * after `shutdown()`.
    */
   async createMessageStreams<K = Buffer, V = Buffer>(
     topicCountMap: Record<string, number> | ReadonlyMap<string, number>,
@@ -517,7 +518,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
         this.#consumption.removeStreams();
         this.#membership = null;
         this.#phase = 'idle';
-        throw error;
+        throw cluster.hints.addTo(error);
       }
     }
     // A shutdown during the join is not an error. The caller gets streams that end immediately.

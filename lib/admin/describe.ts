@@ -9,6 +9,7 @@ import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
 import { logBounds, unknownTopic, type LogBounds } from './cluster/logOffsets';
 import { messageTimes, type MessageTime } from './cluster/messageTimes';
 import { hasMoved, isUnderWay, phaseOf } from './groups/migrationState';
+import { warnOfOffsetsTopic } from './groups/offsetsTopicHint';
 import {
   byPartition,
   kindOf,
@@ -23,6 +24,7 @@ import {
   readAllGroups,
   readGroup,
   subscribedTopics,
+  warnOfWaitingMembers,
   type GroupRecord,
 } from './groups/readGroups';
 import { VERDICTS } from './judge';
@@ -104,6 +106,7 @@ type Lag = Pick<PartitionDescription, 'currentOffset' | 'logEndOffset' | 'lag' |
  */
 export async function readList(access: ClusterAccess, { group, topic }: GroupFilter): Promise<Readings> {
   const all = await readAllGroups(access, { group, topic, readsOwners: false });
+  if (!access.usesZookeeper && all.records.length + all.errors.length === 0) warnOfOffsetsTopic(access);
   const { records, describe, ...gaps } = await describeAll(access, all, { group, topic });
   return { ...gaps, reports: records.map(describe) };
 }
@@ -143,6 +146,7 @@ export async function readOne(access: ClusterAccess, group: string): Promise<Rea
   warnOfIgnoredStorage(access, record);
   if (entries.length === 0 && access.storage !== null)
     access.logger.warn(`the group has no offsets in ${access.storage}, the only store that is shown`);
+  warnOfWaitingMembers(access, record);
   return readingOf(record, entries, await readLogs(access, entries));
 }
 

@@ -65,6 +65,7 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
     signal: options.signal ?? new AbortController().signal,
     timeoutMs,
     serverTimeoutMs,
+    ruledOutHints: new Set(),
     onProgress,
   };
 }

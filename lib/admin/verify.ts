@@ -13,7 +13,14 @@ import { topicsOfMembers } from './groups/coordinatedMembers';
 import type { GroupInKafka } from './groups/kafkaGroups';
 import { hasMoved, isUnderWay, notMigrating, phaseOf } from './groups/migrationState';
 import { byPartition, kindOf } from './groups/positions';
-import { assertExists, membersOf, readGroup, subscribedTopics, type GroupRecord } from './groups/readGroups';
+import {
+  assertExists,
+  membersOf,
+  readGroup,
+  subscribedTopics,
+  warnOfWaitingMembers,
+  type GroupRecord,
+} from './groups/readGroups';
 import type { OwnerNode, ZookeeperGroup } from './groups/zookeeperGroup';
 import type { Finding, Verification } from './types';
 
@@ -33,6 +40,7 @@ const ASSIGNORS = [THREAD_RANGE, ...Object.values(THREAD_ROUND_ROBIN)];
 export async function verifyGroup(access: ClusterAccess, group: string): Promise<Verification> {
   const record = await readGroup(access, group);
   assertExists(access, record);
+  warnOfWaitingMembers(access, record);
   return verificationOf(access, record);
 }
 

@@ -13,6 +13,7 @@ import type { LostSession } from '../zookeeper/SessionCloser';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import { assertBootstrap, isMismatch } from './assertBootstrap';
 import { bootstrapBrokers } from './bootstrapBrokers';
+import { BrokerHints } from './BrokerHints';
 import { BrokerPool } from './BrokerPool';
 import { ClusterIdentity, ForeignBroker, type NamedCluster } from './ClusterIdentity';
 import type { Connect } from './connectWith';
@@ -24,6 +25,7 @@ import { ReachableListeners } from './ReachableListeners';
 import { SetUpWarnings } from './SetUpWarnings';
 import type { TopicIdentity } from './TopicIdentity';
 import { unchangedTopics } from './unchangedTopics';
+import { withAddressHints } from './withAddressHints';
 import { withinLoginLimit } from './withinLoginLimit';
 import { ZookeeperRegistry, type ExistingTopic, type TopicNode } from './ZookeeperRegistry';
 
@@ -72,6 +74,8 @@ export interface ClusterOptions {
   readonly connect: Connect;
   /** The broker timeout of a short-lived client that serves a single call; see {@link BrokerPool}. */
   readonly serverTimeoutMs?: number;
+  /** Lets the calls of one client share what has worked; see {@link BrokerHints}. */
+  readonly ruledOutHints?: Set<string>;
 }
 
 /**
@@ -87,6 +91,7 @@ export class Cluster {
   readonly coordinatorWatch: CoordinatorWatch;
   readonly metadata: MetadataCache;
   readonly setUpWarnings: SetUpWarnings;
+  readonly hints: BrokerHints;
   readonly listeners = new Set<ClusterListener>();
   /**
    * Decides whether ZooKeeper is used. While it returns false, all information comes from the brokers, as if there were
@@ -112,15 +117,18 @@ export class Cluster {
     this.#context = context;
     this.#options = options;
     this.setUpWarnings = new SetUpWarnings(context.logger);
-    const listeners = new ReachableListeners((broker, signal) => this.#connect(broker, signal));
+    this.hints = new BrokerHints(context.logger, options.ruledOutHints);
+    const bootstrap = bootstrapBrokers(config);
+    const listeners = new ReachableListeners((...args) => this.#connect(...args));
+    const connect = withAddressHints(listeners.connect, this.hints, bootstrap);
     const timeoutMs = config['socket.timeout.ms'];
     // With `client.rack`, a member fetches from follower replicas. It goes back to the partition leaders only once per
     // `metadata.max.age.ms`, and its connections to the leaders are idle in between. Keep idle connections open for
     // that much longer, so that the member can reuse them.
     const periodMs = config['client.rack'] ? config['metadata.max.age.ms'] : 0;
     const spareMs = Math.min(SPARE_MS + periodMs, MAX_INT);
-    this.pool = new BrokerPool({ connect: listeners.connect, timeoutMs, spareMs, serverTimeoutMs });
-    this.brokers = new KnownBrokers(this.pool, bootstrapBrokers(config), () => this.#registry);
+    this.pool = new BrokerPool({ connect, timeoutMs, spareMs, serverTimeoutMs });
+    this.brokers = new KnownBrokers(this.pool, bootstrap, () => this.#registry);
     this.coordinatorWatch = new CoordinatorWatch(this, context.logger);
     this.metadata = new MetadataCache(context, {
       pool: this.pool,
@@ -428,10 +436,14 @@ export class Cluster {
   }
 
   /** Opens a connection to a broker. Rejects if the broker belongs to a different cluster. */
-  async #connect(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
+  async #connect(
+    broker: BrokerEndpoint,
+    signal: AbortSignal,
+    onResponse?: () => void,
+  ): Promise<BrokerConnection> {
     const { connect, serverTimeoutMs = this.#context.config['socket.timeout.ms'] } = this.#options;
     const connection = await withinLoginLimit(new Deadline(serverTimeoutMs, signal), () =>
-      connect(this.#withAge(broker), signal),
+      connect(this.#withAge(broker), signal, onResponse),
     );
     try {
       if ((connection.versions.of(METADATA) ?? 0) >= WITH_CLUSTER_ID) {

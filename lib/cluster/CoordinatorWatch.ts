@@ -29,14 +29,14 @@ export interface CoordinatorClient {
  * also runs periodically.
  */
 export class CoordinatorWatch {
-  readonly #cluster: Pick<Cluster, 'pool' | 'brokers'>;
+  readonly #cluster: Pick<Cluster, 'pool' | 'brokers' | 'hints'>;
   readonly #logger: Context['logger'];
   readonly #clients = new Set<CoordinatorClient>();
   readonly #wakeup = new Wakeup();
   /** Ends the checks. Null while there are no clients. */
   #running: AbortController | null = null;
 
-  constructor(cluster: Pick<Cluster, 'pool' | 'brokers'>, logger: Context['logger']) {
+  constructor(cluster: Pick<Cluster, 'pool' | 'brokers' | 'hints'>, logger: Context['logger']) {
     this.#cluster = cluster;
     this.#logger = logger;
   }

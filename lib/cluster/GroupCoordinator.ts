@@ -87,7 +87,7 @@ const FAILED_WRITE = [REQUEST_TIMED_OUT, COORDINATOR_NOT_AVAILABLE];
  * again whenever the connection is lost, or there is a sign that the broker is no longer the coordinator.
  */
 export class GroupCoordinator {
-  readonly #cluster: Pick<Cluster, 'pool' | 'brokers' | 'coordinatorWatch'>;
+  readonly #cluster: Pick<Cluster, 'pool' | 'brokers' | 'hints' | 'coordinatorWatch'>;
   readonly #group: string;
   /** The connection to the coordinator. Null while the coordinator is unknown. */
   #connection: BrokerConnection | null = null;
@@ -109,7 +109,7 @@ export class GroupCoordinator {
   readonly #watched: CoordinatorClient;
   #isClosed = false;
 
-  constructor(cluster: Pick<Cluster, 'pool' | 'brokers' | 'coordinatorWatch'>, group: string) {
+  constructor(cluster: Pick<Cluster, 'pool' | 'brokers' | 'hints' | 'coordinatorWatch'>, group: string) {
     this.#cluster = cluster;
     this.#group = group;
     this.#watched = {

@@ -16,13 +16,13 @@ export class ReachableListeners {
     this.#connect = connect;
   }
 
-  readonly connect: Connect = async ({ others = [], ...broker }, signal) => {
+  readonly connect: Connect = async ({ others = [], ...broker }, signal, onResponse) => {
     const listeners = [broker, ...others.filter((other) => brokerAddress(other) !== brokerAddress(broker))];
-    if (listeners.length === 1) return this.#connect(broker, signal);
+    if (listeners.length === 1) return this.#connect(broker, signal, onResponse);
     const hasWorked = (listener: BrokerEndpoint): boolean => this.#reached.has(brokerAddress(listener));
     const connection = await firstToConnect<BrokerEndpoint, BrokerConnection>({
       among: [...listeners.filter(hasWorked), ...listeners.filter((listener) => !hasWorked(listener))],
-      attempt: (listener, ending) => this.#connect({ ...broker, ...listener }, ending),
+      attempt: (listener, ending) => this.#connect({ ...broker, ...listener }, ending, onResponse),
       headStartMs: HEAD_START_MS,
       signal,
       discard: (surplus) => surplus.close(),

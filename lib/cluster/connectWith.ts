@@ -5,8 +5,16 @@ import type { BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { BrokerVersionsMemory } from '../kafka/connection/BrokerVersionsMemory';
 import type { BrokerSecurity } from '../security/connectionSecurity';
 
-/** Opens an authenticated connection that is ready for requests. */
-export type Connect = (broker: BrokerEndpoint, signal: AbortSignal) => Promise<BrokerConnection>;
+/**
+ * Opens an authenticated connection that is ready for requests.
+ *
+ * @param onResponse - called once the address has led to a broker, even if the login then fails
+ */
+export type Connect = (
+  broker: BrokerEndpoint,
+  signal: AbortSignal,
+  onResponse?: () => void,
+) => Promise<BrokerConnection>;
 
 /**
  * The limit on the size of a response is never lower than this, because a single message may exceed `fetch.max.bytes`.
@@ -19,7 +27,7 @@ const MIN_IDLE_MS = 1_000;
 export function connectWith(config: ResolvedConfig, security: BrokerSecurity, network: Network): Connect {
   const memory = new BrokerVersionsMemory();
   const idleMs = config['connections.max.idle.ms'];
-  return (broker, signal) =>
+  return (broker, signal, onResponse) =>
     BrokerConnection.connect(broker, {
       clientId: config['client.id'],
       timeoutMs: config['socket.timeout.ms'],
@@ -29,5 +37,6 @@ export function connectWith(config: ResolvedConfig, security: BrokerSecurity, ne
       security,
       ...network,
       signal,
+      onResponse,
     });
 }

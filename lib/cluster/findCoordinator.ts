@@ -1,17 +1,26 @@
 import { ConnectorError } from '../common/errors';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
-import { NONE } from '../kafka/protocol/errorCodes';
+import { COORDINATOR_NOT_AVAILABLE, NONE } from '../kafka/protocol/errorCodes';
 import { findCoordinatorRequest } from '../kafka/protocol/findCoordinator';
+import type { Hint } from './BrokerHints';
 import type { Cluster } from './Cluster';
 import { coordinatorFailure, isFinal } from './coordinatorErrors';
 import type { AnyBrokerOptions } from './KnownBrokers';
+
+export const NO_COORDINATOR: Hint = {
+  problem: 'no group coordinator has appeared',
+  advice:
+    'one possible cause is that fewer brokers are running than their offsets.topic.replication.factor (default 3): ' +
+    'on a single broker, set it to 1',
+  causes: ({ context }) => context.brokerCode === COORDINATOR_NOT_AVAILABLE,
+};
 
 /**
  * Asks brokers until one of them names the coordinator of the group. As a side effect, the broker creates the topic
  * `__consumer_offsets` if it does not exist yet.
  */
 export async function findCoordinator(
-  { pool, brokers }: Pick<Cluster, 'pool' | 'brokers'>,
+  { pool, brokers, hints }: Pick<Cluster, 'pool' | 'brokers' | 'hints'>,
   group: string,
   options: AnyBrokerOptions,
 ): Promise<BrokerEndpoint> {
@@ -25,6 +34,7 @@ export async function findCoordinator(
         throw legacy === '0.8' && isLost ? tooOld(error) : error;
       });
     if (errorCode === NONE) return brokers.at(coordinator);
+    if (errorCode === COORDINATOR_NOT_AVAILABLE) hints.see(NO_COORDINATOR);
     const failure = coordinatorFailure(errorCode, 'FindCoordinator', group, brokerAddress(broker));
     // Return a permanent error instead of throwing it, so that no other broker is asked. All would give the same
     // answer.
@@ -40,6 +50,7 @@ export async function findCoordinator(
     throw isPermanent ? (temporary ?? error) : error;
   });
   if (ConnectorError.is(found)) throw found;
+  hints.ruleOut(NO_COORDINATOR);
   return found;
 }
 

@@ -131,5 +131,5 @@ function isUnreachable({ code, context: { broker, brokerCode } }: ConnectorError
 
 function adviceFor(error: ConnectorError): string {
   if (!isUnreachable(error)) return '';
-  return '; check that the broker is running, and that its advertised address can be reached from here';
+  return '; check that the broker is running and reachable';
 }

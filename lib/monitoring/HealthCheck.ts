@@ -114,15 +114,20 @@ export class HealthCheck {
     const problems = [...this.#sightings.values()]
       .filter(({ symptom, sinceMs }) => nowMs - sinceMs >= this.#thresholdOf(symptom))
       .sort((a, b) => a.sinceMs - b.sinceMs)
-      .map(({ symptom: { code, message, advice = PROBLEMS[code].advice, partitions = [] }, since }) => ({
-        code,
-        message,
+      .map(({ symptom, since }) => ({
+        code: symptom.code,
+        message: symptom.message,
         since,
-        advice,
-        partitions: partitions.map(barePartition),
+        advice: this.#adviceFor(symptom),
+        partitions: (symptom.partitions ?? []).map(barePartition),
       }));
     const migrationPhase = this.#source.membership()?.migration?.phase;
     return { ok: problems.length === 0, problems, ...(migrationPhase != null && { migrationPhase }) };
+  }
+
+  #adviceFor({ code, cause, advice = PROBLEMS[code].advice }: Symptom): string {
+    const hint = cause === undefined ? undefined : this.#source.cluster()?.hints.explaining(cause);
+    return hint === undefined ? advice : `So far, ${hint.problem}; ${hint.advice}.`;
   }
 
   #thresholdOf({ code, thresholdMs = PROBLEMS[code].thresholdMs }: Symptom): number {
@@ -157,7 +162,7 @@ export class HealthCheck {
         code: 'MIGRATION_STALLED',
         thresholdMs: PROBLEMS.MIGRATION_STALLED.thresholdMs + waitMs,
         partitions: this.#assigned,
-        message: withCause(text, migration.error),
+        ...withCause(text, migration.error),
       };
       if (state === 'rebalancing') return;
     }
@@ -167,7 +172,7 @@ export class HealthCheck {
         const step = config['group.membership'] === 'none' ? 'started' : 'joined its group';
         yield {
           code: 'NOT_RUNNING',
-          message: withCause(`the connector has not ${step} yet`, this.#rebalanceError),
+          ...withCause(`the connector has not ${step} yet`, this.#rebalanceError),
         };
         return;
       }
@@ -176,7 +181,7 @@ export class HealthCheck {
         yield {
           code: 'NOT_RUNNING',
           subject: 'ended',
-          message: withCause('the connector was shut down', this.#closeError),
+          message: withCause('the connector was shut down', this.#closeError).message,
         };
         return;
       case 'suspended': {
@@ -190,7 +195,7 @@ export class HealthCheck {
         yield {
           code: 'NO_SESSION',
           ...(hasLeft && { thresholdMs: PROBLEMS.NO_OWNER.thresholdMs }),
-          message: withCause(
+          ...withCause(
             `this member has no confirmed session with ${server}`,
             this.#rebalanceError ?? this.#sessionError,
           ),
@@ -202,6 +207,7 @@ export class HealthCheck {
           code: 'NO_OWNER',
           subject: `own ${this.#rebalances}`,
           partitions: this.#assigned,
+          cause: this.#rebalanceError,
           message: 'the rebalance has not finished, so nobody reads the partitions of this member',
         };
         break;
@@ -210,6 +216,7 @@ export class HealthCheck {
           yield {
             code: 'NO_OWNER',
             subject: `own ${this.#rebalances}`,
+            cause: this.#rebalanceError,
             message:
               'the rebalance has not finished. This member keeps reading, but partitions that are being reassigned may have no reader',
           };
@@ -224,7 +231,7 @@ export class HealthCheck {
     if (this.#rebalanceError !== null)
       yield {
         code: 'REBALANCE_FAILED',
-        message: withCause('the rebalance keeps failing', this.#rebalanceError),
+        ...withCause('the rebalance keeps failing', this.#rebalanceError),
       };
     yield* this.#hasUnusedZookeeper ? chrootSymptoms(membership) : absenceSymptoms(membership);
     const { owned } = consumption.claimed;
@@ -258,6 +265,6 @@ function* chrootSymptoms(membership: ReturnType<Monitored['membership']>): Gener
   for (const symptom of absent) yield { ...symptom, message: `${symptom.message}: ${why}`, advice };
 }
 
-function withCause(text: string, error: ConnectorError | null): string {
-  return error === null ? text : `${text}: ${error.message}`;
+function withCause(text: string, cause: ConnectorError | null): Pick<Symptom, 'message' | 'cause'> {
+  return { message: cause === null ? text : `${text}: ${cause.message}`, cause };
 }

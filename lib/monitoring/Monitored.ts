@@ -13,7 +13,7 @@ export interface Monitored {
     GroupMembership,
     'lastHeartbeatMs' | 'absentTopics' | 'absentPartitions' | 'findUnowned' | 'migration'
   > | null;
-  readonly cluster: () => Pick<Cluster, 'hasUnusedZookeeper'> | null;
+  readonly cluster: () => Pick<Cluster, 'hasUnusedZookeeper' | 'hints'> | null;
   readonly state: () => ConnectorState;
   /**
    * Returns since when the rebalance listener's `beforeStartingFetchers` has been running or failing, or null if it is

@@ -29,6 +29,7 @@ export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
       code: codeOf(alike[0]),
       subject,
       sinceMs,
+      cause: alike[0].error,
       partitions,
       message: `${namesOf(partitions)} cannot be read: ${alike[0].error.message}`,
     };
@@ -47,6 +48,7 @@ export function* failureSymptoms(owned: readonly PartitionTopicInfo[]): Generato
     yield {
       code: 'NO_POSITION',
       partitions: waiting,
+      cause: waiting[0]?.failure,
       message: `${namesOf(waiting)} cannot be read until the stored offset is known: ${errorText(waiting[0]?.failure)}`,
     };
   }

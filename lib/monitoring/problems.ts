@@ -1,4 +1,5 @@
 import type { MonotonicMs } from '../common/delay';
+import type { ConnectorError } from '../common/errors';
 import type { MigrationPhase } from '../common/events';
 import type { TopicPartition } from '../common/types';
 
@@ -59,6 +60,8 @@ export interface Symptom extends Pick<HealthProblem, 'code' | 'message'> {
   /** If set, `thresholdMs` and `advice` override the defaults that `PROBLEMS` has for the code. */
   readonly thresholdMs?: number;
   readonly advice?: string;
+  /** Set if the symptom may come from waiting for a broker: the latest error, or null if there is none yet. */
+  readonly cause?: ConnectorError | null | undefined;
 }
 
 /**
@@ -109,12 +112,12 @@ export const PROBLEMS: Readonly<
   NO_POSITION: {
     thresholdMs: 5_000,
     advice:
-      'Check that the topic exists and that this client may describe it. An open transaction ends after its transaction.timeout.ms at the latest.',
+      'Check that the brokers are running, that the topic exists, and that this client may describe it. An open transaction ends after its transaction.timeout.ms at the latest.',
   },
   BROKER_UNREACHABLE: {
     thresholdMs: 5_000,
     advice:
-      'Check that the broker is running, that its advertised address is reachable, and that it accepts this client without throttling it.',
+      'Check that the broker is running and reachable, and that it accepts this client without throttling it.',
   },
   FETCH_EMPTY: {
     thresholdMs: 5_000,

@@ -83,7 +83,7 @@ export interface KafkaOffsetStoreOptions {
   readonly group: string;
   readonly cluster: Pick<
     Cluster,
-    'pool' | 'brokers' | 'coordinatorWatch' | 'existingTopics' | 'confirmTopics'
+    'pool' | 'brokers' | 'coordinatorWatch' | 'hints' | 'existingTopics' | 'confirmTopics'
   >;
   /** Returns true while this member's session cannot have expired. Nothing is committed if it returns false. */
   readonly isValid: () => boolean;

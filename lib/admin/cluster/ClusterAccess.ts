@@ -23,6 +23,8 @@ export interface AdminSetup extends ClientSetup {
   readonly timeoutMs: number;
   /** How long to wait for a response from a single server. */
   readonly serverTimeoutMs: number;
+  /** Shared by all calls, so that none blames an address that has worked in an earlier one. */
+  readonly ruledOutHints: Set<string>;
   readonly onProgress: (progress: Progress) => void;
 }
 
@@ -52,8 +54,11 @@ export async function withCluster<T>(
   // Every broker and every running admin call adds a listener to one of these signals. Many listeners are normal here,
   // so turn off Node's warning about a listener leak.
   setMaxListeners(Infinity, signal, setup.signal);
-  const { config, logger, connect, serverTimeoutMs } = setup;
-  const cluster = new Cluster({ config, logger, events: new Events(logger) }, { connect, serverTimeoutMs });
+  const { config, logger, connect, serverTimeoutMs, ruledOutHints } = setup;
+  const cluster = new Cluster(
+    { config, logger, events: new Events(logger) },
+    { connect, serverTimeoutMs, ruledOutHints },
+  );
   let zookeeper: ClusterAccess['zookeeper'] = null;
   const end = (): void => {
     const text = `the time limit of ${setup.timeoutMs} ms was exceeded; raise timeoutMs (--timeout)`;

@@ -11,6 +11,7 @@ import type { MemberDescription, OffsetsStorage } from '../types';
 import { isConsumerProtocol, topicsOfMembers } from './coordinatedMembers';
 import { Coordinators } from './Coordinators';
 import { readKafkaGroups, type GroupInKafka } from './kafkaGroups';
+import { offsetsTopicHint, warnOfOffsetsTopic } from './offsetsTopicHint';
 import { onlyAtCoordinator } from './migrationState';
 import { isNodeName, readZookeeperGroup, type Scope, type ZookeeperGroup } from './zookeeperGroup';
 
@@ -96,13 +97,19 @@ export async function readGroup(access: ClusterAccess, group: string): Promise<G
  *
  * @throws ConnectorError GROUP_NOT_FOUND, or the error that prevented reading the group
  */
-export function assertExists({ usesZookeeper }: ClusterAccess, record: GroupRecord): void {
+export function assertExists(access: ClusterAccess, record: GroupRecord): void {
   if (exists(record)) return;
   assertComplete(record);
-  const where = usesZookeeper
+  const hint = offsetsTopicHint(access);
+  // Brokers in KRaft mode that have never had a group are new, so there is hardly a ZooKeeper beside them.
+  const isNew = hint !== null && access.cluster.metadata.versions?.isKraft === true;
+  const where = access.usesZookeeper
     ? 'neither in ZooKeeper nor known to the brokers; check its name, and the chroot in zookeeper.connect (--zookeeper)'
-    : 'not known to the brokers; for a group in ZooKeeper, set zookeeper.connect (--zookeeper)';
-  throw new ConnectorError('GROUP_NOT_FOUND', `group ${excerpt(record.group)} is ${where}`);
+    : `not known to the brokers${isNew ? '' : '; for a group in ZooKeeper, set zookeeper.connect (--zookeeper)'}`;
+  throw new ConnectorError(
+    'GROUP_NOT_FOUND',
+    `group ${excerpt(record.group)} is ${where}${hint === null ? '' : `; ${hint}`}`,
+  );
 }
 
 export function assertComplete({ errors: [error] }: GroupRecord): void {
@@ -138,6 +145,12 @@ export async function readStoppedGroup(access: ClusterAccess, group: string): Pr
   assertComplete(record);
   warnOfUnseenMembers(access, record);
   return record;
+}
+
+/** Members of a ZooKeeper group that has no offsets anywhere may be trying in vain to store them in Kafka. */
+export function warnOfWaitingMembers(access: ClusterAccess, record: GroupRecord): void {
+  if (record.zookeeper?.offsets.length === 0 && record.kafka === null && membersOf(record).length > 0)
+    warnOfOffsetsTopic(access);
 }
 
 export function warnOfUnseenMembers(

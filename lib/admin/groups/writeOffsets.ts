@@ -79,7 +79,7 @@ async function writeTo(
       report(some.length);
     }
   } catch (cause) {
-    const text = `the offsets could not be written to ${name}: ${errorText(signal.reason ?? cause)}. Some may have changed; describe the group before you start it`;
+    const text = `the offsets could not be written to ${name}: ${errorText(access.cluster.hints.addTo(signal.reason ?? cause))}. Some may have changed; describe the group before you start it`;
     throw new ConnectorError('COMMIT_FAILED', text, { cause });
   }
 }

@@ -96,7 +96,10 @@ async function show<Round extends { readonly errors: readonly string[] }>(
   return EXIT.ok;
 }
 
-function listPage({ groups: summaries }: GroupList, { values, settings, terminal }: Invocation): Page {
+function listPage(
+  { groups: summaries, errors }: GroupList,
+  { values, settings, terminal }: Invocation,
+): Page {
   const columns: Column<GroupSummary>[] = [
     { title: 'GROUP', overflow: 'above', cell: ({ group }) => group },
     { title: 'KIND', dropped: 'last', cell: ({ kind }) => kind },
@@ -122,9 +125,9 @@ function listPage({ groups: summaries }: GroupList, { values, settings, terminal
     },
   ];
   const notes: string[] = [];
-  if (summaries.length === 0) {
+  if (summaries.length === 0 && errors.length === 0) {
     notes.push(
-      `No groups were found. Brokers list only those that the client may describe.${settings['zookeeper.connect'] === undefined ? ' Groups in ZooKeeper need --zookeeper.' : ''}`,
+      `No groups were found. Brokers list only those that the client may describe.${settings['zookeeper.connect'] === undefined ? ' If the cluster has ZooKeeper, its groups need --zookeeper.' : ''}`,
     );
   }
   notes.push(...summaries.filter(isSplit).map(({ group }) => `${group}: ${TWO_KINDS}.`));

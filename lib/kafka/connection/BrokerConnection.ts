@@ -41,6 +41,8 @@ export interface BrokerConnectionOptions {
   readonly memory?: BrokerVersionsMemory;
   /** The cache of DNS lookups, which all connections of a client share. */
   readonly addresses?: HostAddresses;
+  /** Called when the broker's versions are known. */
+  readonly onResponse?: (() => void) | undefined;
 }
 
 type AttemptOptions = BrokerConnectionOptions & Route;
@@ -86,6 +88,7 @@ export class BrokerConnection {
     const connection = await throughAnyAddress(broker, options, (route) =>
       BrokerConnection.#negotiate(broker, { ...options, ...route }),
     );
+    options.onResponse?.();
     try {
       if (connection.versions.legacy === null) await connection.#logInIfRequired(options);
       const server = { host: broker.host, port: broker.port, address: connection.ipAddress };

@@ -190,7 +190,11 @@ it('waits only once for a silent broker, shows progress, and has the figures of 
   expect({ code, groups, errors }).toMatchObject({
     code: 3,
     groups: [{ lag: 66, isLagComplete: false }],
-    errors: [containing('within 6000 ms; if it is only slow, raise timeoutMs (--timeout)')],
+    errors: [
+      withKeywords(
+        'within 6000 ms; … advertised.listeners … if it is only slow, raise timeoutMs (--timeout)',
+      ),
+    ],
   });
   expect(stderr).toMatch(/\r.\[K[a-z ]+ \(\d s\)/);
 });

@@ -1,3 +1,4 @@
+import { BrokerHints } from '../../../../lib/cluster/BrokerHints';
 import { BrokerPool } from '../../../../lib/cluster/BrokerPool';
 import type { Cluster } from '../../../../lib/cluster/Cluster';
 import type { Connect } from '../../../../lib/cluster/connectWith';
@@ -46,13 +47,14 @@ export function kafkaStoreOf(
     ((broker, signal) => BrokerConnection.connect(broker, { ...CONNECTING, memory, signal }));
   const { existingTopics = lasting, confirmTopics = () => Promise.resolve(), isValid = () => true } = given;
   const pool = new BrokerPool({ connect, timeoutMs: CONNECTING.timeoutMs, spareMs: 10_000 });
+  const hints = new BrokerHints(contextOf().logger);
   const known = new KnownBrokers(pool, brokers, () => null);
   if (given.clusterBrokers !== undefined) known.all = given.clusterBrokers;
   const context = contextOf({ config: configOf({ ...SETTINGS, ...settings }) });
-  const coordinatorWatch = new CoordinatorWatch({ pool, brokers: known }, context.logger);
+  const coordinatorWatch = new CoordinatorWatch({ pool, brokers: known, hints }, context.logger);
   const store = new KafkaOffsetStore(context, {
     group: 'g',
-    cluster: { pool, brokers: known, coordinatorWatch, existingTopics, confirmTopics },
+    cluster: { pool, brokers: known, hints, coordinatorWatch, existingTopics, confirmTopics },
     isValid,
   });
   return Object.assign(store, {

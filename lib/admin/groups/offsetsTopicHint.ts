@@ -1,0 +1,22 @@
+import { NO_COORDINATOR } from '../../cluster/findCoordinator';
+import { orNull } from '../../common/orError';
+import { OFFSETS_TOPIC } from '../../kafka/protocol/findCoordinator';
+import type { ClusterAccess } from '../cluster/ClusterAccess';
+
+/** Kafka's default for `offsets.topic.replication.factor`. */
+const DEFAULT_REPLICAS = 3;
+
+/**
+ * Returns a hint if the cluster has no offsets topic, and too few brokers to create one with Kafka's defaults. A
+ * read-only call cannot make sure by asking for a coordinator, because that would create the topic.
+ */
+export function offsetsTopicHint({ metadata, cluster }: ClusterAccess): string | null {
+  const isMissing = orNull(metadata)?.hasTopic(OFFSETS_TOPIC) === false;
+  if (!isMissing || cluster.brokers.advertised.length >= DEFAULT_REPLICAS) return null;
+  return `the brokers list no topic ${OFFSETS_TOPIC}. If a member is waiting for a group coordinator, ${NO_COORDINATOR.advice}`;
+}
+
+export function warnOfOffsetsTopic(access: ClusterAccess): void {
+  const hint = offsetsTopicHint(access);
+  if (hint !== null) access.logger.warn(hint);
+}
