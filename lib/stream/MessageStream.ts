@@ -85,6 +85,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   #drain: { readonly which: Selection; readonly resolve: () => void } | null = null;
   #lease = NO_LEASE;
   #isPaused = false;
+  readonly #misusedMethods = new Set<'pause' | 'resume'>();
   /** False from the moment a rebalance stops partitions until that rebalance has ended. */
   #isSettled = false;
   #isLeftOut = false;
@@ -156,14 +157,25 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     await this.settings.commit(this);
   }
 
-  pause(): void {
+  pause(...given: readonly unknown[]): void {
+    this.#warnOfArguments('pause', given);
     this.#isPaused = true;
     this.wake();
   }
 
-  resume(): void {
+  resume(...given: readonly unknown[]): void {
+    this.#warnOfArguments('resume', given);
     this.#isPaused = false;
     this.wake();
+  }
+
+  /** In JavaScript, nothing else keeps callers from mixing these methods up with those of the connector. */
+  #warnOfArguments(method: 'pause' | 'resume', given: readonly unknown[]): void {
+    if (given.every((one) => one === undefined) || this.#misusedMethods.has(method)) return;
+    this.#misusedMethods.add(method);
+    this.settings.logger.warn(
+      `stream.${method} ignores its arguments, and ${method}s the whole stream; pass partitions to connector.${method}`,
+    );
   }
 
   // --- called by the loop (LoopSource) -----------------------------------------------------------------------------

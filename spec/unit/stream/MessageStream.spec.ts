@@ -1,6 +1,7 @@
 import { getEventListeners, getMaxListeners } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 
+import { silentLogger } from '../../../lib/common/logger';
 import type { MessageStream } from '../../../lib/stream/MessageStream';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { holdUp } from '../../support/TurnMeter';
@@ -272,4 +273,20 @@ describe('the options of a loop', () => {
     options.signal = new AbortController().signal;
     expect(await loop.next()).toEqual(DONE);
   });
+});
+
+it('pause and resume apply to the whole stream even if they get partitions, and each warns of that once', () => {
+  const warnings: string[] = [];
+  const { stream } = parts({ logger: { ...silentLogger, warn: (text) => warnings.push(text) } });
+  stream.pause();
+  stream.resume(undefined);
+  expect(warnings).toEqual([]);
+  for (const method of ['pause', 'resume', 'pause', 'resume'] as const) {
+    stream[method]([{ topic: 'orders', partition: 0 }]);
+    expect(stream.isPaused).toBe(method === 'pause');
+  }
+  expect(warnings).toEqual([
+    expect.stringContaining('connector.pause'),
+    expect.stringContaining('connector.resume'),
+  ]);
 });
