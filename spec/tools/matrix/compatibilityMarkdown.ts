@@ -38,7 +38,7 @@ const PLATFORMS = `## Platforms
 
 - The tests on Node.js 20, 22 and 24, the README's demo and \`npm test\` on 20.11, and the installed package on 20.0.
 - With version 1.2.0, a short check of groups, codecs, threads and \`zkconsumer\` on Node.js 26, on Bun 1.5, and with a
-  read-only root file system. Deno 2.9 passed it too, except for a thread's \`signal\`.
+  read-only root file system. Deno 2.9 passed it too, except for [a thread's \`signal\`](threads.md).
 
 **Only emulated:**
 
