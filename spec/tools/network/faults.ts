@@ -41,6 +41,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     limits: onlyUnfinished,
     async play(scene) {
       scene.network.unplug(scene.server);
+      await untilSessionsLost(scene);
       await untilElected(scene);
       await untilReading(scene);
     },
@@ -51,6 +52,9 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     limits: onlyUnfinished,
     async play(scene) {
       scene.network.separate(scene.server, ZOOKEEPERS);
+      // A member that finds the old leader in time keeps its session. One that finds it later may be told that its
+      // session has expired, although the other servers still have it.
+      await scene.network.withoutRoutes('member2', [scene.server], () => untilSessionsLost(scene));
       await untilElected(scene);
       await untilReading(scene);
     },
@@ -134,11 +138,14 @@ async function until({ note }: Scene, description: string, condition: () => unkn
   note(description);
 }
 
-async function untilElected(scene: Scene): Promise<void> {
-  const others = ZOOKEEPERS.filter((host) => host !== scene.server).map(zookeeperOn);
+async function untilSessionsLost(scene: Scene): Promise<void> {
   await until(scene, 'each group has lost a session', () =>
     scene.groups.every(({ processes }) => processes.some((one) => one.eventsOf('session:lost').length > 0)),
   );
+}
+
+async function untilElected(scene: Scene): Promise<void> {
+  const others = ZOOKEEPERS.filter((host) => host !== scene.server).map(zookeeperOn);
   await until(scene, 'another ZooKeeper server leads', async () =>
     (await Promise.all(others.map(modeOf))).includes('leader'),
   );
