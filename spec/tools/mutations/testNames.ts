@@ -21,7 +21,7 @@ export function testNamesIn(text: string): string[] {
       const callee = calleeOf(node.expression);
       if (title !== undefined && ts.isStringLiteralLike(title)) {
         if (/^describe(\.each)?$/.test(callee)) inside = [...titles, title.text];
-        if (/^(it|test)(\.each)?$/.test(callee)) names.push([...titles, title.text].join(' '));
+        if (/^(it|test)(\.concurrent)?(\.each)?$/.test(callee)) names.push([...titles, title.text].join(' '));
       }
     }
     ts.forEachChild(node, (child) => walk(child, inside));
