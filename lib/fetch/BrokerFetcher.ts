@@ -123,6 +123,8 @@ export class BrokerFetcher {
   readonly #wakeup = new Wakeup();
   /** The fetch that has no complete response yet, if any. */
   #pending: PendingFetch | null = null;
+  /** True if the broker fell silent during the latest fetch. One that is always late is reported only once. */
+  #wasSilent = false;
   /**
    * The memory allowance per partition that the current fetch sizes are based on. When the allowance changes, the
    * fetcher must send new fetch sizes for all partitions. That includes idle partitions, because the broker's fetch
@@ -347,11 +349,14 @@ export class BrokerFetcher {
   ): Promise<FetchResponse> {
     const { config } = this.#context;
     const { onSilent, onSlow } = this.#settings;
+    const followsSilence = this.#wasSilent;
+    this.#wasSilent = false;
     this.#pending = new PendingFetch(config['fetch.wait.max.ms'], {
       onSilent: () => {
         // Older brokers enforce quotas by staying silent.
-        if (this.isReceiving || !holdsBack(link.fetchVersion(maxVersion)))
-          onSilent(this.#requested, this.#noResponse());
+        if (!this.isReceiving && holdsBack(link.fetchVersion(maxVersion))) return;
+        if (!followsSilence && !this.#wasSilent) onSilent(this.#requested, this.#noResponse());
+        this.#wasSilent = true;
       },
       onSlow: () => onSlow(this.#broker),
     });

@@ -91,3 +91,16 @@ it.concurrent.each([0, 1_000])(
     ]);
   },
 );
+
+it.concurrent('a broker that answers every fetch late causes one warning', async () => {
+  await using cluster = await startCluster(TAPPED);
+  await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+  const member = await group.join();
+  const { proxy } = cluster.taps.of(1);
+  for (let count = 1; count <= 4; count += 1) {
+    cluster.produce('t', ['m']);
+    await member.untilReceived(count);
+    proxy.delayMs = count < 4 ? 4_000 : 0;
+  }
+  expect(member.logged.warnings).toEqual([expect.stringContaining('has not responded to a fetch')]);
+});
