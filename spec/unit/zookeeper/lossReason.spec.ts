@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { startCluster } from '../../support/cluster/startCluster';
+import { TestGroup } from '../../support/group/TestGroup';
 import { LocalMember } from '../../support/members/LocalMember';
 import { useClocksWithoutStalls } from '../../support/withoutStalls';
 
@@ -70,6 +71,18 @@ describe('the reason for a session that is lost while the process is suspended',
       utilization: 0,
     }));
     expect(await reasonWith(kind, TIMEOUT_MS)).toMatch(/because this process did not run for [\d.]+ s/);
+  });
+
+  it('says so too if the coordinator is the first to notice', async () => {
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { membership: 'coordinator' });
+    const member = await group.join({ properties: { 'heartbeat.interval.ms': 100 } });
+    jest
+      .spyOn(performance, 'eventLoopUtilization')
+      .mockReturnValue({ idle: 15_000, active: 0, utilization: 0 });
+    cluster.failNextRequest({ api: 'Heartbeat', errorCode: 'UNKNOWN_MEMBER_ID' });
+    const { error } = await group.until('the loss', () => member.eventsOf('session:lost')[0]);
+    expect(error?.message).toContain('from the group, because this process did not run for 15.0 s');
   });
 });
 

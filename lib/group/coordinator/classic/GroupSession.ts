@@ -21,7 +21,7 @@ import type { CommittingMember } from '../../../offsets/KafkaOffsetStore';
 import { MemberRequests, type MemberResponse } from './MemberRequests';
 import { isRemoval, reactionTo, type MemberRequest, type Reaction } from './reactions';
 import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
-import { REMOVED, SessionReport, whyExpired } from '../shared/SessionReport';
+import { SessionReport, whyExpired, whyRemoved } from '../shared/SessionReport';
 
 /** The timeout for a LeaveGroup request, including retries. */
 const LEAVE_LIMIT_MS = 3_000;
@@ -215,7 +215,7 @@ export class GroupSession implements CommittingMember {
    */
   joinAnswered(reaction: Reaction): void {
     if (reaction === 'join as a new member') this.#memberId = '';
-    if (isRemoval(reaction) && this.#generation?.isOwner === true) this.#lose(REMOVED);
+    if (isRemoval(reaction) && this.#generation?.isOwner === true) this.#removed();
   }
 
   /** Enters a new generation after a successful JoinGroup, and starts sending its heartbeats. */
@@ -504,7 +504,11 @@ export class GroupSession implements CommittingMember {
       this.#refusedId = this.#isStatic ? '' : this.#memberId;
       this.#memberId = '';
     }
-    if (isRemoval(reaction)) this.#lose(REMOVED);
+    if (isRemoval(reaction)) this.#removed();
+  }
+
+  #removed(): void {
+    this.#lose(whyRemoved(this.lease, this.#context.config['session.timeout.ms']));
   }
 
   /**

@@ -23,7 +23,7 @@ import type { GenerationIdentity } from '../../../kafka/protocol/groupRequests';
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import type { CommittingMember } from '../../../offsets/KafkaOffsetStore';
 import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
-import { REMOVED, SessionReport, whyExpired } from '../shared/SessionReport';
+import { SessionReport, whyExpired, whyRemoved } from '../shared/SessionReport';
 import { Grants, type Grant } from './Grants';
 import { isTemporary, ruleFor } from './reactions';
 import { ProtocolRefusal, sendInOrder } from './sendInOrder';
@@ -356,7 +356,7 @@ export class ConsumerSession implements CommittingMember {
       }
       const error = this.#failure(result, 'BROKER_ERROR');
       if (reaction === 'lose') {
-        this.#lose(`${REMOVED}: ${error.message}`);
+        this.#lose(`${whyRemoved(this.lease, this.#timeout.ms)}: ${error.message}`);
         return;
       }
       if (reaction === 'stop') {

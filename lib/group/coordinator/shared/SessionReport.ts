@@ -3,8 +3,6 @@ import type { Events } from '../../../common/events';
 import type { SessionState } from '../../../common/lease';
 import type { SessionLease } from '../../../common/SessionLease';
 
-export const REMOVED = 'the coordinator has removed this member from the group';
-
 /**
  * Tracks the state of the coordinator session for the application. Emits an event for each change, except when the
  * member leaves the group.
@@ -42,6 +40,13 @@ export class SessionReport {
   left(): void {
     this.state = null;
   }
+}
+
+/** A process that resumes may hear of its removal before it notices that its lease is over. */
+export function whyRemoved(lease: SessionLease, sessionMs: number): string {
+  const removed = 'the coordinator has removed this member from the group';
+  const suspension = lease.suspension(sessionMs / 2);
+  return suspension === null ? removed : `${removed}, because ${suspension}`;
 }
 
 /**
