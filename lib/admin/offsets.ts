@@ -9,6 +9,7 @@ import { blocked } from '../group/migration/phases';
 import { CONSUMERS_PATH } from '../zookeeper/paths';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { coordinatedGroupOf, hasMoved, isUnderWay, phaseOf } from './groups/migrationState';
+import { zookeeperAdvice } from './groups/offsetsTopicHint';
 import {
   assertStoresAgree,
   byPartition,
@@ -185,10 +186,8 @@ function warnOfHiddenChanges(
  * offsets. Members with `dual.commit.enabled` read both ZooKeeper and Kafka and start from the larger offset, so an old
  * offset left in either store could undo the reset.
  */
-function storesToWrite(
-  { storage, usesZookeeper, logger }: ClusterAccess,
-  record: GroupRecord,
-): OffsetsStorage[] {
+function storesToWrite(access: ClusterAccess, record: GroupRecord): OffsetsStorage[] {
+  const { storage, usesZookeeper, logger } = access;
   const { group, kafka } = record;
   const valid = storeOf(record, storage);
   const isRead = (store: OffsetsStorage): boolean =>
@@ -202,7 +201,7 @@ function storesToWrite(
       ? 'yet, so they go to ZooKeeper, where a coordinator group would not find them; for a ' +
         'coordinator group, set offsets.storage (--offsets-storage) to kafka'
       : 'yet in Kafka, so these will be its first. ZooKeeper was not checked for members or ' +
-        'offsets; for a ZooKeeper group, set zookeeper.connect (--zookeeper)';
+        `offsets${zookeeperAdvice(access)}`;
     logger.warn(`group ${excerpt(group)} has no offsets ${where}`);
   }
   if (stores.includes('zookeeper') && !isNodeName(group)) {

@@ -137,7 +137,7 @@ it.concurrent('all clients name the replication factor if no coordinator appears
     'offsets.storage': 'kafka',
   });
   const group = `--group g -b ${addressOf(kafka4)}`;
-  const [, verify, ...errors] = await Promise.all([
+  const [, verify, groups, reset, ...errors] = await Promise.all([
     Promise.all(withCoordinator(old, kafka4).map((settings) => advise(settings, REPLICAS, true))),
     complaintOf(`verify ${group}`),
     complaintOf(`groups -b ${addressOf(kafka4)}`),
@@ -147,8 +147,8 @@ it.concurrent('all clients name the replication factor if no coordinator appears
       .then(() => complaintOf(`describe --group w --zookeeper ${old.zookeeperConnect}`)),
     failureOfMigrating(old),
   ]);
-  for (const error of [verify, ...errors]) expect(error).toContain(REPLICAS);
-  expect(verify).not.toContain('--zookeeper');
+  for (const error of [verify, groups, reset, ...errors]) expect(error).toContain(REPLICAS);
+  for (const text of [verify, groups, reset]) expect(text).not.toMatch(/--zookeeper|may describe/);
   expect(await unaffected.started).toBeNull();
   expect(unaffected.log.join()).not.toContain(REPLICAS);
 });

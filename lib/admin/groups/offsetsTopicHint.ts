@@ -16,7 +16,18 @@ export function offsetsTopicHint({ metadata, cluster }: ClusterAccess): string |
   return `the brokers list no topic ${OFFSETS_TOPIC}. If a member is waiting for a group coordinator, ${NO_COORDINATOR.advice}`;
 }
 
+/**
+ * Returns the advice to look in ZooKeeper, as the end of a sentence, or '' if it would mislead. Brokers in KRaft mode
+ * that have never had a group are new, so there is hardly a ZooKeeper beside them.
+ */
+export function zookeeperAdvice(access: ClusterAccess): string {
+  const isNew = offsetsTopicHint(access) !== null && access.cluster.metadata.versions?.isKraft === true;
+  return isNew || access.usesZookeeper
+    ? ''
+    : '; for a group in ZooKeeper, set zookeeper.connect (--zookeeper)';
+}
+
 export function warnOfOffsetsTopic(access: ClusterAccess): void {
   const hint = offsetsTopicHint(access);
-  if (hint !== null) access.logger.warn(hint);
+  if (hint !== null) access.logger.warn(hint + zookeeperAdvice(access));
 }

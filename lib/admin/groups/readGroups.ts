@@ -11,7 +11,7 @@ import type { MemberDescription, OffsetsStorage } from '../types';
 import { isConsumerProtocol, topicsOfMembers } from './coordinatedMembers';
 import { Coordinators } from './Coordinators';
 import { readKafkaGroups, type GroupInKafka } from './kafkaGroups';
-import { offsetsTopicHint, warnOfOffsetsTopic } from './offsetsTopicHint';
+import { offsetsTopicHint, warnOfOffsetsTopic, zookeeperAdvice } from './offsetsTopicHint';
 import { onlyAtCoordinator } from './migrationState';
 import { isNodeName, readZookeeperGroup, type Scope, type ZookeeperGroup } from './zookeeperGroup';
 
@@ -101,11 +101,9 @@ export function assertExists(access: ClusterAccess, record: GroupRecord): void {
   if (exists(record)) return;
   assertComplete(record);
   const hint = offsetsTopicHint(access);
-  // Brokers in KRaft mode that have never had a group are new, so there is hardly a ZooKeeper beside them.
-  const isNew = hint !== null && access.cluster.metadata.versions?.isKraft === true;
   const where = access.usesZookeeper
     ? 'neither in ZooKeeper nor known to the brokers; check its name, and the chroot in zookeeper.connect (--zookeeper)'
-    : `not known to the brokers${isNew ? '' : '; for a group in ZooKeeper, set zookeeper.connect (--zookeeper)'}`;
+    : `not known to the brokers${zookeeperAdvice(access)}`;
   throw new ConnectorError(
     'GROUP_NOT_FOUND',
     `group ${excerpt(record.group)} is ${where}${hint === null ? '' : `; ${hint}`}`,

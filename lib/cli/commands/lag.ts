@@ -8,6 +8,8 @@ import type {
 } from '../../admin/types';
 import { TWO_KINDS } from '../../admin/verify';
 import { shortList } from '../../common/partitionNames';
+import { NO_COORDINATOR } from '../../cluster/findCoordinator';
+import type { Logger } from '../../common/logger';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { required, usageError, type Values } from '../options';
 import { intervalMs } from '../optionValues';
@@ -44,11 +46,17 @@ export const groups: Command = {
   options: ['group', 'topic', 'watch', 'interval', 'offsets-storage', 'timeout'],
   examples: ['--zookeeper zk1:2181/kafka', '--bootstrap-server kafka1:9092 --topic orders --watch'],
   async run(invocation) {
-    const { values, admin } = invocation;
+    const { values, terminal } = invocation;
     const filter = filterOf(values);
     const watch = watchOf(values);
-    const rounds = watch ? admin().watchGroups({ ...filter, ...watch }) : [await admin().listGroups(filter)];
-    return show(rounds, invocation, (list) => listPage(list, invocation));
+    let hasHint = false;
+    const warn: Logger['warn'] = (message, fields) => {
+      hasHint ||= message.includes(NO_COORDINATOR.advice);
+      terminal.logger.warn(message, fields);
+    };
+    const admin = invocation.admin({ logger: { ...terminal.logger, warn } });
+    const rounds = watch ? admin.watchGroups({ ...filter, ...watch }) : [await admin.listGroups(filter)];
+    return show(rounds, invocation, (list) => listPage(list, invocation, hasHint));
   },
 };
 
@@ -96,9 +104,11 @@ async function show<Round extends { readonly errors: readonly string[] }>(
   return EXIT.ok;
 }
 
+/** @param hasHint - true if a warning has already given a likelier reason for an empty list */
 function listPage(
   { groups: summaries, errors }: GroupList,
   { values, settings, terminal }: Invocation,
+  hasHint: boolean,
 ): Page {
   const columns: Column<GroupSummary>[] = [
     { title: 'GROUP', overflow: 'above', cell: ({ group }) => group },
@@ -127,7 +137,9 @@ function listPage(
   const notes: string[] = [];
   if (summaries.length === 0 && errors.length === 0) {
     notes.push(
-      `No groups were found. Brokers list only those that the client may describe.${settings['zookeeper.connect'] === undefined ? ' If the cluster has ZooKeeper, its groups need --zookeeper.' : ''}`,
+      hasHint
+        ? 'No groups were found.'
+        : `No groups were found. Brokers list only those that the client may describe.${settings['zookeeper.connect'] === undefined ? ' If the cluster has ZooKeeper, its groups need --zookeeper.' : ''}`,
     );
   }
   notes.push(...summaries.filter(isSplit).map(({ group }) => `${group}: ${TWO_KINDS}.`));
