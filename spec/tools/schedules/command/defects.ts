@@ -150,7 +150,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'position not validated',
-    searchFrom: 28,
+    searchFrom: 55,
     rule: 'nothing is lost',
     edits: [
       {
@@ -351,7 +351,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'session timeout of the brokers ignored',
-    searchFrom: 266,
+    searchFrom: 276,
     rule: 'one reader at a time',
     edits: [
       {
@@ -440,7 +440,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'a retry does not wait for its lent slot',
-    searchFrom: 85,
+    searchFrom: 230,
     rule: 'concurrency holds',
     edits: [
       { file: 'lib/stream/forEach/Slots.ts', find: 'task.mayRetry && !this.#mayCall', replace: 'false' },
