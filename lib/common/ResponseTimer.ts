@@ -31,8 +31,25 @@ export class ResponseTimer {
     if (limitMs !== Infinity) this.#step();
   }
 
+  get hasExpired(): boolean {
+    return this.#expiryImmediate !== undefined;
+  }
+
   get leftMs(): number {
     return this.#restMs + Math.max(0, this.#stepEndMs - performance.now());
+  }
+
+  /**
+   * Counts a new timeout from now, even if the old one has expired. The running step is kept, because replacing a Node
+   * timer after each read from a socket would slow down fetching. Must not be called after `clear`.
+   */
+  restart(limitMs: number): void {
+    this.#restMs = limitMs - Math.max(0, this.#stepEndMs - performance.now());
+    if (this.#restMs >= 0 && !this.hasExpired) return;
+    this.clear();
+    this.#expiryImmediate = undefined;
+    this.#restMs = limitMs;
+    this.#step();
   }
 
   clear(): void {

@@ -16,7 +16,7 @@ interface PendingFetchListener {
 export class PendingFetch {
   readonly #listener: PendingFetchListener;
   #dueMs: MonotonicMs;
-  #silence: ResponseTimer;
+  readonly #silence: ResponseTimer;
   /** Runs from the first byte on. */
   #transfer: ResponseTimer | null = null;
 
@@ -39,8 +39,7 @@ export class PendingFetch {
   /** Takes note that a part of the response has arrived. */
   readonly progress = (): void => {
     this.#dueMs = performance.now();
-    this.#silence.clear();
-    this.#silence = new ResponseTimer(WARN_AFTER_MS, this.#listener.onSilent);
+    this.#silence.restart(WARN_AFTER_MS);
     this.#transfer ??= new ResponseTimer(SLOW_RESPONSE_MS, () => undefined);
     if (this.#transfer.leftMs === 0) this.#listener.onSlow();
   };

@@ -230,27 +230,22 @@ export class BrokerRequests implements LoginConnection {
         return;
       }
       const { id, frame, headBytes, read } = prepare();
-      let timer: ResponseTimer | undefined;
+      let isSettled = false;
       const expire = async (): Promise<void> => {
-        const expired = timer;
         const isAlive = await isHeldBack?.();
         // Meanwhile, bytes may have arrived, or the request may have ended.
-        if (timer !== expired) return;
-        if (isAlive) startTimer();
+        if (isSettled || !timer.hasExpired) return;
+        if (isAlive) timer.restart(timeoutMs);
         else this.#lose(`no response to ${name} within ${timeoutMs} ms`);
       };
-      const startTimer = (): void => {
-        timer?.clear();
-        timer = new ResponseTimer(timeoutMs, () => void expire());
-      };
-      startTimer();
+      const timer = new ResponseTimer(timeoutMs, () => void expire());
       const onAbort = (): void => {
         const why = abortText(signal?.reason, `no response to ${name}`, `${name} was aborted`);
         this.#end(this.#unreachable(why, signal?.reason));
       };
       const settle = (): void => {
-        timer?.clear();
-        timer = undefined;
+        isSettled = true;
+        timer.clear();
         signal?.removeEventListener('abort', onAbort);
       };
       signal?.addEventListener('abort', onAbort);
@@ -267,7 +262,7 @@ export class BrokerRequests implements LoginConnection {
         progress: () => {
           // The timeout counts from the last byte, so that a large response on a slow link can complete. SO_TIMEOUT in
           // the JVM works the same way.
-          startTimer();
+          timer.restart(timeoutMs);
           onProgress?.();
         },
         fail: (error) => {

@@ -23,6 +23,25 @@ describe('a timer for a response', () => {
     },
   );
 
+  it.each([
+    [30, 100],
+    [99, 100],
+    [150, 100],
+    [1, 5],
+  ])('counts from a restart after %d of 100 ms, with a limit of %d ms', async (afterMs, limitMs) => {
+    jest.useFakeTimers({ doNotFake: ['setImmediate', 'clearImmediate', 'nextTick'] });
+    const over = jest.fn();
+    const timer = new ResponseTimer(100, over);
+    jest.advanceTimersByTime(afterMs);
+    timer.restart(limitMs);
+    jest.advanceTimersByTime(limitMs - 1);
+    await nextTurn();
+    expect([timer.hasExpired, over.mock.calls.length]).toEqual([false, 0]);
+    jest.advanceTimersByTime(1);
+    await nextTurn();
+    expect([timer.hasExpired, over.mock.calls.length]).toEqual([true, 1]);
+  });
+
   it.each([0, 50, 100])('never fires if it is cleared after %d of 100 ms', (ms) => {
     jest.useFakeTimers();
     const over = jest.fn();
