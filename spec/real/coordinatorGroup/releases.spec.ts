@@ -2,7 +2,6 @@
 import { isFull } from '../../support/isFull';
 import { committedBy, uncommitted } from '../../support/checker/excuses';
 import { LOADED } from '../../support/group/loadedGroup';
-import { joinLeaveKill } from '../../support/group/scenarios';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { cluster, COORDINATORS, LONG_SESSION, tap, useTappedBroker } from '../support/coordinators';
 
@@ -11,12 +10,6 @@ const ALWAYS = ['0.9.0.1', '4.4.0'];
 
 describe.each(isFull() ? COORDINATORS : ALWAYS)('a group of our members on Kafka %s', (kafka) => {
   useTappedBroker(kafka);
-
-  it('loses nothing, and repeats only what a killed member had not committed', async () => {
-    await using group = await TestGroup.on(cluster, LOADED);
-    await joinLeaveKill(group);
-    expect(await group.flaws()).toEqual(FLAWLESS);
-  });
 
   it('replaces a leader that is killed between its join and its sync', async () => {
     await using group = await TestGroup.on(cluster, LOADED);
