@@ -1,12 +1,16 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { MUTATIONS } from '../tools/mutations/mutations';
-import { codeHash, COMMANDS } from '../tools/runner/release';
-import { Results } from '../tools/runner/Results';
+import { Code } from '../tools/runner/Code';
+import { allRuns } from '../tools/runner/plan';
+import { COMMANDS, runsFirst } from '../tools/runner/release';
+import { Results, type Step } from '../tools/runner/Results';
 import { readOptions } from '../tools/schedules/command/readOptions';
+
+const stepOf = (name: string): Step => ({ name, part: 'all', sources: [] });
 
 describe('npm run test:release', () => {
   let folder: string;
@@ -17,7 +21,7 @@ describe('npm run test:release', () => {
     COMMANDS.filter(({ part }) => part === wanted).map(({ args }) => args.slice(args.indexOf('--') + 1));
 
   it('continues with what has not passed, and hides no earlier failure', () => {
-    const steps = ['good', 'bad', 'flaky', 'skips', 'new'].map((name) => ({ name, part: 'all' }));
+    const steps = ['good', 'bad', 'flaky', 'skips', 'new'].map(stepOf);
     const first = new Results(path.join(folder, 'results'));
     const good = { passed: 1, failed: 0, skipped: 0, ms: 60_000 };
     for (const name of ['bad', 'flaky']) first.add({ ...good, name, failed: 1 });
@@ -31,29 +35,53 @@ describe('npm run test:release', () => {
     );
   });
 
-  it('drops what has passed while the code was changed, and keeps the earlier results', () => {
-    const steps = ['earlier run', 'before', 'meanwhile'].map((name) => ({ name, part: 'all' }));
-    const good = { passed: 1, failed: 0, skipped: 0, ms: 1 };
-    const file = path.join(folder, 'results');
-    new Results(file).add({ ...good, name: 'earlier run' });
-    const results = new Results(file);
-    results.settle(false);
-    results.add({ ...good, name: 'before' });
-    results.settle(true);
-    results.add({ ...good, name: 'meanwhile' });
-    results.settle(false);
-    expect(new Results(file).open(steps)).toEqual(steps.slice(2));
+  it('repeats a step that has passed with other code, or whose result was dropped', () => {
+    const [kept, dropped] = [stepOf('kept'), stepOf('dropped')];
+    const changed = { ...kept, code: 'other' };
+    const results = new Results(path.join(folder, 'results'));
+    for (const { name } of [kept, dropped]) results.add({ name, passed: 1, failed: 0, skipped: 0, ms: 1 });
+    results.drop(dropped);
+    expect(results.open([kept, dropped, changed])).toEqual([dropped, changed]);
   });
 
-  it('starts again after a change of the code, but not of the docs', () => {
-    execFileSync('git', ['init', '--quiet', folder]);
-    const hashWith = (file: string, text: string): string => {
-      writeFileSync(path.join(folder, file), text);
-      return codeHash(folder);
+  const STEPS = {
+    soak: 'spec/tools/soak/',
+    bench: 'bench/',
+    a: 'spec/real/a.spec.ts',
+    b: 'spec/real/b.spec.ts',
+  };
+  it.each([
+    ['lib/index.ts', Object.keys(STEPS)],
+    ['package.json', Object.keys(STEPS)],
+    ['spec/support/Broker.java', Object.keys(STEPS)],
+    ['spec/tools/runner/main.ts', Object.keys(STEPS)],
+    ['spec/tools/soak/figures.ts', ['soak', 'bench', 'a']],
+    ['spec/tools/soak/member.ts', ['soak', 'a']],
+    ['spec/real/support/program.js', ['a', 'b']],
+    ['spec/real/b.spec.ts', ['b']],
+    ['bench/main.ts', ['bench']],
+    ['README.md', []],
+  ])('after a change to %s, repeats %j', (changed, repeated) => {
+    const write = (file: string, text = '// more'): void => {
+      mkdirSync(path.dirname(path.join(folder, file)), { recursive: true });
+      appendFileSync(path.join(folder, file), text);
     };
-    const before = hashWith('code.ts', 'a');
-    expect(hashWith('README.md', 'a')).toBe(before);
-    expect(hashWith('code.ts', 'b')).not.toBe(before);
+    execFileSync('git', ['init', '--quiet', folder]);
+    for (const file of ['lib/index.ts', 'spec/tools/soak/figures.ts', STEPS.b]) write(file);
+    write('bench/main.ts', "import '../spec/tools/soak/figures';");
+    write(STEPS.a, "import '../tools/soak/figures';");
+    const before = new Code(folder);
+    write(changed);
+    const after = new Code(folder);
+    const differing = Object.entries(STEPS).filter(([, one]) => before.hashOf([one]) !== after.hashOf([one]));
+    expect(differing.map(([name]) => name)).toEqual(repeated);
+  });
+
+  it('names sources and first steps that exist', () => {
+    const sources = COMMANDS.flatMap((command) => command.sources);
+    expect(sources.filter((one) => !existsSync(path.join(__dirname, '../..', one)))).toEqual([]);
+    expect(COMMANDS.filter(runsFirst)).toHaveLength(20);
+    expect(allRuns().filter(({ file }) => runsFirst(stepOf(file)))).toHaveLength(1);
   });
 
   it('has each mutation and seed in a slice', () => {

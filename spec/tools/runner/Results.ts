@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 /** A run of a spec file, or a command. It passes or is repeated as a whole. */
@@ -6,30 +6,31 @@ export interface Step {
   readonly name: string;
   /** Its row in the table. */
   readonly part: string;
+  /** The spec files and the folders of the tools that it runs, relative to the repository. */
+  readonly sources: readonly string[];
+  /** The hash of its code, in the release tier. Only results with the same hash count. */
+  readonly code?: string | undefined;
 }
 
 /** Numbers of tests. A command counts as one. */
 type Figures = Readonly<Record<'passed' | 'failed' | 'skipped' | 'ms', number>>;
-type Result = Figures & { readonly name: string };
+type Result = Figures & Pick<Step, 'name' | 'code'>;
 
 const NOT_RUN: Figures = { passed: 0, failed: 0, skipped: 1, ms: 0 };
 
 /** A file with a line for each step that has ended. The last line of a step counts. */
 export class Results {
   readonly file: string;
-  #settledBytes: number;
 
   constructor(file: string) {
     this.file = file;
     mkdirSync(path.dirname(file), { recursive: true });
     appendFileSync(file, '');
-    this.#settledBytes = statSync(file).size;
   }
 
-  /** Keeps or drops the results since the last call. */
-  settle(areValid: boolean): void {
-    if (areValid) this.#settledBytes = statSync(this.file).size;
-    else truncateSync(this.file, this.#settledBytes);
+  /** Makes a step count as not run. */
+  drop({ name, code }: Step): void {
+    this.add({ name, code, ...NOT_RUN });
   }
 
   add(result: Result): void {
@@ -84,5 +85,5 @@ export class Results {
 }
 
 function lastOf(results: readonly Result[], step: Step): Figures {
-  return results.findLast(({ name }) => name === step.name) ?? NOT_RUN;
+  return results.findLast(({ name, code }) => name === step.name && code === step.code) ?? NOT_RUN;
 }

@@ -2,9 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import path from 'node:path';
 
+import { Code } from './Code';
 import { HELP, readOptions, type Options } from './options';
 import type { Run } from './plan';
-import { codeHash, SLICES, type Command } from './release';
+import { runsFirst, SLICES, type Command } from './release';
 import { usesJava, whatLacks } from './requirements';
 import { Results, type Step } from './Results';
 import { runProgram } from './runProgram';
@@ -59,18 +60,17 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
   );
 }
 
-async function runCommand({ name, args }: Command, results: Results): Promise<void> {
+async function runCommand({ name, code, args }: Command, results: Results): Promise<void> {
   console.log(`\n== ${name} ==`);
   const startedMs = performance.now();
   // SIGTERM lets a command end the process groups that it has made.
   const passed = Number(await runProgram('npm', args, 'SIGTERM', { timeout: COMMAND_LIMIT_MS }));
-  results.add({ name, passed, failed: 1 - passed, skipped: 0, ms: performance.now() - startedMs });
+  results.add({ name, code, passed, failed: 1 - passed, skipped: 0, ms: performance.now() - startedMs });
 }
 
-/** The name is the one that reporter.js gives. */
 function stepOf(run: Run): Run & Step {
   const part = run.file.replace(/\/.*/, run.clusters === 'real' ? '/ (real)' : '/');
-  return { ...run, part, name: `${run.file} (${run.clusters})` };
+  return { ...run, part, name: `${run.file} (${run.clusters})`, sources: [`spec/${run.file}`] };
 }
 
 /** Runs what has not passed yet, and prints the totals at exit. Returns whether everything has passed. */
@@ -78,15 +78,16 @@ async function runAndCount(options: Options): Promise<boolean> {
   const isRelease = options.tier === 'release' && !options.isPartial;
   if (options.tier === 'release' && !isRelease)
     console.error('With these options of jest, only specs run, and their results are not recorded.');
-  const commands = isRelease ? selectCommands(options) : [];
-  const specs = selectRuns(options).map(stepOf);
+  const code = isRelease ? new Code(ROOT) : null;
+  const withCode = <T extends Step>(step: T): T => ({ ...step, code: code?.hashOf(step.sources) });
+  const commands = isRelease ? selectCommands(options).map(withCode) : [];
+  const specs = selectRuns(options).map(stepOf).map(withCode);
   const steps = [...specs, ...commands];
   if (steps.length === 0 && !options.jest['passWithNoTests'])
     throw new Error(`No spec file matches ${options.patterns.join(' or ')}`);
 
-  const code = isRelease ? codeHash(ROOT) : null;
   const results = new Results(
-    code === null ? temporaryResults : path.join(ROOT, 'build', 'release', `${code}.jsonl`),
+    code === null ? temporaryResults : path.join(ROOT, 'build', 'release', `${code.hashOf([])}.jsonl`),
   );
   const open = results.open(specs);
   const possible = open.filter((run) => whatLacks(run) === null);
@@ -96,15 +97,25 @@ async function runAndCount(options: Options): Promise<boolean> {
       ? [...results.ended(possible), ...open.filter((run) => !possible.includes(run))]
       : steps;
   const print = options.jest.json ? console.error : console.log;
-  const isSameCode = (): boolean => code === null || code === codeHash(ROOT);
-  const checkCode = (): void => {
-    const isSame = isSameCode();
-    results.settle(isSame);
-    if (!isSame) throw new Error('The code has changed during the run');
+  let running: readonly Step[] = [];
+  /** A step whose code has been edited since the start may have run either version. */
+  const dropEdited = (): void => {
+    const now = code && new Code(ROOT);
+    const edited = running.filter((step) => step.code !== now?.hashOf(step.sources));
+    for (const step of edited) results.drop(step);
+    if (edited.length > 0)
+      console.error(`The code has changed, so ${edited.length} of the steps must run again.`);
+    running = [];
+  };
+  const watched = async <T>(next: readonly Step[], start: () => Promise<T>): Promise<T> => {
+    if (code !== null && code.hashOf([]) !== new Code(ROOT).hashOf([]))
+      throw new Error('Code that all steps share has changed during the run');
+    running = next;
+    return start().finally(dropEdited);
   };
   // Also after Ctrl-C.
   process.prependOnceListener('exit', (status) => {
-    results.settle(isSameCode());
+    dropEdited();
     if (isRelease)
       console.log(`\nResults in ${path.relative(ROOT, results.file)}\n\n${results.table(steps)}`);
     const { passed, failed, skipped } = results.total(counted());
@@ -113,11 +124,13 @@ async function runAndCount(options: Options): Promise<boolean> {
     print(`${passed} passed, ${hasOtherFailure ? 1 : failed} failed, ${skipped} skipped`);
   });
 
-  const hasJestPassed = possible.length === 0 || (await runJest(possible, options, results));
-  checkCode();
-  for (const command of results.open(commands)) {
-    await runCommand(command, results);
-    checkCode();
+  let hasJestPassed = true;
+  for (const isFirst of [true, false]) {
+    const isDue = (step: Step): boolean => (isRelease && runsFirst(step)) === isFirst;
+    const due = possible.filter(isDue);
+    if (due.length > 0 && !(await watched(due, () => runJest(due, options, results)))) hasJestPassed = false;
+    for (const command of results.open(commands).filter(isDue))
+      await watched([command], () => runCommand(command, results));
   }
   for (const lack of new Set(open.flatMap((run) => whatLacks(run) ?? []))) {
     const files = open.filter((run) => whatLacks(run) === lack).map(({ file }) => `  ${file}`);

@@ -11,6 +11,7 @@ const ON_BOTH = /(?<!readonly )\bon: 'both'/;
 
 /** Slow specs start first, so that no worker is left alone with one at the end. */
 const START_ORDER = [
+  'interop/scala/releases',
   'package/checks',
   'integration/schedules',
   'package/',
@@ -71,12 +72,15 @@ function runsOnBoth(file: string): boolean {
 /** The full paths of a file below spec/, and of all helpers that it imports directly or indirectly. */
 function modulesOf(file: string): Set<string> {
   const reached = new Set([path.join(SPEC, file)]);
-  for (const module of reached) {
-    for (const [, name = ''] of readFileSync(module, 'utf8').matchAll(RELATIVE_IMPORT)) {
-      const target = path.resolve(path.dirname(module), name);
-      const found = [`${target}.ts`, path.join(target, 'index.ts')].find((one) => existsSync(one));
-      if (found?.startsWith(SPEC + path.sep)) reached.add(found);
-    }
-  }
+  for (const module of reached)
+    for (const target of importsOf(module)) if (target.startsWith(SPEC + path.sep)) reached.add(target);
   return reached;
+}
+
+/** The full paths of the TypeScript files of this repository that a file imports directly. */
+export function importsOf(file: string): string[] {
+  return [...readFileSync(file, 'utf8').matchAll(RELATIVE_IMPORT)].flatMap(([, name = '']) => {
+    const target = path.resolve(path.dirname(file), name);
+    return [`${target}.ts`, path.join(target, 'index.ts')].find((one) => existsSync(one)) ?? [];
+  });
 }

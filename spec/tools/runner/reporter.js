@@ -1,8 +1,9 @@
-const { appendFileSync } = require('node:fs');
+const { appendFileSync, readFileSync } = require('node:fs');
 const path = require('node:path');
 
 /** Adds each file to the `Results` as soon as it has ended. JavaScript, like the sequencers. */
 module.exports = class ResultOfEachFile {
+  #plan = JSON.parse(readFileSync(process.env.SPEC_PLAN, 'utf8'));
   #wanted;
 
   constructor({ testNamePattern = '' }) {
@@ -15,8 +16,11 @@ module.exports = class ResultOfEachFile {
     const unwanted = result.testResults.filter(
       ({ status, fullName }) => status === 'pending' && !this.#wanted.test(fullName),
     );
+    const { CLUSTERS } = config.testEnvironmentOptions.env;
+    const { name, code } = this.#plan.find((run) => run.file === file && run.clusters === CLUSTERS);
     const line = JSON.stringify({
-      name: `${file} (${config.testEnvironmentOptions.env.CLUSTERS})`,
+      name,
+      code,
       passed: result.numPassingTests,
       failed: result.numFailingTests + (result.testExecError ? 1 : 0),
       skipped: result.numPendingTests + result.numTodoTests - unwanted.length,
