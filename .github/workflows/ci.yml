@@ -68,8 +68,6 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # Some specs run an earlier commit of this package beside the current code.
-          fetch-depth: 0
       # No step uses a cache, because .ci/run works in a fresh clone with an empty home directory.
       - uses: actions/setup-node@v5
         with:
