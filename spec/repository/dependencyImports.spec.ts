@@ -15,7 +15,7 @@ function importersOf(name: string): string[] {
     );
 }
 
-/* Each package has defects that the one file around it avoids; spec/dependencies.md lists them. */
+/* Each package has defects that the one file around it avoids; docs/internals/dependencies.md lists them. */
 
 describe('node-zookeeper-client', () => {
   const wrapper = 'lib/zookeeper/ZookeeperClient.ts';

@@ -18,7 +18,7 @@ it.each(['package-lock.json', 'bench/package-lock.json'])(
   },
 );
 
-// spec/dependencies.md says how to take it out again.
+// docs/internals/dependencies.md says how to take it out again.
 it("package-lock.json leaves out kafka-node's optional snappy, which every clone would build", () => {
   const { packages } = JSON.parse(readFileSync(path.join(ROOT, 'package-lock.json'), 'utf8')) as LockFile;
   expect(Object.keys(packages).filter((name) => name.endsWith('/snappy'))).toEqual([]);

@@ -10,7 +10,7 @@ import { WAIT_LIMIT_MS, waitFor } from '../../support/waitFor';
 import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import { FakeZookeeper, NO_AUTH, NO_NODE, NODE_EXISTS, OP } from './support/FakeZookeeper';
 
-/* Defects of node-zookeeper-client that no other spec covers. spec/dependencies.md lists all of them. */
+/* Defects of node-zookeeper-client that no other spec covers. docs/internals/dependencies.md lists all of them. */
 
 const CREDENTIALS = { scheme: 'digest', auth: Buffer.from('user:password') } as const;
 

@@ -50,7 +50,7 @@ const MAX_MS = 20_000;
 /** For more runs: `CORRUPTIONS=100000`. */
 const RUNS = Number(process.env['CORRUPTIONS'] ?? 1_000);
 
-/** spec/dependencies.md describes them. */
+/** docs/internals/dependencies.md describes them. */
 const NOT_CHECKED_BY_LIBZSTD = /literal stream has a wrong length|block decompresses to more than/;
 
 function damagedSets(
