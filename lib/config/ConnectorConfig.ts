@@ -631,9 +631,7 @@ export interface ConnectorConfig {
 
   /**
    * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
-   * listener. If a message is not finished in time, the partition's next owner receives it again. The late
-   * call can then finish after newer ones, and so break the order of a key. Set this timeout above the time
-   * of your slowest call.
+   * listener. Set it above the time of your slowest call, as docs/guide/production.md explains.
    *
    * If some members of a ZooKeeper group run the old Scala consumer, a long timeout can make their rebalances
    * fail. Read docs/reference/jvm-groups.md before you raise it.

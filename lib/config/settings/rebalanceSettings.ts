@@ -121,7 +121,7 @@ export const REBALANCE_SETTINGS = {
       below: 'max.poll.interval.ms',
     },
     doc: [
-      "How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. If a message is not finished in time, the partition's next owner receives it again. The late call can then finish after newer ones, and so break the order of a key. Set this timeout above the time of your slowest call.",
+      'How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. Set it above the time of your slowest call, as docs/guide/production.md explains.',
       '',
       'If some members of a ZooKeeper group run the old Scala consumer, a long timeout can make their rebalances fail. Read docs/reference/jvm-groups.md before you raise it.',
       '',
