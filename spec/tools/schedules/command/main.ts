@@ -10,13 +10,14 @@ import { hasFailed, runSeeds, type Run } from './runSeeds';
 const PROGRESS_MS = 15_000;
 
 function describe(result: Result, { cluster, defect, commit }: Run): string {
-  const { seed, error, violations, traceFile } = result;
+  const { seed, error, violations, deliveries, traceFile } = result;
   const { kafka, group } = scheduleOf(seed, cluster);
   const kind = `${group.membership === 'none' ? 'no' : group.membership} group${group.hasConsumerProtocol === true ? ' with group.protocol=consumer' : ''}`;
   const options = `--seed ${seed}${cluster === 'real' ? ' --real' : ''}${defect ? ` --defect "${defect.name}"` : ''}${commit === undefined ? '' : ` --commit ${commit}`}`;
   return [
     `seed ${seed} ${hasFailed(result) ? 'FAILED' : 'passed'} (${kind}, offsets: ${group.store}, reset: ${group.reset}, commits: ${group.commits}, Kafka ${kafka})`,
     ...(error === null ? [] : [`could not be played: ${error}`]),
+    ...(error === null && deliveries === 0 ? ['no message was delivered'] : []),
     ...violations.map(({ rule, atMs, text }) => `breaks "${rule}" at ${Math.floor(atMs)} ms: ${text}`),
     ...(traceFile === null ? [] : [`trace: ${path.relative(process.cwd(), traceFile)}`]),
     ...(hasFailed(result) ? [`repeat: npm run schedules -- ${options}`] : []),

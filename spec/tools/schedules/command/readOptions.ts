@@ -14,7 +14,7 @@ import { ROOT } from './bundle';
 import { DEFECTS } from './defects';
 import { seedRange, type Run } from './runSeeds';
 
-export const DEFAULT_SEEDS = { embedded: 40, real: 5 };
+const DEFAULT_SEEDS = { embedded: 40, real: 5 };
 const LARGEST_SEED = 1_000_000_000;
 const MAX_SEEDS = 1_000_000;
 const MAX_PARALLEL = 256;

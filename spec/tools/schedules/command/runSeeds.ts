@@ -32,8 +32,8 @@ export function seedRange(from: number, count: number, step = 1): number[] {
   return Array.from({ length: count }, (_, index) => from + index * step);
 }
 
-export function hasFailed({ error, violations }: Result): boolean {
-  return error !== null || violations.length > 0;
+export function hasFailed({ error, violations, deliveries }: Result): boolean {
+  return error !== null || violations.length > 0 || deliveries === 0;
 }
 
 /** Plays seeds in worker processes. The results are sorted by seed. */
