@@ -10,6 +10,7 @@ import {
   type Request,
   type Scope,
   type SeekGoal,
+  type Stall,
   type Survey,
 } from '../tools/schedules/check/History';
 import type { Rule } from '../tools/schedules/check/Violation';
@@ -27,6 +28,7 @@ const RULES: Rules = {
   reset: 'smallest',
   commits: 'automatic',
 };
+const REAL = { slackMs: 30_000 };
 const IN_KAFKA = { store: 'kafka' } as const;
 
 type Lines = Record<string, Entry | Entry[]>;
@@ -178,9 +180,14 @@ const COMMIT_AFTER_LOSS: Lines = {
   endOfA: event(930, 'A', 'lost'),
   lastCommit: commit(980, 'A', 2, { isConditional: true }),
 };
+const LOST: Lines = { endOfA: event(930, 'A', 'lost') };
+const NOT_COMMITTED: Lines = { ...REPEATED, failed: event(925, 'A', 'not committed') };
+const stalled = (of: Stall['of'], member = 'A', atMs = 900): Lines => ({
+  stalled: { atMs, member, type: 'stalled', of, sinceMs: atMs - 4000 },
+});
 const BROKER_RESTART = fault(300, 950, { kind: 'restart broker', broker: 1 });
 const SLOW: Lines = { ...REPEATED, second: read(200, 'A', 1, 1500) };
-const ZOMBIE: Lines = { endOfA: event(1300, 'A', 'lost'), zombie: read(1200, 'A', 2) };
+const ZOMBIE: Lines = { CUT_OFF, endOfA: event(1300, 'A', 'lost'), zombie: read(1200, 'A', 2) };
 const STALL = fault(950, 1199, { kind: 'stall', member: 'A' });
 const SWAPPED: Lines = { first: read(120, 'A', 0), second: read(100, 'A', 1) };
 const STREAM_OF_A = { member: 'A', scope: { thread: 'A-0', topic: 'a' } };
@@ -310,6 +317,7 @@ const REMOVED: Lines = {
   removed: streams(941, 'A', 'removed'),
 };
 const lateCommit = (store: 'kafka' | 'zookeeper'): Lines => ({
+  CUT_OFF,
   lastCommit: commit(920, 'A', 2, { store, arrivedMs: 1500, atMs: 1501 }),
   endOfA: event(930, 'A', 'lost'),
   newer: commit(1200, 'B', 3, { store }),
@@ -452,6 +460,12 @@ const RESET: Lines = {
   assignedA: assigned(0, 'A', -1),
   first: { atMs: 10, member: 'A', type: 'reset', partition, from: null, to: 1 },
 };
+const startWhileDeleted = (isolated: number | null): Lines => ({
+  produced: produced(0, 0, 1, 2),
+  deletion: fault(980, 1020, { kind: 'recreate topic', topic: 'a', refill: 0, isolated, isAtOnce: false }),
+  attempt: attempt(990, 'B'),
+  third: { atMs: 1010, member: 'B', type: 'reset', partition, from: null, to: 3 },
+});
 const LARGEST = { reset: 'largest' } as const;
 const ADDED: Lines = { ...RESET, creating: { atMs: -200, type: 'creating', partitions: [partition] } };
 const WITH_OFFSETS: Lines = {
@@ -544,6 +558,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
       { call: rejected(400, SEEK, 'BROKER_UNREACHABLE'), BROKER_RESTART },
     ],
     'a commit that fails without a fault': [{ call: rejected(300, COMMIT, 'COMMIT_FAILED') }],
+    'such a commit on real servers': [{ call: rejected(300, COMMIT, 'COMMIT_FAILED') }, REAL],
     'a seek that does not wait for the next partitions': [{ call: rejected(950, SEEK, 'NOT_OWNED') }],
     'a commit that does not wait for them': [
       { call: rejected(950, { ...COMMIT, positions: {} }, 'COMMIT_FAILED') },
@@ -676,6 +691,14 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
       { maxPollMs: 3000 },
     ],
     'a loss without a fault': [{ ...COOPERATIVE, endOfA: event(930, 'A', 'lost') }],
+    'such a loss of an eager member in ZooKeeper that repeats nothing': [LOST],
+    'a loss on real servers without a fault or a stall': [{ ...COOPERATIVE, ...LOST }, REAL],
+    'a loss after a stall of another member': [{ ...LOST, ...stalled('member', 'B') }, REAL],
+    'a loss long after a stall': [{ ...LOST, ...stalled('member', 'A', -5200) }, REAL],
+    'a loss before a stall': [{ ...LOST, ...stalled('member', 'A', 5000) }, REAL],
+    'a loss after a stall of embedded servers': [{ ...LOST, ...stalled('zookeeper') }],
+    'a loss in ZooKeeper after a stall of Kafka': [{ ...LOST, ...stalled('kafka') }, REAL],
+    'a loss in ZooKeeper after a fault of a broker': [{ ...LOST, BROKER_RESTART }],
     'a loss to a member that releases a node which it had lost before': [lateRelease(-200)],
     'a loss after the assignment has arrived': [lateAssignment(5), { ...COORDINATED, maxPollMs: 3000 }],
     'a loss in a long rebalance': [LONG_JOIN, { ...COORDINATED, kafka: '3.9' }],
@@ -716,9 +739,10 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
   },
   'nothing is repeated': {
     'a repeat after an orderly release': [REPEATED],
-    'a repeat after a loss without a fault': [{ ...REPEATED, endOfA: event(930, 'A', 'lost') }],
-    'a repeat after a fault of a broker and the loss of a ZooKeeper session': [
-      { ...REPEATED, BROKER_RESTART, endOfA: event(930, 'A', 'lost') },
+    'a repeat after a loss without a fault': [{ ...REPEATED, ...LOST }, COORDINATED],
+    'a repeat after such a loss on real servers': [
+      { ...REPEATED, ...LOST },
+      { ...COORDINATED, ...REAL },
     ],
     'a last shutdown without a commit': [{ finalCommit: [] }],
     'a repeat of what has survived a truncation': [{ ...TRUNCATED, again: read(1040, 'B', 0) }, IN_KAFKA],
@@ -753,9 +777,8 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
         more: read(1040, 'B', 0),
       },
     ],
-    'a repeat after a commit that failed without a fault': [
-      { ...REPEATED, failed: event(925, 'A', 'not committed') },
-    ],
+    'a repeat after a commit that failed without a fault': [NOT_COMMITTED],
+    'a repeat after such a commit on real servers': [NOT_COMMITTED, REAL],
     'a repeat after a fault that the member did not report': [{ ...REPEATED, CUT_OFF }],
   },
   'in order': {
@@ -877,6 +900,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
   },
   'nothing is skipped': {
     'a start at the end with `smallest`': [RESET],
+    'a start at the end of a deleted topic that no broker serves': [startWhileDeleted(null), LARGEST],
     'a start after a message that is new enough': [RESET, { reset: 'by_duration' }],
     'a start at the end of a partition that was added while the group ran': [
       { ...ADDED, reading: { atMs: -300, member: 'B', type: 'reading', topic: 'a' } },
@@ -1103,19 +1127,18 @@ const ALLOWED: Cases = {
     { ...rewritten('election', 1, 150), end: endReached(300, 1) },
   ],
   'a start at the end of a deleted topic that an isolated broker still serves': [
-    {
-      produced: produced(0, 0, 1, 2),
-      deletion: fault(980, 1020, {
-        kind: 'recreate topic',
-        topic: 'a',
-        refill: 0,
-        isolated: 2,
-        isAtOnce: false,
-      }),
-      attempt: attempt(990, 'B'),
-      third: { atMs: 1010, member: 'B', type: 'reset', partition, from: null, to: 3 },
-    },
+    startWhileDeleted(2),
     LARGEST,
+  ],
+  'a loss after a stall of the member': [{ ...LOST, ...stalled('member') }, REAL],
+  'a loss after a stall of the proxies': [{ ...LOST, ...stalled('proxies') }, REAL],
+  'a loss in a stall of ZooKeeper that another member has measured': [
+    { ...LOST, ...stalled('zookeeper', 'B', 1500) },
+    REAL,
+  ],
+  'a repeat after a stall of Kafka has prevented the last commit': [
+    { ...NOT_COMMITTED, ...stalled('kafka') },
+    { ...REAL, ...IN_KAFKA },
   ],
   'a member that reads a recreated topic from its start': [rewritten('recreation', 0)],
   'a skip after a truncation, with brokers that have no epochs': [SKIPPED, { ...IN_KAFKA, kafka: '1.1' }],

@@ -1,6 +1,6 @@
 import type { ConsumerRebalanceListener, MigrationPhase } from '../../../../lib';
 import type { Generation } from '../../../../lib/testing/kafka/protocol/Generation';
-import type { Fault, GapKind, GroupPlan, Habits, MemberPlan, Side } from '../plan/Schedule';
+import type { Fault, GapKind, GroupPlan, Habits, MemberPlan, Rewrite, Side } from '../plan/Schedule';
 import { withoutGaps } from './withoutGaps';
 
 export interface Owned {
@@ -60,8 +60,19 @@ export interface Handled {
   readonly deliveredMs: number;
 }
 
+/** Until now, a process has not run its timers, or a server has owed a response. */
+export interface Stall {
+  readonly type: 'stalled';
+  readonly of: 'member' | 'proxies' | 'zookeeper' | 'kafka';
+  readonly sinceMs: number;
+}
+
+/** Shorter stalls are not recorded. docs/reference/delivery.md promises that a session survives blocks of this length. */
+export const STALL_MS = 1_000;
+
 /** What a member's application sees. Partitions are named "topic/number". */
 export type MemberFact =
+  | Stall
   | ({ readonly type: 'started' } & Traits)
   | { readonly type: 'session'; readonly id: string }
   | { readonly type: 'attempt'; readonly trigger: string }
@@ -159,6 +170,7 @@ export type MemberFact =
 
 /** What is seen on the network between a member and the servers. Recorded when the server responds or hangs up. */
 export type WireFact =
+  | Stall
   | {
       readonly type: 'commit';
       readonly store: 'zookeeper' | 'kafka';
@@ -245,6 +257,7 @@ type SceneFact =
   | { readonly type: 'stuck'; readonly goal: string };
 
 export type Fact =
+  | Stall
   | SceneFact
   /** This many offsets have no message. A `History` leaves them out when it numbers messages and positions. */
   | {
@@ -359,11 +372,11 @@ export class History {
     });
   }
 
-  /** Whether a fault that deletes and recreates the partition's topic overlaps the period. */
-  wasTopicDeleted(member: string, partition: string, period: Period): boolean {
-    return this.faultsOf(member, period).some(
-      (fault) => fault.kind === 'recreate topic' && partition.startsWith(`${fault.topic}/`),
-    );
+  /** The fault that deletes and recreates the partition's topic, if it overlaps the period. */
+  deletionOf(member: string, partition: string, period: Period): Rewrite | undefined {
+    return this.faultsOf(member, period)
+      .filter((fault) => fault.kind === 'recreate topic')
+      .find(({ topic }) => partition.startsWith(`${topic}/`));
   }
 
   /** Whether a fault can explain that requests of this member to that store have failed in the period. */

@@ -1,5 +1,13 @@
 /** The cases in which a rule does not apply. */
-import { hitsOnlyBrokers, TRANSIT_MS, type EntryOf, type History, type Rules } from './History';
+import {
+  hitsOnlyBrokers,
+  STALL_MS,
+  TRANSIT_MS,
+  type EntryOf,
+  type History,
+  type Period,
+  type Rules,
+} from './History';
 import type { Commit, Delivery, PartitionHistory, Tenure } from './partitionHistories';
 
 /** A partition of a member. */
@@ -152,7 +160,29 @@ function wasHitByLateRelease(history: History, { partition, toMs }: Tenure): boo
   });
 }
 
-/** Whether a fault has left the owner no chance of a last commit. */
+/** Whether a fault, or a stall on a real machine, can explain that requests of this member to that store have failed. */
+export function wasHindered(
+  history: History,
+  member: string,
+  period: Period,
+  store: Rules['store'],
+): boolean {
+  if (history.wasCutOff(member, period, store)) return true;
+  if (history.rules.slackMs === 0) return false;
+  return history.all('stalled').some((stall) => {
+    if (stall.sinceMs > period.toMs || stall.atMs < period.fromMs) return false;
+    if (stall.of === 'member') return 'member' in stall && stall.member === member;
+    // A server stalls for everybody, even if only one member had a request there.
+    return stall.of !== 'kafka' || store !== 'zookeeper';
+  });
+}
+
+/** How long a real process may be held up without a record of that. */
+function unnoticedMs({ rules }: History): number {
+  return Math.min(rules.slackMs, STALL_MS);
+}
+
+/** Whether a fault or a stall has left the owner no chance of a last commit. */
 export function isLostOwner(history: History, tenure: Tenure): boolean {
   const { member, side, end, stopMs, toMs, hasFailedCommit } = tenure;
   if (end === 'killed' || end === null || wasEvicted(history, tenure, toMs)) return true;
@@ -161,11 +191,10 @@ export function isLostOwner(history: History, tenure: Tenure): boolean {
     return true;
   if ((end === 'lost' || hasFailedCommit) && wasLeftBehind(history, tenure)) return true;
   if (hasFailedCommit && wasBlockedByStray(history, tenure)) return true;
-  const { store, sessionMs, slackMs } = history.rules;
-  // A session can still end for a fault that is over, or because a real machine is busy.
+  const { store, sessionMs } = history.rules;
+  // A session can still end for a fault that is over.
   const period = { fromMs: Math.min(stopMs, toMs) - sessionMs, toMs };
-  const wasCutOffFrom = (server: Rules['store']): boolean =>
-    slackMs > 0 || history.wasCutOff(member, period, server);
+  const wasCutOffFrom = (server: Rules['store']): boolean => wasHindered(history, member, period, server);
   if (end === 'lost' && wasCutOffFrom(side === 'zookeeper' ? 'zookeeper' : 'kafka')) return true;
   return hasFailedCommit && wasCutOffFrom(side === 'zookeeper' ? store : 'kafka');
 }
@@ -210,7 +239,7 @@ function hasOutwaitedItsSession(history: History, { member, toMs }: Tenure): boo
   const { kafka, sessionMs, maxPollMs = Infinity } = history.rules;
   const limitMs = Math.min(kafka === '0.9' ? sessionMs : Infinity, maxPollMs);
   // The lease may end while the assignment is on its way.
-  const wayMs = TRANSIT_MS + (history.traitsOf(member)?.latency.frameMs ?? 0);
+  const wayMs = TRANSIT_MS + unnoticedMs(history) + (history.traitsOf(member)?.latency.frameMs ?? 0);
   const assignedMs =
     history.all('assignment').findLast((one) => one.member === member && one.atMs < toMs - wayMs)?.atMs ?? 0;
   const join = history.all('join request').find((one) => one.member === member && one.sentMs > assignedMs);
@@ -243,7 +272,9 @@ function hasOutwaitedItsLeader(history: History, { member, toMs }: Tenure): bool
   const join = history.all('join request').findLast((one) => one.member === member && one.atMs < toMs);
   if (join === undefined || join.isRefused || join.isAbandoned || toMs - join.atMs < sessionMs / 3)
     return false;
-  return !history.all('assignment').some(({ atMs }) => atMs >= join.atMs && atMs < toMs);
+  return !history
+    .all('assignment')
+    .some(({ atMs }) => atMs >= join.atMs && atMs < toMs - unnoticedMs(history));
 }
 
 /**

@@ -1,7 +1,7 @@
 /** When a seek or commit may reject. See docs/reference/offsets.md and errors.md. */
 import type { Fault } from '../plan/Schedule';
 import { callsOf, type Call } from './calls';
-import { wasEvicted, wasTooSlow } from './exceptions';
+import { wasEvicted, wasHindered, wasTooSlow } from './exceptions';
 import type { History, Period, Rules } from './History';
 import { COMMIT_LIMIT_MS } from './memberRules';
 import type { PartitionHistory, Tenure } from './partitionHistories';
@@ -89,9 +89,8 @@ function mayBeRefused(history: History, covered: readonly Tenure[], call: Call):
   return history.all('join request').some(({ sentMs, atMs }) => sentMs <= toMs && atMs >= fromMs);
 }
 
-/** A busy real machine can delay any request. */
 function mayLackServers(history: History, call: Call, store: Rules['store']): boolean {
-  return history.rules.slackMs > 0 || history.wasCutOff(call.member, aftermathOf(history, call), store);
+  return wasHindered(history, call.member, aftermathOf(history, call), store);
 }
 
 /** A request can still fail for a fault that is over. */

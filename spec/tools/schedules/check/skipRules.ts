@@ -33,7 +33,8 @@ function brokenPromise(history: History, partition: PartitionHistory, skip: Skip
   const toMs = atMs - (reset === 'by_duration' ? RESET_DURATION_MS : 0);
   if (to > endAt(history, name, { fromMs: toMs, toMs }).most) return 'these messages are too new';
   // A deleted topic has lost its offsets, but an isolated broker may still serve its log.
-  if (history.wasTopicDeleted(member, name, { fromMs: atMs, toMs: atMs })) return null;
+  const deletion = history.deletionOf(member, name, { fromMs: atMs, toMs: atMs });
+  if (deletion !== undefined && deletion.isolated !== null) return null;
 
   const ownedMs = tenures.findLast((one) => one.member === member && one.fromMs <= atMs)?.fromMs ?? atMs;
   const readMs = history.attemptBefore(member, ownedMs);

@@ -136,10 +136,12 @@ export function* nothingStayingIsGivenUp(
   { name, tenures }: PartitionHistory,
 ): Iterable<Violation> {
   for (const [index, tenure] of tenures.entries()) {
-    const { member, end, toMs } = tenure;
-    if (!history.isCooperative(member)) continue;
-    if (end === 'lost' && !isLostOwner(history, tenure))
+    const { member, side, end, toMs } = tenure;
+    const isCooperative = history.isCooperative(member);
+    // The loss of an eager member shows as repeats, unless it still commits through its ZooKeeper session.
+    if (end === 'lost' && (isCooperative || side === 'zookeeper') && !isLostOwner(history, tenure))
       yield { rule, atMs: toMs, text: `${member} lost ${name} without a fault` };
+    if (!isCooperative) continue;
     if (end !== 'released' || isUnwanted(history, tenure) || wasDeleted(history, tenure)) continue;
     if (hasPaused(history, tenure) || hasFailedListener(history, tenure) || wasTooSlow(history, tenure))
       continue;
@@ -203,7 +205,9 @@ function isUnwanted(history: History, { member, partition, toMs }: Tenure): bool
 
 /** A filter no longer selects a deleted topic, and the leader no longer assigns it. */
 function wasDeleted(history: History, { member, partition, toMs }: Tenure): boolean {
-  return history.wasTopicDeleted(member, partition, { fromMs: toMs - history.rules.sessionMs, toMs });
+  return (
+    history.deletionOf(member, partition, { fromMs: toMs - history.rules.sessionMs, toMs }) !== undefined
+  );
 }
 
 function isStillAssigned(history: History, { member, partition, fromMs, toMs }: Tenure): boolean {

@@ -4,7 +4,7 @@ import { resetSocket } from '../../../../lib/testing/network/resetSocket';
 import type { Draw } from '../../../support/Draw';
 import { withLength } from '../../../support/proxy/frames';
 import type { Direction, Link } from '../../../support/proxy/Link';
-import { nowMs, type WireFact } from '../check/History';
+import { nowMs, STALL_MS, type WireFact } from '../check/History';
 import type { Latency, NetworkFault } from '../plan/Schedule';
 import type { Protocol } from './Protocol';
 
@@ -45,6 +45,8 @@ export class FaultyConnection {
 
   /** Requests without a response, oldest first. */
   readonly #pending: Pending[] = [];
+  /** When the last request ended. A server handles those of a connection in turn. */
+  #endedMs = 0;
   #isHandshake: boolean;
   #awaitsHandshake: boolean;
 
@@ -144,6 +146,10 @@ export class FaultyConnection {
 
   #record({ request, sentMs, arrivedMs }: Pending, response: Buffer | null): void {
     const { protocol, record } = this.#options;
+    const sinceMs = Math.max(arrivedMs, this.#endedMs);
+    this.#endedMs = nowMs();
+    if (this.#endedMs - sinceMs >= STALL_MS && !protocol.mayWait(request))
+      record({ type: 'stalled', of: protocol.server, sinceMs });
     protocol
       .factsOf(request, response, { sentMs, arrivedMs, isAbandoned: !this.#member.writable })
       .forEach(record);

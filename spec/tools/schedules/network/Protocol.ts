@@ -5,6 +5,7 @@ export type Journey = Pick<Extract<WireFact, { type: 'commit' }>, 'sentMs' | 'ar
 
 /** What a faulty connection must understand of its frames, which come without their lengths. */
 export interface Protocol {
+  readonly server: 'zookeeper' | 'kafka';
   /** Whether a connection begins with a request and a response that have no id. */
   readonly hasHandshake: boolean;
   /** The number at the start of the response to this request; null if that may come out of turn. */
@@ -15,6 +16,8 @@ export interface Protocol {
   watchesPhase(request: Buffer): boolean;
   /** Whether a server must write this request to its disk. */
   isWrite(request: Buffer): boolean;
+  /** Whether a healthy server may hold back its response, to wait for messages or for other members. */
+  mayWait(request: Buffer): boolean;
   /** A response with a temporary error; null if there is none for this request. */
   refusalOf(request: Buffer, draw: Draw): Buffer | null;
   /** @param response - null if the server has hung up */

@@ -46,6 +46,7 @@ const REFUSALS = (
 ).map(errorCodeOf);
 
 export const kafkaProtocol: Protocol = {
+  server: 'kafka',
   hasHandshake: false,
 
   idOf: (request) => request.readInt32BE(4),
@@ -58,6 +59,11 @@ export const kafkaProtocol: Protocol = {
   watchesPhase: () => false,
 
   isWrite: (request) => request.readInt16BE(0) === HANDLERS.OffsetCommit.api.key,
+
+  mayWait: (request) =>
+    [HANDLERS.Fetch, HANDLERS.JoinGroup, HANDLERS.SyncGroup].some(
+      ({ api }) => api.key === request.readInt16BE(0),
+    ),
 
   refusalOf(frame, draw) {
     const request = new KafkaRequest(frame);

@@ -9,6 +9,7 @@ const ERRORS = [-1, -4, -7, -118];
 const ERROR_AT = 12;
 
 export const zookeeperProtocol: Protocol = {
+  server: 'zookeeper',
   hasHandshake: true,
 
   idOf: (request) => (request.readInt32BE(0) < 0 ? null : request.readInt32BE(0)),
@@ -23,6 +24,8 @@ export const zookeeperProtocol: Protocol = {
     // The first operation of a transaction tells a new registration from a heartbeat, which only checks a node.
     return [CREATE, DELETE, SET_DATA].includes(operation === MULTI ? request.readInt32BE(8) : operation);
   },
+
+  mayWait: () => false,
 
   refusalOf(request, draw) {
     const response = Buffer.alloc(ERROR_AT + 4);

@@ -11,6 +11,7 @@ import type { Recorder } from '../member/recordEvents';
 import { watchEventLoop } from '../member/watchEventLoop';
 import { redirect, type Routes } from '../network/redirect';
 import type { ProcessPlan } from '../plan/Schedule';
+import { watchStalls } from './watchStalls';
 
 const STDOUT = 1;
 const PAUSE_MS = 5;
@@ -30,6 +31,7 @@ function writeNow(text: string): void {
 const { plan, routes } = JSON.parse(process.argv[2] ?? '') as { plan: ProcessPlan; routes: Routes };
 const record: Recorder = (fact, atMs = nowMs()) => writeNow(`${JSON.stringify([fact, atMs])}\n`);
 recordCrashes(record);
+watchStalls('member', record);
 watchEventLoop((stack) => {
   record({ type: 'spin', stack });
   process.kill(process.pid, 'SIGKILL');

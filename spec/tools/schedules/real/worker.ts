@@ -5,6 +5,7 @@ import type { World } from '../play/World';
 import { kraftServers } from './kraftServers';
 import { RealMember } from './RealMember';
 import { realServers } from './realServers';
+import { watchStalls } from './watchStalls';
 
 const [, , program = ''] = process.argv;
 const startMember: World['startMember'] = (plan, routes, record) =>
@@ -14,5 +15,6 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => p
 
 serveSeeds('real', async (schedule, journal) => {
   const servers = await (schedule.kafka === '4' ? kraftServers(schedule) : realServers(schedule));
+  using _watch = watchStalls('proxies', journal.record);
   await new Player(schedule, { servers, startMember }, journal).play();
 });
