@@ -701,6 +701,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     'a loss in ZooKeeper after a fault of a broker': [{ ...LOST, BROKER_RESTART }],
     'a loss to a member that releases a node which it had lost before': [lateRelease(-200)],
     'a loss after the assignment has arrived': [lateAssignment(5), { ...COORDINATED, maxPollMs: 3000 }],
+    'a loss in ZooKeeper during a long join at the coordinator': [LONG_JOIN, { maxPollMs: 3000 }],
     'a loss in a long rebalance': [LONG_JOIN, { ...COORDINATED, kafka: '3.9' }],
     'a loss after the owner node of another partition was deleted': [
       { ...COOPERATIVE, ousted: { ...OUSTED, atMs: 925, partition: 'a/1' }, endOfA: event(930, 'A', 'lost') },

@@ -187,7 +187,11 @@ export function isLostOwner(history: History, tenure: Tenure): boolean {
   const { member, side, end, stopMs, toMs, hasFailedCommit } = tenure;
   if (end === 'killed' || end === null || wasEvicted(history, tenure, toMs)) return true;
   if (end === 'lost' && wasHitByLateRelease(history, tenure)) return true;
-  if (end === 'lost' && (hasOutwaitedItsSession(history, tenure) || hasOutwaitedItsLeader(history, tenure)))
+  if (
+    end === 'lost' &&
+    side === 'coordinator' &&
+    (hasOutwaitedItsSession(history, tenure) || hasOutwaitedItsLeader(history, tenure))
+  )
     return true;
   if ((end === 'lost' || hasFailedCommit) && wasLeftBehind(history, tenure)) return true;
   if (hasFailedCommit && wasBlockedByStray(history, tenure)) return true;

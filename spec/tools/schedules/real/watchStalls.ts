@@ -4,7 +4,8 @@ const LOOK_MS = 50;
 
 /** Records when the timers of this process do not get to run. */
 export function watchStalls(of: Stall['of'], record: (stall: Stall) => void): Disposable {
-  let lastMs = nowMs();
+  // The start of a process is no stall.
+  let lastMs = Infinity;
   return setInterval(() => {
     const sinceMs = lastMs;
     lastMs = nowMs();
