@@ -60,7 +60,7 @@ export interface Handled {
   readonly deliveredMs: number;
 }
 
-/** Until now, a process has not run its timers, or a server has owed a response. */
+/** Until now, a process has hardly got to run, or a server has owed a response. */
 export interface Stall {
   readonly type: 'stalled';
   readonly of: 'member' | 'proxies' | 'zookeeper' | 'kafka';
