@@ -85,7 +85,7 @@ describe('without a logger', () => {
     expect(lines.slice(2)).toEqual([expect.stringContaining('topic "late" does not exist')]);
   });
 
-  it('the console shows a rebalance that keeps failing, but not one that only waits for another member', async () => {
+  it('the console shows a rebalance that keeps failing, but not its first failed attempts', async () => {
     await using cluster = await startCluster({ topics: { t: 1 } });
     await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
     await zookeeper.mkdirp('/consumers/g/owners/t');

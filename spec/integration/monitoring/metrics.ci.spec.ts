@@ -87,7 +87,7 @@ describe.each(['zookeeper', 'coordinator'] as const)('the metrics in a %s group'
       'assigned-partitions': 2,
     });
     const positive = Object.entries(metrics).filter(([name]) =>
-      /rate|latency|fetch-size|fetch-total/.test(name),
+      /^(records-consumed|bytes-consumed|fetch|commit|rebalance)-(total|rate|(latency|size)-\w+)$/.test(name),
     );
     expect(positive.filter(([, value]) => !(value > 0))).toEqual([]);
     expect(metrics['last-heartbeat-seconds-ago']).toBeGreaterThanOrEqual(0);
