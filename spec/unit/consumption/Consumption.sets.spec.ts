@@ -36,7 +36,9 @@ describe('Consumption, in a rebalance of only some partitions,', () => {
 
   it('stops looking for the leader of a stopped partition', async () => {
     await using broker = await brokerWith(1);
-    await using member = new MemberUnderTest(clusterOf([broker]));
+    await using member = new MemberUnderTest(clusterOf([broker]), {
+      settings: { 'fetch.wait.max.ms': 25_000 },
+    });
     const { consumption } = member;
     await member.claim([0, 1]);
     await until('the missing partition is stalled', () => consumption.stalls.length > 0);

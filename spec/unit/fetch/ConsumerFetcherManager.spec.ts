@@ -93,7 +93,8 @@ describe('ConsumerFetcherManager', () => {
     await using broker = await ScriptedBroker.start();
     broker.produce('t12', 0, 'a');
     broker.topicErrors.set('t12', UNKNOWN_TOPIC_OR_PARTITION);
-    await using t = new ManagerUnderTest(clusterOf([broker]));
+    // An overdue fetch is a stall too, so the one that follows the message must not become due.
+    await using t = new ManagerUnderTest(clusterOf([broker]), { 'fetch.wait.max.ms': 25_000 });
     const [info] = t.start(1);
     await t.until('the stall', () => t.manager.stalls.length > 0);
     using clock = new SkippingClock();
