@@ -99,7 +99,7 @@ interface Run {
   readonly lines: readonly string[];
 }
 
-/** Longer than a spec waits for the end of a process, so that a leftover timer makes it fail. */
+/** Longer than a spec waits for anything. So no stall ends the session, and a leftover timer makes `runAlone` fail. */
 export const MINUTE = { sessionTimeoutMs: 40_000, connectionTimeoutMs: 60_000 };
 
 /** Runs the body of an async function in a separate process, which must end by itself. */

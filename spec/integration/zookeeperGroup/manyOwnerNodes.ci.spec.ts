@@ -1,15 +1,18 @@
 import { ZookeeperConsumerConnector } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
 import { startCluster } from '../../support/cluster/startCluster';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 
 /** With it, each path takes a little more than 10,000 bytes. */
 const GROUP = 'g'.repeat(10_000);
+
+useClocksWithoutStalls();
 
 it.each([
   [100, []],
   [110, [expect.stringMatching(/110 owner nodes take 1\.1 MiB.*quorum/)]],
 ])(
-  'a member warns once if the paths of its owner nodes exceed 1 MiB: %d partitions',
+  'a member warns once per session if the paths of its owner nodes exceed 1 MiB: %d partitions',
   async (count, expected) => {
     await using cluster = await startCluster({ topics: { t: count, u: 1 } });
     const warnings: string[] = [];

@@ -1,12 +1,12 @@
 import { zookeeper } from '../../support/cluster/useCluster';
 import { waitFor } from '../../support/waitFor';
-import { open, proxy, states, useSessions, watched, watches } from '../support/sessions';
+import { MINUTE, open, proxy, states, useSessions, watched, watches } from '../support/sessions';
 
 useSessions();
 
 describe('nodes', () => {
   it('are not created if they are no longer wanted when their parents are there', async () => {
-    const session = await open();
+    const session = await open(MINUTE);
     const unwanted = new Error('unwanted');
     const check = async (): Promise<void> => {
       if ((await session.exists('/test/a')) !== null) throw unwanted;
@@ -16,7 +16,7 @@ describe('nodes', () => {
   });
 
   it('can be created, read, written, listed and removed', async () => {
-    const session = await open();
+    const session = await open(MINUTE);
     expect(await session.create('/test/a', null, 'persistent')).toBe('no-parent');
     expect(await session.createWithParents('/test/a/b', Buffer.from('1'), 'ephemeral')).toBe('created');
     expect(await session.createWithParents('/test/a/b', null, 'persistent')).toBe('exists');
@@ -47,7 +47,7 @@ describe('nodes', () => {
   });
 
   it('show the order of their creation and how many children they have ever had', async () => {
-    const session = await open();
+    const session = await open(MINUTE);
     const names = ['first', 'second', 'third'];
     for (const name of names) {
       await session.createWithParents(`/test/parent/${name}`, null, 'ephemeral');
@@ -60,8 +60,8 @@ describe('nodes', () => {
   });
 
   it('can be created concurrently with the same parents', async () => {
-    const session = await open();
-    const other = await open();
+    const session = await open(MINUTE);
+    const other = await open(MINUTE);
     const results = await Promise.all(
       Array.from({ length: 20 }, (_, index) =>
         (index % 2 ? session : other).createWithParents(`/test/p/q/r/${index % 10}`, null, 'persistent'),
@@ -72,7 +72,7 @@ describe('nodes', () => {
   });
 
   it('reject invalid requests without losing the connection', async () => {
-    const session = await open();
+    const session = await open(MINUTE);
     const data = Buffer.alloc(1024 * 1024);
     await expect(session.create('/test//a', null, 'persistent')).rejects.toMatchObject({
       code: 'CONFIG_INVALID',
@@ -90,7 +90,7 @@ describe('nodes', () => {
 
 describe('watches', () => {
   it('fire once for children, data and removal', async () => {
-    const session = await open();
+    const session = await open(MINUTE);
     await session.createWithParents('/test/w', null, 'persistent');
     await session.children('/test/w', { watch: true });
     await session.read('/test', { watch: true });
@@ -106,7 +106,7 @@ describe('watches', () => {
   });
 
   it('on an absent node fire when it is created', async () => {
-    const session = await open();
+    const session = await open(MINUTE);
     await session.createWithParents('/test', null, 'persistent');
     expect(await session.read('/test/r', { watch: true })).toBeNull();
     expect(await session.exists('/test/e', { watch: true })).toBeNull();
@@ -116,7 +116,7 @@ describe('watches', () => {
   });
 
   it('fire after a reconnect for changes made in the meantime, once per path however often they were set', async () => {
-    const session = await open();
+    const session = await open(MINUTE);
     await session.createWithParents('/test', null, 'persistent');
     for (let round = 0; round < 15; round += 1) await session.children('/test', { watch: true });
     await session.exists('/test/later', { watch: true });
@@ -131,6 +131,7 @@ describe('watches', () => {
 
   it('survive an error thrown by the listener', async () => {
     const session = await open({
+      ...MINUTE,
       onWatch: (path) => {
         watches.push(path);
         throw new Error('from the listener');
@@ -143,7 +144,7 @@ describe('watches', () => {
   });
 
   it('that do not fit into one packet fire after a reconnect', async () => {
-    const session = await open({ sessionTimeoutMs: 6_000 });
+    const session = await open(MINUTE);
     // Together more than the 1 MB that a server accepts.
     const paths = Array.from({ length: 12_000 }, (_, index) => `/test-${'x'.repeat(100)}-${index}`);
     for (let at = 0; at < paths.length; at += 500) {
