@@ -17,6 +17,8 @@ const PROPERTIES = {
   'auto.commit.interval.ms': '500',
 };
 const LIMIT_MS = 30_000;
+/** A new member first loads the library's sources, which takes longer than any step on a busy machine. */
+const LOAD_LIMIT_MS = 60_000;
 
 /** The demo's cluster, producer and members. */
 export class DemoGroup {
@@ -119,13 +121,14 @@ export class DemoGroup {
 
   /** Waits for the condition. After a timeout, the error contains the members' output. */
   async until<T>(description: string, condition: () => T | Promise<T>): ReturnType<typeof waitFor<T>> {
-    return waitFor(condition, {
-      timeoutMs: LIMIT_MS,
-      description,
-      intervalMs: 50,
-      details: () =>
-        this.#members.map(({ name, stderr }) => `Output of ${name}:\n${stderr.join('\n')}`).join('\n\n'),
+    const details = (): string =>
+      this.#members.map(({ name, stderr }) => `Output of ${name}:\n${stderr.join('\n')}`).join('\n\n');
+    await waitFor(() => this.#members.every(({ stderr }) => stderr.length > 0), {
+      timeoutMs: LOAD_LIMIT_MS,
+      description: 'the first output of each member',
+      details,
     });
+    return waitFor(condition, { timeoutMs: LIMIT_MS, description, intervalMs: 50, details });
   }
 
   /** Messages that are not committed yet, by partition. */

@@ -1,5 +1,5 @@
+import { EventEmitter, once } from 'node:events';
 import { PassThrough } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 import { ZookeeperConsumerConnector } from '../../lib';
 import { runCommandLine } from '../../lib/cli/runCommandLine';
@@ -10,7 +10,6 @@ import { waitFor } from '../../spec/support/waitFor';
 const TOPICS = { orders: 12, payments: 6, clicks: 8 };
 const TICK_MS = 100;
 const MESSAGES_PER_TICK = 5;
-/** With a timer for each message, a busy machine would slow the members down more than the producer. */
 const MESSAGES_PER_BATCH = 10;
 
 type Topic = keyof typeof TOPICS;
@@ -29,6 +28,7 @@ export class Shop {
   readonly #stopping = new AbortController();
   readonly #members = new Set<ZookeeperConsumerConnector>();
   readonly #work: Promise<unknown>[] = [];
+  readonly #clock = new EventEmitter();
   #produced = 0;
   #fail: (error: unknown) => void = () => undefined;
   /** Rejects when something that runs in the background fails. */
@@ -57,6 +57,7 @@ export class Shop {
       while (!this.signal.aborted) {
         for (const topic of Object.keys(TOPICS) as Topic[]) await this.produce(topic, MESSAGES_PER_TICK);
         await delay(TICK_MS, this.signal);
+        this.#clock.emit('tick');
       }
     };
     this.#watch(loop());
@@ -82,7 +83,9 @@ export class Shop {
     this.#members.add(connector);
     const [stream] = (await connector.createMessageStreams({ [topic]: 1 })).get(topic) ?? [];
     stream
-      ?.forEachBatch(({ messages }) => sleep(workMs * messages.length), { maxMessages: MESSAGES_PER_BATCH })
+      ?.forEachBatch(({ messages }) => this.#spend(workMs * messages.length), {
+        maxMessages: MESSAGES_PER_BATCH,
+      })
       .catch(this.#fail);
     return async () => {
       await connector.shutdown();
@@ -120,6 +123,11 @@ export class Shop {
     this.#stopping.abort();
     await Promise.allSettled([...this.#work, ...Array.from(this.#members, (member) => member.shutdown())]);
     await (await this.#cluster.catch(() => null))?.stop();
+  }
+
+  /** Counts the producer's ticks, so that a busy machine slows both sides alike, and each group keeps its trend. */
+  async #spend(ms: number): Promise<void> {
+    for (let left = ms; left > 0 && !this.signal.aborted; left -= TICK_MS) await once(this.#clock, 'tick');
   }
 
   #watch(work: Promise<unknown>): void {

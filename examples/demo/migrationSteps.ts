@@ -195,6 +195,7 @@ function startMigratingMembers(group: DemoGroup): Member[] {
       'group.membership': 'migrating',
       'bootstrap.servers': group.cluster.bootstrapServers,
       'client.id': name,
+      'session.timeout.ms': LONG_SESSION['zookeeper.session.timeout.ms'],
       'heartbeat.interval.ms': String(HEARTBEAT_MS),
     }),
   );

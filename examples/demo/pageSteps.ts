@@ -8,9 +8,9 @@ const BILLING: Team = { group: 'billing', membership: 'zookeeper', topic: 'order
 const ARCHIVE: Team = { group: 'archive', membership: 'zookeeper', topic: 'orders', workMs: 0 };
 const SHIPPING: Team = { group: 'shipping', membership: 'migrating', topic: 'orders', workMs: 0 };
 const SEARCH: Team = { group: 'search-index', membership: 'coordinator', topic: 'clicks', workMs: 60 };
-const FRAUD: Team = { group: 'fraud-check', membership: 'coordinator', topic: 'payments', workMs: 25 };
+const FRAUD: Team = { group: 'fraud-check', membership: 'coordinator', topic: 'payments', workMs: 20 };
 
-const BACKLOG = 6_000;
+const BACKLOG = 10_000;
 /** How long the third member of billing stays, and stays away. */
 const VISIT_MS = 20_000;
 
