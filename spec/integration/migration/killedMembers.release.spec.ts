@@ -2,6 +2,7 @@ import { lostSessions } from '../../support/checker/excuses';
 import { zookeeper } from '../../support/cluster/useCluster';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import type { NodeMember } from '../../support/members/NodeMember';
+import { precompile } from '../../support/precompile';
 import type { ZookeeperRecord, ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import {
   goalOf,
@@ -9,7 +10,6 @@ import {
   onEachRelease,
   SHARED_STEPS,
   setOut,
-  SHORT_SESSIONS,
   STEPS,
   stepsIn,
   tapFor,
@@ -44,14 +44,14 @@ const MOMENTS: readonly Moment[] = [
   },
 ];
 
-/** If the steward's session expired on a busy machine, the other member would take the steps that a test waits for. */
-const STEWARD_SESSIONS = { 'zookeeper.session.timeout.ms': 20_000, 'session.timeout.ms': 20_000 };
+/** If a victim's session expired on a busy machine, it could miss the step that its test waits for. */
+const VICTIM_SESSIONS = { 'zookeeper.session.timeout.ms': 20_000, 'session.timeout.ms': 20_000 };
 
 /** Resolves with the steward, which is a process behind this tap. */
 async function joinStewardAndOther(group: Group, tap: ZookeeperTap): Promise<NodeMember> {
   const steward = await group.joinProcess({
     zookeeperConnect: tap.connectString,
-    properties: STEWARD_SESSIONS,
+    properties: VICTIM_SESSIONS,
   });
   await group.until('a steward', () => zookeeper.exists(`${group.paths.migration}/steward`));
   await group.join();
@@ -59,7 +59,7 @@ async function joinStewardAndOther(group: Group, tap: ZookeeperTap): Promise<Nod
   return steward;
 }
 
-/** On a busy machine, its short session may have ended before. */
+/** On a busy machine, its session may have ended before. */
 async function kill(group: Group, victim: NodeMember): Promise<void> {
   await group.kill(victim);
   group.excuse(lostSessions(victim));
@@ -73,6 +73,8 @@ async function killAndGoOn(group: Group, victim: NodeMember, step: Pick<Step, 'w
   await (step.way === 'switch' ? group.back() : group.switch());
   await group.settle();
 }
+
+precompile('lib');
 
 describe('a group gets to its goal, and repeats only what was not committed,', () => {
   onEachRelease(() => {
@@ -93,7 +95,7 @@ describe('a group gets to its goal, and repeats only what was not committed,', (
         zookeeperConnect: tap.connectString,
         properties: { 'rebalance.drain.timeout.ms': 2_000 },
       });
-      const victim = await group.joinProcess({ properties: SHORT_SESSIONS });
+      const victim = await group.joinProcess({ properties: VICTIM_SESSIONS });
       await group.settle();
       await setOut(group, tap, step, () => victim.pauseAt(`in the phase ${step.phase}`));
       await killAndGoOn(group, victim, step);
@@ -115,7 +117,7 @@ describe('a group gets to its goal, and repeats only what was not committed,', (
       async (step) => {
         await using group = await newGroup({ store: step.store });
         const tap = await tapFor(group);
-        const victim = await group.joinProcess({ properties: SHORT_SESSIONS });
+        const victim = await group.joinProcess({ properties: VICTIM_SESSIONS });
         await group.settle();
         await setOut(group, tap, step, () => victim.pauseAt(`in the phase ${step.phase}`));
         await kill(group, victim);

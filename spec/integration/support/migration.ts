@@ -136,7 +136,7 @@ export async function setOut<T>(
   if (way !== 'switch') {
     await admin.switchToCoordinator(name);
     await group.untilPhase(way === 'back' ? 'coordinator' : 'joining');
-    await joining?.held;
+    if (joining) await group.until('the next step of the steward', () => joining.held);
     await group.settle();
   }
   const armed = arm();
