@@ -1,8 +1,14 @@
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
-import { join, killAll, leftBehind, start, stopped, storedOffset, until } from '../support/examplePrograms';
-
-/** The default session may expire on a busy machine. */
-const LONG_SESSION = ['--property', 'zookeeper.session.timeout.ms=60000'];
+import {
+  join,
+  killAll,
+  leftBehind,
+  LONG_SESSION,
+  start,
+  stopped,
+  storedOffset,
+  until,
+} from '../support/examplePrograms';
 
 afterEach(killAll);
 
@@ -26,15 +32,7 @@ describe.each([
     };
 
     await until('all partitions for a', () => a.stderr.includes(owns('a-0', 0, 1, 2, 3)));
-    const b = join(
-      'ConsumerGroupExample.ts',
-      'shared',
-      '--threads',
-      '2',
-      '--consumer-id',
-      'b',
-      ...LONG_SESSION,
-    );
+    const b = join('ConsumerGroupExample.ts', 'shared', '--threads', '2', '--consumer-id', 'b');
     await until('partitions for each thread', () => {
       const lines = [...a.stderr, ...b.stderr];
       return [owns('a-0', 0, 1), owns('b-0', 2), owns('b-1', 3)].every((line) => lines.includes(line));

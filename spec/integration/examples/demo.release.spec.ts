@@ -1,62 +1,54 @@
-import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
-import { waitFor, withDeadline } from '../../support/waitFor';
+import type { ExampleProcess } from '../../../examples/demo/ExampleProcess';
+import { precompile } from '../../support/precompile';
+import { ended, running, start, until } from '../support/examplePrograms';
 
-/** Longer than the limit of any step, whose error says more. */
-const LIMIT_MS = 110_000;
+/** Waits for the demo's end or its last line. Only silence has a limit, because a busy machine stretches every step. */
+async function follow(run: ExampleProcess): Promise<void> {
+  while (!run.hasExited && !run.stdout.at(-1)?.endsWith('Ctrl-C ends the demo.')) {
+    const { length } = run.stdout;
+    await until('the next line', () => run.hasExited || run.stdout.length > length);
+  }
+}
 
 async function demo(
   ...args: string[]
 ): Promise<{ code: number | string; stdout: string[]; stderr: string[] }> {
-  const run = new ExampleProcess('demo.ts', args);
-  try {
-    const code = await withDeadline(run.exited, LIMIT_MS, 'end of the demo');
-    return { code, stdout: run.stdout, stderr: run.stderr };
-  } finally {
-    // With SIGKILL, it could not stop its members.
-    await run.end('SIGTERM');
-  }
+  const run = start('demo.ts', ...args);
+  await follow(run);
+  return { code: await ended(run), stdout: run.stdout, stderr: run.stderr };
 }
 
-describe('the demo', () => {
-  it(
-    'takes a group through all steps of a migration with --migrate, and delivers each message once',
-    async () => {
-      const { code, stdout, stderr } = await demo('--migrate');
-      expect({ code, stderr }).toEqual({ code: 0, stderr: [] });
-      expect(stdout.filter((line) => /^\d\. /.test(line))).toEqual([
-        '1. Three members share the group "demo" in ZooKeeper',
-        '2. status: is the group ready?',
-        '3. switch: the running group moves to the coordinator',
-        '4. member-old comes back by mistake',
-        '5. back: the group returns to ZooKeeper',
-        '6. switch again, and finish',
-        '7. ZooKeeper is turned off, and both members restart',
-        '8. The producer stops: has every message arrived once?',
-      ]);
-      expect(stdout.join('\n')).toMatch(/produced ([1-9]\d*), received \1: 0 lost, 0 repeated/);
-    },
-    LIMIT_MS + 10_000,
-  );
+precompile('examples/demo/Shop');
 
-  it(
-    'serves the page with --page, until Ctrl-C',
-    async () => {
-      const run = new ExampleProcess('demo.ts', ['--page']);
-      try {
-        await waitFor(() => run.hasExited || run.stdout.at(-1)?.endsWith('Ctrl-C ends the demo.'), {
-          description: 'the last claim',
-          timeoutMs: LIMIT_MS,
-        });
-        expect(run.stderr).toEqual([]);
-        const [, url = ''] = /^Open (\S+)$/m.exec(run.stdout.join('\n')) ?? [];
-        expect(await (await fetch(url)).text()).toContain('<title>');
-        expect(await withDeadline(run.end('SIGINT'), LIMIT_MS, 'end of the demo')).toBe(130);
-      } finally {
-        await run.end('SIGKILL');
-      }
-    },
-    LIMIT_MS + 10_000,
-  );
+// With SIGKILL, it could not stop its members.
+afterEach(() => Promise.all(running.splice(0).map((run) => run.end('SIGTERM'))));
+
+describe('the demo', () => {
+  it('takes a group through all steps of a migration with --migrate, and delivers each message once', async () => {
+    const { code, stdout, stderr } = await demo('--migrate');
+    expect({ code, stderr }).toEqual({ code: 0, stderr: [] });
+    expect(stdout.filter((line) => /^\d\. /.test(line))).toEqual([
+      '1. Three members share the group "demo" in ZooKeeper',
+      '2. status: is the group ready?',
+      '3. switch: the running group moves to the coordinator',
+      '4. member-old comes back by mistake',
+      '5. back: the group returns to ZooKeeper',
+      '6. switch again, and finish',
+      '7. ZooKeeper is turned off, and both members restart',
+      '8. The producer stops: has every message arrived once?',
+    ]);
+    expect(stdout.join('\n')).toMatch(/produced ([1-9]\d*), received \1: 0 lost, 0 repeated/);
+  });
+
+  it('serves the page with --page, until Ctrl-C', async () => {
+    const run = start('demo.ts', '--page');
+    await follow(run);
+    expect(run.stderr).toEqual([]);
+    const [, url = ''] = /^Open (\S+)$/m.exec(run.stdout.join('\n')) ?? [];
+    expect(await (await fetch(url)).text()).toContain('<title>');
+    void run.end('SIGINT');
+    expect(await ended(run)).toBe(130);
+  });
 
   it('explains its options with --help', async () => {
     const { code, stdout, stderr } = await demo('--help');

@@ -5,12 +5,14 @@ import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
 import { freePorts } from '../../support/cluster/freePorts';
 import { startCluster } from '../../support/cluster/startCluster';
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
+import { precompile } from '../../support/precompile';
 import type { ProducedMessage } from '../../support/produce/Producer';
-import { withDeadline } from '../../support/waitFor';
 import {
+  ended,
   join,
   killAll,
   leftBehind,
+  LONG_SESSION,
   running,
   start,
   stopped,
@@ -29,12 +31,9 @@ const OPTIONS = [
   '--consumer-id',
 ];
 
-/** Waits until the example ends by itself. */
-function ended({ exited }: ExampleProcess): Promise<number | NodeJS.Signals> {
-  return withDeadline(exited, 30_000, 'end of the example');
-}
-
 const values = (...texts: string[]): ProducedMessage[] => texts.map((value) => ({ value }));
+
+precompile('lib');
 
 afterEach(killAll);
 
@@ -91,7 +90,7 @@ describe('--worker-threads', () => {
       { partition: 1, value: 'two' },
     ]);
     const options = ['--worker-threads', '--from-beginning', '--consumer-id', 'm'];
-    const args = [kafka.zookeeperConnect, 'g', 't', '2', ...options];
+    const args = [kafka.zookeeperConnect, 'g', 't', '2', ...options, ...LONG_SESSION];
     const example = new ExampleProcess('ConsumerGroupExample.ts', args, { NODE_DEBUG: 'worker' });
     running.push(example);
     await until('both messages', () => example.stdout.length === 2);
@@ -133,7 +132,7 @@ describe('errors of the connector', () => {
     await once(silent, 'listening');
     const connected = once(silent, 'connection') as Promise<[Socket]>;
     const { port } = silent.address() as AddressInfo;
-    const example = start(file, `127.0.0.1:${port}/kafka`, 'g', 't', '1');
+    const example = start(file, `127.0.0.1:${port}/kafka`, 'g', 't', '1', ...LONG_SESSION);
     const [socket] = await connected;
     await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
     expect(example.stderr).toEqual([expect.stringMatching(/left the group$/)]);
@@ -157,7 +156,8 @@ describe('--bootstrap-server', () => {
     async (file) => {
       await using kafka = await startCluster({ kafka: '4', topics: { t: 1 } });
       kafka.produce('t', ['"hello"']);
-      const example = start(file, '--bootstrap-server', kafka.bootstrapServers, ...named);
+      const longSession = ['--property', 'session.timeout.ms=60000'];
+      const example = start(file, '--bootstrap-server', kafka.bootstrapServers, ...named, ...longSession);
       await until('the message', () => example.stdout.some((line) => line.includes('t/0')));
       expect(kafka.describeGroup('g').members).toHaveLength(1);
       await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
@@ -171,7 +171,7 @@ describe('--bootstrap-server', () => {
     await using kafka = await startCluster({ kafka: '3.9', topics: { t: 1 } });
     kafka.produce('t', ['hello']);
     const servers = ['--zookeeper', kafka.zookeeperConnect, '--bootstrap-server', kafka.bootstrapServers];
-    const example = start('ConsumerGroupExample.ts', ...servers, ...named);
+    const example = start('ConsumerGroupExample.ts', ...servers, ...named, ...LONG_SESSION);
     await until('the message', () => example.stdout.length === 1);
     await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
     expect(kafka.znodes('/consumers').get('/consumers/g/offsets/t/0')).toBe('1');
@@ -187,7 +187,7 @@ describe.each([
   // These brokers always send at least one message, however large.
   { kafka: '3.9.1', magic: 1 as const, tooLarge: [] },
 ])('with a cluster of Kafka $kafka', ({ kafka, magic, tooLarge }) => {
-  useCluster({ kafka });
+  useCluster({ kafka, zookeeperProperties: { maxSessionTimeout: '60000' } });
 
   const send = (topic: string, partition: number, ...texts: string[]): Promise<number> => {
     return producer.send(topic, partition, values(...texts), { magic });
@@ -223,7 +223,7 @@ describe.each([
     await send('filtered.a', 1, 'early');
     const named = ['--zookeeper', cluster.zookeeperConnect, '--group', 'filters', '--topic', 'filtered\\..*'];
     const more = ['--from-beginning', '--consumer-id', 'm', '--threads', '2'];
-    const example = start('topicFilter.ts', ...named, ...more);
+    const example = start('topicFilter.ts', ...named, ...more, ...LONG_SESSION);
     const prefix = 'filters_m';
     await until('the first message', () => example.stdout.length === 1);
     await cluster.createTopic('filtered.b', { partitions: 1 });
@@ -233,9 +233,9 @@ describe.each([
       `${prefix}-1  filtered.a/1  offset 0  value "early"`,
       `${prefix}-0  filtered.b/0  offset 0  value "late"`,
     ]);
+    await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
     expect(example.stderr).toContain('releases filtered.a/0,1');
     expect(example.stderr).toContain('owns 1 of 1 partitions of filtered.b');
-    await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
     expect(example.stderr.at(-1)).toBe('left the group');
   });
 
@@ -273,8 +273,8 @@ describe.each([
     await until('the next message', () =>
       example.stdout.includes('of-large_m-0  large/0  offset 2  {"n":2}'),
     );
-    expect(withoutLog(example.stderr)).toEqual(tooLarge);
     await expect(stopped(example, 'SIGTERM')).resolves.toBe(0);
+    expect(withoutLog(example.stderr)).toEqual([...tooLarge, 'left the group']);
     await expect(storedOffset('large', 0)).resolves.toBe('3');
   });
 });

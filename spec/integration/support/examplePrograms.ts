@@ -3,6 +3,9 @@ import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
 import { cluster, zookeeper } from '../../support/cluster/useCluster';
 import { BUSY_MS, waitFor, withDeadline } from '../../support/waitFor';
 
+/** A default session may expire on a busy machine, and the example would then warn and repeat messages. */
+export const LONG_SESSION = ['--property', 'zookeeper.session.timeout.ms=60000'];
+
 /** Processes that the current test has started. */
 export const running: ExampleProcess[] = [];
 
@@ -10,6 +13,12 @@ export function start(file: string, ...args: string[]): ExampleProcess {
   const example = new ExampleProcess(file, args, { PORT: '0' }); // kubernetes.ts listens on any free port
   running.push(example);
   return example;
+}
+
+/** Waits until the example has ended by itself. Only then are both of its outputs complete. */
+export async function ended(example: ExampleProcess): Promise<number | NodeJS.Signals> {
+  await until('the end of the example', () => example.hasExited);
+  return example.exited;
 }
 
 /** Sends the signal and waits until the example ends, which must not take long. */
@@ -34,7 +43,7 @@ export async function killAll(): Promise<void> {
 
 export function join(file: string, topic: string, ...more: string[]): ExampleProcess {
   const named = ['--zookeeper', cluster.zookeeperConnect, '--group', `of-${topic}`, '--topic', topic];
-  return start(file, ...named, '--from-beginning', ...more);
+  return start(file, ...named, '--from-beginning', ...LONG_SESSION, ...more);
 }
 
 export async function storedOffset(topic: string, partition: number): Promise<string | undefined> {
