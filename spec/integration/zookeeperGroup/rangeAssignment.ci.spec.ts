@@ -7,6 +7,7 @@ import { dataWatchesOf, MORE_WORDS } from '../../support/fourLetterWord';
 import { LocalMember } from '../../support/members/LocalMember';
 import { asText, ownersOf } from '../../support/ownership';
 import { waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 
 const LIMIT_MS = 90_000;
 /** To each broker, for look-ups. */
@@ -89,6 +90,8 @@ const MAIN = {
     [6, 5, 4],
   ],
 };
+
+useClocksWithoutStalls();
 
 describe.each([
   { kafka: '0.8.2.2', ...ALL },

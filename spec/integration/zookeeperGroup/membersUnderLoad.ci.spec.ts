@@ -5,8 +5,14 @@ import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster
 import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../../support/group/TestGroup';
 import { LocalMember } from '../../support/members/LocalMember';
 import { NodeMember } from '../../support/members/NodeMember';
+import { precompile } from '../../support/precompile';
 import type { ProducedAt } from '../../support/produce/SteadyLoad';
 import { complete, local, owned, produceTo } from '../support/groups';
+
+/** For processes whose sessions must not expire, even on a busy machine. */
+const LONG_SESSION = { 'zookeeper.session.timeout.ms': 30_000 };
+
+precompile('lib');
 
 describe.each([...(isFull() ? [{ kafka: '0.8.2.2', brokers: 3 }] : []), { kafka: '3.9.1', brokers: 2 }])(
   'a group on Kafka $kafka with $brokers brokers',
@@ -14,7 +20,11 @@ describe.each([...(isFull() ? [{ kafka: '0.8.2.2', brokers: 3 }] : []), { kafka:
     useCluster({ kafka, brokers });
 
     it('loses and repeats no messages while members join and shut down cleanly', async () => {
-      await using group = await TestGroup.on(cluster, { partitions: 12, load: true });
+      await using group = await TestGroup.on(cluster, {
+        partitions: 12,
+        load: true,
+        properties: LONG_SESSION,
+      });
       const join = (): Promise<NodeMember> => group.joinProcess({ properties: NO_AUTO_COMMIT });
       const [first, second] = [await join(), await join()];
       await group.settle();
@@ -35,7 +45,7 @@ describe.each([...(isFull() ? [{ kafka: '0.8.2.2', brokers: 3 }] : []), { kafka:
     });
 
     it('loses no messages when members are killed, and repeats only those that they had not committed', async () => {
-      const properties = { 'auto.commit.interval.ms': 300 };
+      const properties = { ...LONG_SESSION, 'auto.commit.interval.ms': 300 };
       await using group = await TestGroup.on(cluster, { partitions: 12, load: true, properties });
       const shortLived = { properties: { 'zookeeper.session.timeout.ms': 2000 } };
       const kill = async (victim: NodeMember): Promise<void> => {
@@ -170,7 +180,10 @@ describe.each([...(isFull() ? [{ kafka: '0.8.2.2', brokers: 3 }] : []), { kafka:
     it('lets a member return after a pause longer than its session timeout without disturbing the others', async () => {
       const properties = { 'auto.commit.interval.ms': 200 };
       await using group = await TestGroup.on(cluster, { load: true, properties });
-      const [first, second] = [await group.joinProcess(), await group.joinProcess()];
+      const [first, second] = [
+        await group.joinProcess({ properties: LONG_SESSION }),
+        await group.joinProcess(),
+      ];
       await group.settle();
       await second.pauseAt('in the loop body');
       await group.settle(first);

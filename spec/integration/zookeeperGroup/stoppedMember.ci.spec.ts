@@ -3,11 +3,14 @@ import { committedBy, lostSessions } from '../../support/checker/excuses';
 import { cluster, useCluster } from '../../support/cluster/useCluster';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import type { StopPlace } from '../../support/members/memberProcess';
+import { precompile } from '../../support/precompile';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
 
 const SESSION_TIMEOUT_MS = 2000;
 
 const PLACES: readonly StopPlace[] = ['in the loop body', 'between two turns'];
+
+precompile('lib');
 
 describe.each(['0.8.2.2', '3.9.1'])('with three ZooKeeper servers and Kafka %s,', (kafka) => {
   useCluster({ kafka, zookeepers: 3 });
@@ -15,7 +18,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with three ZooKeeper servers and Kafka %s,'
   it.each(PLACES)(
     'a process paused %s for longer than its session delivers nothing until it has claimed partitions again, and repeats no message that others received',
     async (place) => {
-      const properties = { 'auto.commit.interval.ms': 300 };
+      const properties = { 'auto.commit.interval.ms': 300, 'zookeeper.session.timeout.ms': 30_000 };
       await using group = await TestGroup.on(cluster, { properties });
       const other = await group.join();
       // Slower than the load, so that it has messages ready when it is paused.
