@@ -8,19 +8,23 @@ import { RealCluster } from '../spec/support/cluster/RealCluster';
 import { GroupOffsets } from '../spec/support/GroupOffsets';
 import { Producer } from '../spec/support/produce/Producer';
 import { rowsOf } from '../spec/support/zkconsumer';
-import { spreadOf, type Spread } from './figures';
+import { BUILD } from './build';
+import { medianOf, spreadOf } from './figures';
 import type { Check } from './limits';
 import { rangeText, spreadText } from './markdown';
+import type { BenchOptions } from './options';
+import { alternateTimes } from './paired/alternate';
+import { buildCommit } from './paired/buildCommit';
+import { timeCheckOf } from './paired/checks';
+import { SIDES, type Side, type Sides } from './paired/results';
 import type { Report } from './results';
+import { bootstrapServersOf } from './surroundings';
 
 const KAFKA = '3.9.1';
 const GROUPS = 500;
 const PARTITIONS = 20;
 const MESSAGES = 20;
 const COMMITTED = 5;
-const WARM_UPS = 2;
-const RUNS = 7;
-const MAIN = path.join(__dirname, 'build', 'lib', 'cli', 'main.js');
 const PRINT_MEMORY =
   'data:text/javascript,process.on("exit",()=>console.error(String(process.resourceUsage().maxRSS)))';
 
@@ -29,26 +33,22 @@ const COMMANDS = [
   { name: 'describe', args: ['--group', 'group-7'], rows: PARTITIONS, lag: MESSAGES - COMMITTED },
 ] as const;
 
-const DESCRIBE_MS = { bound: 'at most', goal: 1_000, limit: 1_700 } as const;
-const TIME_TARGETS = {
-  ZooKeeper: { groups: { bound: 'at most', goal: 3_000, limit: 6_700 }, describe: DESCRIBE_MS },
-  Kafka: { groups: { bound: 'at most', goal: 3_000, limit: 5_200 }, describe: DESCRIBE_MS },
-  both: { groups: { bound: 'at most', goal: 3_000, limit: 6_300 }, describe: DESCRIBE_MS },
-} as const;
 const MEMORY_TARGETS = {
-  groups: { bound: 'under', goal: 150, limit: 190 },
-  describe: { bound: 'under', goal: 150, limit: 150 },
+  groups: { bound: 'at most', limit: 190 },
+  describe: { bound: 'at most', limit: 150 },
 } as const;
 
 interface CommandFigures {
   readonly name: (typeof COMMANDS)[number]['name'];
   /** Where the groups have their offsets. */
-  readonly store: keyof typeof TIME_TARGETS;
-  readonly ms: Spread;
+  readonly store: 'ZooKeeper' | 'Kafka' | 'both';
+  readonly ms: Sides<number>;
+  /** Of the working tree. */
   readonly mb: number;
 }
 
 interface AdminFigures {
+  readonly against: string;
   readonly commands: readonly CommandFigures[];
 }
 
@@ -68,40 +68,37 @@ async function load(cluster: RealCluster): Promise<void> {
   producer.close();
 }
 
-async function measure(
-  store: CommandFigures['store'],
+async function runCommand(
+  build: string,
+  { name, args, rows, lag }: (typeof COMMANDS)[number],
   address: readonly string[],
-): Promise<CommandFigures[]> {
-  const figures: CommandFigures[] = [];
-  for (const { name, args, rows, lag } of COMMANDS) {
-    const runs: { ms: number; mb: number }[] = [];
-    for (let n = -WARM_UPS; n < RUNS; n += 1) {
-      const startedMs = performance.now();
-      const { stdout, stderr } = await promisify(execFile)(process.execPath, [
-        '--import',
-        PRINT_MEMORY,
-        MAIN,
-        name,
-        ...args,
-        ...address,
-      ]);
-      if (n >= 0)
-        runs.push({
-          ms: Math.round(performance.now() - startedMs),
-          mb: (Number(stderr.trim().split('\n').at(-1)) * 1024) / 1e6,
-        });
-      const right = rowsOf(stdout).filter(
-        (row) => row['LAG'] === String(lag) && Number(row['LAG-SECONDS']) > 0,
-      );
-      if (right.length !== rows) throw new Error(`${name} printed ${right.length} correct rows of ${rows}`);
-    }
-    const mb = Math.ceil(Math.max(...runs.map((run) => run.mb)));
-    figures.push({ name, store, ms: spreadOf(runs.map(({ ms }) => ms)), mb });
-  }
-  return figures;
+): Promise<{ ms: number; mb: number }> {
+  const command = ['--import', PRINT_MEMORY, path.join(build, 'lib/cli/main.js'), name, ...args, ...address];
+  const startedMs = performance.now();
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, command, { timeout: 240_000 });
+  const ms = Math.round(performance.now() - startedMs);
+  const right = rowsOf(stdout).filter((row) => row['LAG'] === String(lag) && Number(row['LAG-SECONDS']) > 0);
+  if (right.length !== rows) throw new Error(`${name} printed ${right.length} correct rows of ${rows}`);
+  return { ms, mb: Math.ceil((Number(stderr.trim().split('\n').at(-1)) * 1024) / 1e6) };
 }
 
-export async function measureAdmin(): Promise<AdminFigures> {
+export async function measureAdmin({ against, rounds }: BenchOptions): Promise<AdminFigures> {
+  const { commit, build } = await buildCommit(against);
+  const builds: Record<Side, string> = { before: build, now: BUILD };
+  const commands: CommandFigures[] = [];
+  const measure = async (store: CommandFigures['store'], address: readonly string[]): Promise<void> => {
+    for (const command of COMMANDS) {
+      // Cold servers would slow down the side that goes first.
+      for (const side of SIDES) await runCommand(builds[side], command, address);
+      let mb = 0;
+      const ms = await alternateTimes(rounds, async (side) => {
+        const run = await runCommand(builds[side], command, address);
+        if (side === 'now') mb = Math.max(mb, run.mb);
+        return run.ms;
+      });
+      commands.push({ name: command.name, store, ms, mb });
+    }
+  };
   await using cluster = await RealCluster.start({ kafka: KAFKA, jvmFlags: ['-Xmx2g', '-Xms1g'] });
   await load(cluster);
   await using zookeeper = await cluster.zookeeper();
@@ -110,30 +107,31 @@ export async function measureAdmin(): Promise<AdminFigures> {
     await zookeeper.create(`/consumers/${group}/offsets/${topic}/${partition}`, String(COMMITTED));
   });
   const withZookeeper = ['--zookeeper', cluster.zookeeperConnect];
-  const commands = await measure('ZooKeeper', withZookeeper);
+  await measure('ZooKeeper', withZookeeper);
   await forEachPartition((group, topic, partition) =>
     new GroupOffsets(cluster.brokers, group).store(topic, partition, COMMITTED),
   );
-  commands.push(
-    ...(await measure('Kafka', ['-b', cluster.brokers.map(({ host, port }) => `${host}:${port}`).join()])),
-  );
-  commands.push(...(await measure('both', withZookeeper)));
-  return { commands };
+  await measure('Kafka', ['-b', bootstrapServersOf(cluster)]);
+  await measure('both', withZookeeper);
+  return { against: commit, commands };
 }
 
-export function adminReport({ commands }: AdminFigures): Report {
+export function adminReport({ against, commands }: AdminFigures): Report {
   const details = [
     `ZooKeeper and one broker of Kafka ${KAFKA} run on the same machine. Each of ${GROUPS} stopped groups has its own topic with ${PARTITIONS} partitions.`,
     `Each partition has one batch of ${MESSAGES} messages of 100 bytes and is behind, so the timestamps of all are fetched.`,
-    `The figures are for the whole process, with Node's start: the median and range of ${RUNS} runs, and the largest resident size.`,
+    "The figures are for the whole process, with Node's start: the median and range of the rounds, and the largest resident size.",
     '',
-    '| Command | Offsets in | Time, ms | Memory, MB |',
-    '| - | - | - | - |',
-    ...commands.map(({ name, store, ms, mb }) => `| \`${name}\` | ${store} | ${spreadText(ms)} | ${mb} |`),
+    `| Command | Offsets in | Time, ms | Before (${against}), ms | Memory, MB |`,
+    '| - | - | - | - | - |',
+    ...commands.map(
+      ({ name, store, ms, mb }) =>
+        `| \`${name}\` | ${store} | ${spreadText(spreadOf(ms.now))} | ${spreadText(spreadOf(ms.before))} | ${mb} |`,
+    ),
   ];
   const cost = (name: CommandFigures['name']): string => {
     const own = commands.filter((one) => one.name === name);
-    const seconds = own.map(({ ms }) => ms.median / 1_000);
+    const seconds = own.map(({ ms }) => medianOf(ms.now) / 1_000);
     return `${rangeText(seconds, 1)} s and up to ${Math.max(...own.map(({ mb }) => mb))} MB`;
   };
   const summary = [
@@ -145,7 +143,7 @@ export function adminReport({ commands }: AdminFigures): Report {
 function checksOf({ name, store, ms, mb }: CommandFigures): Check[] {
   const command = `\`${name}\`, offsets in ${store}`;
   return [
-    { title: `${command}: median time, ms`, target: TIME_TARGETS[store][name], value: ms.median, digits: 0 },
+    timeCheckOf(command, ms),
     { title: `${command}: memory, MB`, target: MEMORY_TARGETS[name], value: mb, digits: 0 },
   ];
 }

@@ -1,7 +1,6 @@
 /** Kafka releases to test: the last one with ZooKeeper, and the last one with the old message format. */
 export const KAFKAS = ['3.9.1', '0.10.2.2'] as const;
-export const SIZES = [100, 1024] as const;
-export const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
+const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 /** Milliseconds that are added to each round trip between a client and the broker. */
 export const LATENCIES = [0, 20] as const;
 
@@ -93,7 +92,6 @@ export function scaled(whole: Cell, percent: number): Cell {
   return { ...whole, messages, ...(whole.kind === 'seeks' && { partitions: messages }) };
 }
 
-/** Whether this is one of the cells that the chart is about. */
 export function isMainCell(one: Cell): boolean {
   return isNamed(one, 'backlog');
 }

@@ -10,7 +10,6 @@ interface Traits extends Manner {
     | 'connector'
     | 'connectorWork'
     | 'require'
-    | 'bare'
     | 'java'
     | 'scala'
     | 'go'
@@ -53,7 +52,6 @@ const BY_KEY = {
 } as const;
 const SEEKS = { program: 'connector', kinds: ['seeks'] } as const;
 const REQUIRE = { program: 'require', delivery: 'batches', kinds: ['require'] } as const;
-const BARE = { program: 'bare', kinds: ['backlog'] } as const;
 /** kafkajs-snappy is plain JavaScript. The other codecs of kafkajs and kafka-node need native packages. */
 const KAFKAJS = { program: 'kafkajs', supports: only('none', 'gzip', 'snappy') } as const;
 
@@ -82,13 +80,6 @@ const CLIENTS = {
   'seek-offset': { ...SEEKS, title: 'seeks to offsets', delivery: 'seekToOffset' },
   'require-connector': { ...REQUIRE, title: 'connector' },
   'require-kafkajs': { ...REQUIRE, title: 'kafkajs', module: 'kafkajs' },
-  bare: { ...BARE, title: 'bare loop', delivery: 'batches' },
-  'bare-await': {
-    ...BARE,
-    title: 'bare loop, one await a message',
-    delivery: 'messages',
-    kinds: ['backlog', 'live'],
-  },
   'franz-go': { title: 'franz-go', program: 'go', delivery: 'batches', kinds: ALSO_LIVE },
   java: { title: 'KafkaConsumer (Java)', program: 'java', delivery: 'batches' },
   confluent: {
@@ -130,12 +121,21 @@ const WORK_CLIENTS = {
   'work-scala-2': { ...WORK, title: 'Scala connector, two threads', program: 'scala' },
 } satisfies Record<string, Traits>;
 
-export type ClientName = keyof typeof CLIENTS | keyof typeof WORK_CLIENTS;
+/** The part "peers" chooses their settings. */
+const TUNED_CLIENTS = {
+  'confluent-tuned': { ...CLIENTS.confluent, title: `${CLIENTS.confluent.title}, tuned` },
+  'platformatic-tuned': { ...CLIENTS.platformatic, title: `${CLIENTS.platformatic.title}, tuned` },
+  'kafkajs-tuned': { ...CLIENTS.kafkajs, title: `${CLIENTS.kafkajs.title}, tuned` },
+} satisfies Record<string, Traits>;
+
+const ALL_CLIENTS = { ...CLIENTS, ...WORK_CLIENTS, ...TUNED_CLIENTS };
+
+export type ClientName = keyof typeof ALL_CLIENTS;
 export const WORK_CLIENT_NAMES = Object.keys(WORK_CLIENTS) as readonly ClientName[];
 export const CLIENT_NAMES = Object.keys(CLIENTS) as readonly ClientName[];
 
 export function clientNamed(name: ClientName): Client {
-  return { name, ...{ ...CLIENTS, ...WORK_CLIENTS }[name] };
+  return { name, ...ALL_CLIENTS[name] };
 }
 
 export function canRead({ kinds = BACKLOGS, supports }: Client, cell: Cell): boolean {

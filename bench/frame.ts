@@ -4,7 +4,7 @@ import path from 'node:path';
 
 import { BUILD, ROOT } from './build';
 import { currentCommit, machineFacts } from './machine';
-import type { Part } from './options';
+import { COMPARISONS, type BenchOptions, type Part } from './options';
 import { sectionOf, withSection } from './page';
 import type { Report, RunFacts } from './results';
 
@@ -12,6 +12,7 @@ export const RESULTS = path.join(__dirname, 'results');
 
 /** Each part has a section of its name in one of these. */
 const PAGES: Readonly<Record<Part, string>> = {
+  peers: 'latest',
   throughput: 'latest',
   workloads: 'latest',
   brokers: 'latest',
@@ -25,8 +26,13 @@ const PAGES: Readonly<Record<Part, string>> = {
   metrics: 'costs',
   admin: 'costs',
   monitor: 'costs',
-  embedded: 'costs',
+  startup: 'costs',
 };
+
+/** A run without the other clients must not replace their figures. */
+export function pageOf(part: Part, isCompared: boolean): string {
+  return `${COMPARISONS.includes(part) && !isCompared ? 'gate' : PAGES[part]}.md`;
+}
 
 /** What a part gets for its results. */
 export interface Frame {
@@ -36,7 +42,7 @@ export interface Frame {
   readonly publish: (facts: RunFacts, report: Report, isFinal?: boolean) => Promise<void>;
 }
 
-export async function frameOf(part: Part, isSaved: boolean): Promise<Frame> {
+export async function frameOf(part: Part, { isSaved, isCompared }: BenchOptions): Promise<Frame> {
   const [started, commit] = [new Date(), await currentCommit(ROOT)];
   const machine = await machineFacts(os.loadavg());
   const args = process.argv.slice(2);
@@ -58,7 +64,7 @@ export async function frameOf(part: Part, isSaved: boolean): Promise<Frame> {
       const section = sectionOf(part, facts, report);
       if (isFinal) process.stdout.write(`${section}\n`);
       if (!isSaved) return;
-      const file = path.join(RESULTS, `${PAGES[part]}.md`);
+      const file = path.join(RESULTS, pageOf(part, isCompared));
       await writeFile(file, withSection(await readFile(file, 'utf8'), section));
     },
   };

@@ -1,11 +1,9 @@
 /** How every part judges its figures. docs/internals/benchmarks.md explains the rule. */
 
 export interface Target {
-  readonly bound: 'at least' | 'at most' | 'under';
-  /** What we aim for. Missing it does not fail a run. */
-  readonly goal: number;
-  /** The worst value with which a run still passes. Without one, any measured value does. */
-  readonly limit?: number;
+  readonly bound: 'at least' | 'at most';
+  /** The worst value with which a run still passes. */
+  readonly limit: number;
 }
 
 /** A measured figure with its target. */
@@ -22,22 +20,13 @@ export interface Check {
   readonly isTooShort?: boolean;
 }
 
-type Verdict =
-  | 'goal reached'
-  | 'goal not reached'
-  | 'within limit, goal not reached'
-  | 'too short to tell'
-  | 'past limit'
-  | 'not measured';
+type Verdict = 'within limit' | 'too short to tell' | 'past limit' | 'not measured';
 
-export function verdictOf({ target: { bound, goal, limit }, value, isTooShort }: Check): Verdict {
+export function verdictOf({ target: { bound, limit }, value, isTooShort }: Check): Verdict {
   // The maximum of no values is -Infinity, which would be below any limit.
   if (!Number.isFinite(value)) return 'not measured';
   if (isTooShort === true) return 'too short to tell';
-  if (limit !== undefined && (bound === 'at least' ? value < limit : value > limit)) return 'past limit';
-  const isReached = { 'at least': value >= goal, 'at most': value <= goal, under: value < goal }[bound];
-  if (isReached) return 'goal reached';
-  return limit === undefined ? 'goal not reached' : 'within limit, goal not reached';
+  return (bound === 'at least' ? value < limit : value > limit) ? 'past limit' : 'within limit';
 }
 
 export function failsRun(check: Check): boolean {

@@ -7,10 +7,10 @@ import { scaled, TOPIC_KIND } from './cells';
 import { canRead, clientNamed, WORK_CLIENT_NAMES, type Client } from './clientTable';
 import { deploysReport } from './deploys/markdown';
 import { measureDeploys } from './deploys/measureDeploys';
-import { embeddedReport, measureEmbedded } from './embedded';
 import { isRed } from './figures';
 import { frameOf, RESULTS, type Frame } from './frame';
 import { failsRun, verdictOf, type Check } from './limits';
+import { loadChecksOf } from './load/checks';
 import { loadReport } from './load/markdown';
 import { measureConnections } from './load/measureConnections';
 import { measureFetches } from './load/measureFetches';
@@ -22,7 +22,11 @@ import { migrationReport } from './migration/markdown';
 import { measureMigrations } from './migration/measureMigrations';
 import { DEFAULT_ROUNDS as MIGRATION_ROUNDS } from './migration/plan';
 import { measureMonitor, monitorReport } from './monitor';
+import { CHART_FILE, chartSvg } from './nodePeers/chart';
+import { peersReport } from './nodePeers/markdown';
+import { measurePeers } from './nodePeers/measurePeers';
 import { HELP, partOf, readOptions, UsageError, type BenchOptions, type Part } from './options';
+import { gateReport } from './page';
 import { pairedReport } from './paired/markdown';
 import { measurePairs } from './paired/measurePairs';
 import { buildGoClient, installPeers, peerVersions } from './peers';
@@ -31,17 +35,18 @@ import { rebalanceReport } from './rebalance/markdown';
 import { measureAssignor } from './rebalance/measureAssignor';
 import { measureGroups } from './rebalance/measureGroups';
 import { rebalancePlanOf } from './rebalance/plan';
-import type { CellResult, Report } from './results';
+import { hasRedRun, type CellResult, type Report } from './results';
+import { measureStartup, startupReport } from './startup';
 import { forEachCluster, withCluster } from './surroundings';
 import { compare } from './targets/compare';
 import { targetsReport } from './targets/markdown';
 import { DEFAULT_ROUNDS as TARGET_ROUNDS } from './targets/plan';
+import { threadChecksOf } from './threads/checks';
 import { threadsReport } from './threads/markdown';
 import { CLUSTER_KIND, SCALA_KAFKA, WORK_CELLS } from './threads/plan';
-import { CHART_FILE, chartSvg, hasChart } from './throughput/chart';
 import { MIN_ROUNDS, throughputChecksOf } from './throughput/checks';
 import { throughputReport } from './throughput/markdown';
-import { clientsIn } from './throughput/plan';
+import { clientsIn, roundsIn } from './throughput/plan';
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -60,7 +65,8 @@ const MEASURE: Readonly<Record<Part, (options: BenchOptions, frame: Frame) => Pr
   metrics: reporting(measureMetrics, metricsReport),
   admin: reporting(measureAdmin, adminReport),
   monitor: reporting(measureMonitor, monitorReport),
-  embedded: reporting(measureEmbedded, embeddedReport),
+  startup: reporting(measureStartup, startupReport),
+  peers: comparePeers,
 };
 
 function reporting<T extends object>(
@@ -79,19 +85,20 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
   const planned = options.cells.filter((cell) => clientsIn(cell, options).length > 0);
   if (planned.length === 0)
     throw new UsageError('These options leave no cell that one of the clients can read');
-  if (options.clients?.includes('franz-go') ?? true) await buildGoClient();
+  if (options.clients?.includes('franz-go') ?? options.isCompared) await buildGoClient();
   const cells: CellResult[] = [];
   const measured = { peers: peerVersions(), rounds: options.rounds ?? MIN_ROUNDS, cells };
   const publish = async (isFinal: boolean): Promise<void> => {
     const results = await frame.keep(measured);
-    await frame.publish(results, throughputReport(results), isFinal);
-    if (options.isSaved && hasChart(cells))
-      await writeFile(path.join(RESULTS, CHART_FILE), chartSvg(results));
+    const report = options.isCompared
+      ? throughputReport(results)
+      : gateReport(throughputChecksOf(cells), cells);
+    await frame.publish(results, report, isFinal);
   };
   await forEachCluster(planned, log, async (surroundings, here) => {
     for (const cell of here) {
       log(cell.name);
-      cells.push(await measureCell(surroundings, cell, clientsIn(cell, options), measured.rounds));
+      cells.push(await measureCell(surroundings, cell, clientsIn(cell, options), roundsIn(cell, options)));
       // An interrupted run keeps its results, and a page that cannot be written does not end it.
       await publish(false).catch((error: unknown) => log(String(error)));
     }
@@ -100,9 +107,18 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
   return passes(throughputChecksOf(cells)) && !cells.some(hasRedRun);
 }
 
+async function comparePeers(options: BenchOptions, frame: Frame): Promise<boolean> {
+  const results = await frame.keep(await measurePeers(options, log));
+  await frame.publish(results, peersReport(results));
+  if (options.isSaved) await writeFile(path.join(RESULTS, CHART_FILE), chartSvg(results));
+  return ![...results.sweeps, ...results.cells].some(hasRedRun);
+}
+
 async function measureThreads(options: BenchOptions, frame: Frame): Promise<boolean> {
   const rounds = options.rounds ?? MIN_ROUNDS;
-  const clients = WORK_CLIENT_NAMES.map(clientNamed);
+  const clients = WORK_CLIENT_NAMES.map(clientNamed).filter(
+    ({ program }) => options.isCompared || program !== 'scala',
+  );
   const scalaClasspath = await javaClasspath(SCALA_KAFKA);
   const cells: CellResult[] = [];
   await withCluster(CLUSTER_KIND, log, async (surroundings) => {
@@ -115,13 +131,9 @@ async function measureThreads(options: BenchOptions, frame: Frame): Promise<bool
     }
   });
   const results = await frame.keep({ rounds, cells });
-  const report = threadsReport(results);
+  const report = options.isCompared ? threadsReport(results) : gateReport(threadChecksOf(results), cells);
   await frame.publish(results, report);
   return passes(report.checks) && !cells.some(hasRedRun);
-}
-
-function hasRedRun({ clients }: CellResult): boolean {
-  return clients.some(({ runs }) => runs.some(isRed));
 }
 
 async function measureTargets(options: BenchOptions, frame: Frame): Promise<boolean> {
@@ -136,7 +148,7 @@ async function measureTargets(options: BenchOptions, frame: Frame): Promise<bool
 }
 
 async function measureLoad(options: BenchOptions, frame: Frame): Promise<boolean> {
-  const plan = loadPlanOf(options.isQuick);
+  const plan = loadPlanOf(options.isQuick, options.isCompared);
   const surroundings = { plan, javaClasspath: await javaClasspath(KAFKA), log };
   const figures = {
     windowMs: plan.windowMs,
@@ -144,7 +156,7 @@ async function measureLoad(options: BenchOptions, frame: Frame): Promise<boolean
     fetches: await measureFetches(surroundings),
   };
   const results = await frame.keep({ rounds: plan.rounds, ...figures });
-  const report = loadReport(results);
+  const report = options.isCompared ? loadReport(results) : gateReport(loadChecksOf(results), []);
   await frame.publish(results, report);
   return passes(report.checks);
 }
@@ -176,9 +188,7 @@ function passes(checks: readonly Check[]): boolean {
   const failed = checks.filter(failsRun);
   for (const check of failed) {
     const { title, value, digits, target } = check;
-    log(
-      `FAILED, ${verdictOf(check)}: ${title} (measured ${value.toFixed(digits)}, limit ${target.limit ?? 'none'})`,
-    );
+    log(`FAILED, ${verdictOf(check)}: ${title} (measured ${value.toFixed(digits)}, limit ${target.limit})`);
   }
   return failed.length === 0;
 }
@@ -196,9 +206,9 @@ async function profileOne(options: BenchOptions, client: Client): Promise<number
 }
 
 /** Whether the run may need the packages of bench/package.json, which are large. */
-function needsPeers({ parts, clients, profile: profiled }: BenchOptions): boolean {
+function needsPeers({ parts, clients, isCompared, profile: profiled }: BenchOptions): boolean {
   const named = profiled === null ? clients : [profiled];
-  if (named === null) return parts.some((part) => !['threads', 'regression', 'deploys'].includes(part));
+  if (named === null) return isCompared || parts.includes('targets');
   return named
     .map(clientNamed)
     .some(({ program, isOnNode24 }) => program !== 'connector' || isOnNode24 === true);
@@ -219,7 +229,7 @@ async function main(): Promise<number> {
     let exitCode = 0;
     for (const part of options.parts) {
       const cells = options.cells.filter((cell) => partOf(cell) === part);
-      if (!(await MEASURE[part]({ ...options, cells }, await frameOf(part, options.isSaved)))) exitCode = 1;
+      if (!(await MEASURE[part]({ ...options, cells }, await frameOf(part, options)))) exitCode = 1;
     }
     return exitCode;
   } catch (error) {

@@ -10,7 +10,7 @@ const QUIET_CORES = 0.25;
 export function factLines({ command, date, commit, tookMinutes, machine }: RunFacts): string[] {
   const minutes = Math.max(1, Math.round(tookMinutes));
   return [
-    `Written by \`${command}\` on ${date} at commit ${commit}; it took ${minutes} ${minutes === 1 ? 'minute' : 'minutes'}.`,
+    `Measured with \`${command}\` on ${date} at commit ${commit}; it took ${minutes} ${minutes === 1 ? 'minute' : 'minutes'}.`,
     '',
     `- Machine: ${machine.cores} cores (${machine.processor}), ${machine.memoryGib} GiB, ${machine.system}; load average ${loads(machine.loadBefore)} before and ${loads(machine.loadAfter)} after.`,
     `- Node ${machine.node}, Java ${machine.java}.`,
@@ -47,6 +47,11 @@ export function cellTable({ clients }: CellResult): string[] {
   const filled = (row: readonly string[]): string[] => row.filter((_, at) => rows.some((one) => one[at]));
   return table(filled(CELL_HEADINGS), rows.map(filled));
 }
+
+export const cellSections = (cells: readonly CellResult[]): string[] => [
+  '### All figures',
+  ...cells.flatMap((cell) => ['', `#### ${cell.name}`, '', ...cellTable(cell)]),
+];
 
 /** The row of a client: its figures, or the reason why there are none. */
 function clientRow(result: ClientResult): string[] {

@@ -13,7 +13,7 @@ const BROKER_WARM_UP = { messages: 40_000, perSecond: 2000 } as const;
 const warmBrokers = new WeakSet<TestCluster>();
 
 /** The job for a client that reads this topic. */
-export function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic }: LoadedTopic): Job {
+function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic }: LoadedTopic): Job {
   const [broker] = cluster.brokers;
   if (broker === undefined) throw new Error('the cluster has no broker');
   return {
@@ -28,10 +28,10 @@ export function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic
     delivery: client.delivery,
     forEachOptions: client.forEachOptions,
     module: client.module,
+    settings: client.settings,
     streams: client.streams,
     isInThreads: client.isInThreads,
     membership: client.membership ?? (cell.kind === 'backlog' ? 'zookeeper' : 'coordinator'),
-    fetchVersion: cell.kafka === '3.9.1' ? 10 : 2,
     profileFile: null,
   };
 }
@@ -50,6 +50,7 @@ export async function measureCell(
     ...cell,
     clients: clients.map((client) => ({
       client: client.name,
+      settings: client.settings,
       messages: cell.messages,
       runs: runs.get(client) ?? [],
     })),

@@ -18,7 +18,7 @@ const MESSAGES = 50_000;
 const ROUNDS = 2_000;
 const SCRAPE_MS = 5_000;
 /** In percent. */
-const TARGET: Target = { bound: 'under', goal: 2, limit: 7.2 };
+const TARGET: Target = { bound: 'at most', limit: 7.2 };
 
 interface LoopFigures {
   readonly loop: OverheadJob['loop'];

@@ -27,8 +27,8 @@ const SCENES = [
     title: 'the list of 500 groups with 20 partitions each',
     query: '',
     targets: {
-      paint: { bound: 'at most', goal: 1_000, limit: 1_000 },
-      update: { bound: 'under', goal: 100, limit: 120 },
+      paint: { bound: 'at most', limit: 1_000 },
+      update: { bound: 'at most', limit: 120 },
     },
     groups: (round: number): GroupView[] =>
       numbered('group', 500)
@@ -39,8 +39,8 @@ const SCENES = [
     title: 'one group with 10,000 partitions and 200 members',
     query: '?group=large',
     targets: {
-      paint: { bound: 'at most', goal: 1_000, limit: 1_400 },
-      update: { bound: 'under', goal: 100, limit: 260 },
+      paint: { bound: 'at most', limit: 1_400 },
+      update: { bound: 'at most', limit: 260 },
     },
     groups: (round: number): GroupView[] => [
       madeUpGroup('large', {

@@ -3,11 +3,12 @@ import { parseArgs } from 'node:util';
 import { PREVIOUS_RELEASE } from '../spec/support/previousRelease';
 import { CELLS, isMainCell, isNamed, scaled, type Cell } from './cells';
 import { CLIENT_NAMES, type ClientName } from './clientTable';
-import { PAIRED_CLIENTS, ROUNDS, SHORT_CELLS, TOLERANCE } from './paired/plan';
+import { PAIRED_CLIENTS, SHORT_CELLS, TOLERANCE } from './paired/plan';
 import { clientsIn } from './throughput/plan';
 
 const CELL_PARTS = ['throughput', 'workloads', 'brokers'] as const;
 const QUICK_PARTS = [...CELL_PARTS, 'threads', 'targets', 'load', 'rebalance', 'migration'] as const;
+/** The gate of a release. */
 export const PARTS = [
   ...QUICK_PARTS,
   'regression',
@@ -15,13 +16,15 @@ export const PARTS = [
   'metrics',
   'admin',
   'monitor',
-  'embedded',
+  'startup',
 ] as const;
+/** What --compare runs. */
+export const COMPARISONS: readonly Part[] = ['peers', ...CELL_PARTS, 'threads', 'load'];
 /** Options that do not apply to the other parts, whose clients and topics are fixed. */
-const THROUGHPUT_OPTIONS = ['cells', 'clients', 'core'] as const;
-const NOT_WITH_AGAINST = ['part', 'core', 'quick', 'save', 'profile'] as const;
+const THROUGHPUT_OPTIONS = ['cells', 'clients'] as const;
+const NOT_WITH_AGAINST = ['part', 'compare', 'quick', 'save', 'profile'] as const;
 
-export type Part = (typeof PARTS)[number];
+export type Part = (typeof PARTS)[number] | 'peers';
 
 export function partOf(cell: Cell): Part {
   if (isNamed(cell, 'old') || isNamed(cell, 'distant')) return 'brokers';
@@ -35,8 +38,8 @@ export interface BenchOptions {
   readonly pairedCells: readonly Cell[];
   /** Of the usual number of messages. It is already applied to the cells. */
   readonly percent: number;
-  /** Whether to leave out Java, and all runs that no target needs. */
-  readonly isCore: boolean;
+  /** Whether other clients also run where no limit needs them. */
+  readonly isCompared: boolean;
   /** null: each part's default. */
   readonly clients: readonly ClientName[] | null;
   /** null: each part's default. */
@@ -48,20 +51,19 @@ export interface BenchOptions {
   readonly isBuilt: boolean;
   /** The client to profile instead of measuring. */
   readonly profile: ClientName | null;
-  /** The commit with which the part "regression" compares the working tree. */
+  /** The commit with which "regression", "admin" and "startup" compare the working tree. */
   readonly against: string;
 }
 
-export const HELP = `Compares this package with other clients on real clusters and writes bench/results/. Needs a JDK, Maven and Go.
+export const HELP = `Checks this package against its limits on real clusters, and writes bench/results/. Needs a JDK and Maven.
 
   npm run bench -- [options]
 
   --part NAMES                       only these parts: ${PARTS.join(', ')}
-  --core                             only what the targets of "throughput" and "workloads" need, without Java
+  --compare                          compare with other clients, which also needs Go; its parts: ${COMPARISONS.join(', ')}
   --cells NAMES                      only these cells; the start of a name, such as live-500, selects several
   --clients NAMES                    only these clients, but in every cell that they can read
-  --rounds N                         runs of each client in each cell (default 3; for "targets" 5, for "rebalance" 10,
-                                     for "migration" 4, for "regression" ${ROUNDS.min} to ${ROUNDS.max})
+  --rounds N                         runs of each client in each cell (the default depends on the part)
   --percent N                        this share of the usual number of messages (default 100)
   --quick                            a quick check that everything works: one round, few messages, few cells
   --save                             write bench/results/ even for a partial run
@@ -74,13 +76,13 @@ Cells: ${CELLS.map(({ name }) => name).join(', ')}
 
 Clients: ${CLIENT_NAMES.join(', ')}
 
-"throughput" compares the clients in the cells backlog and with 2,000 live messages per second, "brokers" in the cells
-old and distant, and "workloads" in the rest. --core, --cells and --clients apply to these three. "threads" compares
-forEachInThread with forEach and the Scala connector. --quick leaves out the last six parts. "monitor" needs Chromium,
-and a broker with 10,000 partitions needs as many open files.
+"throughput" has the cells backlog and those with 2,000 live messages per second, "brokers" the cells old and distant,
+and "workloads" the rest. --cells and --clients apply to these three. "peers" tunes the other Node clients, and compares
+all clients in two cells. --quick leaves out the last six parts. "monitor" needs Chromium, and a broker with 10,000
+partitions needs as many open files.
 
-A part fails if a figure is past its limit or could not be measured, but not if it only misses its goal. A full run, or
-one with --save, rewrites the part's section in bench/results/.
+A part fails if a figure is past its limit or could not be measured. A full run, or one with --save, rewrites the part's
+section in bench/results/. Only --compare and --clients replace the figures of a comparison.
 
 "regression" compares the working tree with the previous release (${PREVIOUS_RELEASE}). It runs each loop in three shortened cells
 until the verdict is clear, and fails if a loop's speed, processor time or peak memory is more than ${TOLERANCE * 100}% worse in the
@@ -109,15 +111,16 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
   if (profile.length > 1) throw new UsageError('--profile takes one client');
   const filter = THROUGHPUT_OPTIONS.find((option) => values[option] !== undefined);
   const cells = chosenCells(values.cells ?? (isQuick ? QUICK.cells : undefined));
-  const usual = isQuick ? QUICK_PARTS : PARTS;
-  const isCore = values.core ?? false;
+  const known = values.compare ? COMPARISONS : PARTS;
+  const usual = isQuick && !values.compare ? QUICK_PARTS : known;
+  const isCompared = values.compare || clients !== null;
   const filtered = [
-    ...new Set(cells.filter((cell) => clientsIn(cell, { clients, isCore }).length > 0).map(partOf)),
+    ...new Set(cells.filter((cell) => clientsIn(cell, { clients, isCompared }).length > 0).map(partOf)),
   ];
   if (filtered.length === 0)
     throw new UsageError('These options leave no cell that one of the clients can read');
   const parts: readonly Part[] =
-    chosen('--part', values.part, PARTS) ?? (filter === undefined ? usual : filtered);
+    chosen('--part', values.part, known) ?? (filter === undefined ? usual : filtered);
   const fixed = parts.find((part) => !CELL_PARTS.some((one) => one === part));
   if (filter !== undefined && fixed !== undefined)
     throw new UsageError(`--${filter} does not apply to the part "${fixed}"`);
@@ -128,7 +131,7 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
     cells: cells.map((cell) => scaled(cell, percent)),
     pairedCells: (values.cells === undefined ? SHORT_CELLS : cells).map((cell) => scaled(cell, percent)),
     percent,
-    isCore,
+    isCompared,
     rounds: wholeNumber('--rounds', values.rounds) ?? (isQuick ? QUICK.rounds : null),
     clients,
     isQuick,
@@ -145,7 +148,7 @@ function parse(args: string[]) {
       args,
       options: {
         part: { type: 'string' },
-        core: { type: 'boolean' },
+        compare: { type: 'boolean', default: false },
         cells: { type: 'string' },
         clients: { type: 'string' },
         rounds: { type: 'string' },

@@ -1,23 +1,30 @@
-/** The layout of the pages in results/: what a user wants to know first, and the limits and goals last. */
+/** The layout of the pages in results/: what a user wants to know first, and the limits last. */
 import { failsRun, verdictOf, type Check } from './limits';
-import { factLines, table } from './markdown';
-import type { Report, RunFacts } from './results';
+import { cellSections, factLines, othersText, table } from './markdown';
+import { hasRedRun, type CellResult, type Report, type RunFacts } from './results';
 
-const RULE = '../../docs/internals/benchmarks.md#limits-and-goals';
+const RULE = '../../docs/internals/benchmarks.md#limits';
 
 export function sectionOf(part: string, facts: RunFacts, { summary, details, checks }: Report): string {
   const isComplete = checks.every((check) => verdictOf(check) !== 'not measured');
   const opening = isComplete ? summary : ['A run failed, so some figures are missing.'];
   const blocks = [`## ${part}`, ...opening, factLines(facts).join('\n'), details.join('\n').trim()];
-  return `${[...blocks, ...limitBlocks(checks)].join('\n\n')}\n`;
+  return `${[...blocks, ...limitBlocks(checks)].filter(Boolean).join('\n\n')}\n`;
+}
+
+/** For a part that has run without the clients with which --compare compares it. */
+export function gateReport(checks: readonly Check[], cells: readonly CellResult[]): Report {
+  const hasFailed = checks.some(failsRun) || cells.some(hasRedRun);
+  const details = cells.length === 0 ? [] : [othersText(cells), '', ...cellSections(cells)];
+  return { summary: [hasFailed ? '**FAILED.**' : 'Passed.'], details, checks };
 }
 
 function limitBlocks(checks: readonly Check[]): string[] {
   if (checks.length === 0) return [];
-  const headings = ['figure', 'measured', 'limit', 'goal', 'measured / goal', 'result'];
+  const headings = ['figure', 'measured', 'limit', 'result'];
   return [
-    '### Limits and goals',
-    `A figure past its limit fails the run. A goal is what we aim for, and missing it does not. See [how limits are set](${RULE}).`,
+    '### Limits',
+    `A figure past its limit fails the run. See [how limits are set](${RULE}).`,
     table(headings, checks.map(checkRow)).join('\n'),
   ];
 }
@@ -25,13 +32,11 @@ function limitBlocks(checks: readonly Check[]): string[] {
 function checkRow(check: Check): string[] {
   const { title, target, value, digits, detail } = check;
   const verdict = verdictOf(check);
-  const bounds = [String(target.limit ?? 'none'), `${target.bound} ${target.goal}`];
+  const limit = `${target.bound} ${target.limit}`;
   const result = failsRun(check) ? `**FAILED: ${verdict}**` : verdict;
-  if (verdict === 'not measured') return [title, '', ...bounds, '', result];
+  if (verdict === 'not measured') return [title, '', limit, result];
   const shown = value.toFixed(digits);
-  // The ratio uses the rounded value, so that it agrees with the rest of the row.
-  const ratio = target.goal === 0 ? '' : (Number(shown) / target.goal).toFixed(2);
-  return [title, detail === undefined ? shown : `${shown} (${detail})`, ...bounds, ratio, result];
+  return [title, detail === undefined ? shown : `${shown} (${detail})`, limit, result];
 }
 
 /** Replaces or adds a section. Below its title, the page lists the first paragraph of each section. */

@@ -1,12 +1,14 @@
 import type { Cell } from './cells';
+import type { Settings } from './clients/job';
 import type { ClientName } from './clientTable';
-import type { Run } from './figures';
+import { isRed, type Run } from './figures';
 import type { Check } from './limits';
 import type { MachineFacts } from './machine';
 
 /** All runs of one client in one cell. */
 export interface ClientResult {
   readonly client: ClientName;
+  readonly settings?: Settings | undefined;
   readonly messages: number;
   /** One for each of its rounds. */
   readonly runs: readonly Run[];
@@ -33,6 +35,10 @@ export interface BenchResults extends RunFacts {
 
 export function runsOf(cell: CellResult, client: ClientName): readonly Run[] | undefined {
   return cell.clients.find((result) => result.client === client)?.runs;
+}
+
+export function hasRedRun({ clients }: CellResult): boolean {
+  return clients.some(({ runs }) => runs.some(isRed));
 }
 
 /** What a part has to say about a run. */

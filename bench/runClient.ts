@@ -75,8 +75,6 @@ function commandOf({ client, job, javaClasspath }: RunSettings): Command {
       return javaCommand(javaClasspath, 'ScalaClient', [zookeeper, topic, group, messages, streams, steps]);
     case 'go':
       return [GO_CLIENT, [...args, job.isLive ? 'live' : 'backlog']];
-    case 'bare':
-      return nodeCommand(job.fetchVersion === 2 ? 'bareLoop' : 'bareBatchLoop', job);
     default:
       return nodeCommand(client.program, job, client.isOnNode24 ? NODE_24 : process.execPath, client.folder);
   }

@@ -10,9 +10,7 @@ async function main(): Promise<void> {
     'bootstrap.servers': `${job.broker.host}:${job.broker.port}`,
     'group.id': job.group,
     'auto.offset.reset': job.isLive ? 'latest' : 'earliest',
-    // See throughput/peerSettings.ts.
-    'js.consumer.max.batch.size': '1000',
-    'fetch.queue.backoff.ms': '10',
+    ...job.settings,
   });
   await consumer.connect();
   await consumer.subscribe({ topics: [job.topic] });

@@ -1,5 +1,7 @@
 import type { ForEachOptions } from '../../lib';
 
+export type Settings = Readonly<Record<string, number>>;
+
 /** What the clients that share a program differ in. */
 export interface Manner {
   /** All but the first two are for the connector. */
@@ -15,6 +17,8 @@ export interface Manner {
   readonly forEachOptions?: Pick<ForEachOptions, 'concurrency' | 'order'> | undefined;
   /** What require.ts loads. Default: this package. */
   readonly module?: string | undefined;
+  /** What another Node client gets instead of its defaults. */
+  readonly settings?: Settings | undefined;
   /** For connectorWork.ts and the Scala connector. Default: 1. */
   readonly streams?: number | undefined;
   /** Whether connectorWork.ts uses `forEachInThread`. */
@@ -38,8 +42,6 @@ export interface Job extends Manner {
   readonly steps: number;
   /** The kind of group, for the connector. */
   readonly membership: 'zookeeper' | 'coordinator';
-  /** Fetch version, for clients that do not negotiate it. */
-  readonly fetchVersion: 2 | 10;
   /** File for a CPU profile from the first message to the last; null for no profile. */
   readonly profileFile: string | null;
 }

@@ -12,7 +12,8 @@ async function main(): Promise<void> {
   CompressionCodecs[CompressionTypes.Snappy] = snappyCodec;
   const { host, port } = job.broker;
   const kafka = new Kafka({ brokers: [`${host}:${port}`], logLevel: logLevel.ERROR });
-  const consumer = kafka.consumer({ groupId: job.group });
+  const { autoCommitInterval, ...sizes } = job.settings ?? {};
+  const consumer = kafka.consumer({ groupId: job.group, ...sizes });
   await consumer.connect();
   await consumer.subscribe({ topics: [job.topic], fromBeginning: true });
   if (job.delivery === 'messages') {
@@ -25,11 +26,13 @@ async function main(): Promise<void> {
   }
   let isOver = false;
   await consumer.run({
-    // eslint-disable-next-line @typescript-eslint/require-await -- the type requires a promise
-    eachBatch: async ({ batch }) => {
+    // With autoCommit, it would commit after each batch despite the interval.
+    ...(autoCommitInterval !== undefined && { autoCommit: false, autoCommitInterval }),
+    eachBatch: async (given) => {
       if (isOver) return;
-      for (const message of batch.messages) isOver = measure.add(message.value);
+      for (const message of given.batch.messages) isOver = measure.add(message.value);
       if (isOver) reportAndExit(measure.report());
+      else if (autoCommitInterval !== undefined) await given.commitOffsetsIfNecessary();
     },
   });
 }

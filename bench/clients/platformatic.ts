@@ -4,7 +4,7 @@ import { onFirstResponse } from './firstResponse';
 import { failAndExit, readJob, reportAndExit } from './job';
 import { Measure } from './Measure';
 
-/** Default settings. Events are the fastest way to read its stream. */
+/** Events are the fastest way to read its stream. */
 async function main(): Promise<void> {
   const job = readJob();
   const measure = new Measure(job);
@@ -13,6 +13,7 @@ async function main(): Promise<void> {
     clientId: 'bench',
     groupId: job.group,
     bootstrapBrokers: [`${job.broker.host}:${job.broker.port}`],
+    ...job.settings,
   });
   const stream = await consumer.consume({ topics: [job.topic], mode: 'earliest' });
   stream.on('error', failAndExit);

@@ -18,21 +18,21 @@ const speedRatio = ({ perSecond, baseline }: MeasuredCell): number => perSecond 
 const RULES: readonly Rule[] = [
   {
     title: 'Lost messages',
-    target: { bound: 'at most', goal: 0, limit: 0 },
+    target: { bound: 'at most', limit: 0 },
     digits: 0,
     covers: () => true,
     figure: ({ lost }) => lost,
   },
   {
     title: '40 or 50 ms per message: repeats beyond those of 1.1.0',
-    target: { bound: 'at most', goal: 0, limit: 0 },
+    target: { bound: 'at most', limit: 0 },
     digits: 0,
     covers: hasShortCalls,
     figure: ({ repeats, baseline }) => repeats - baseline.repeats,
   },
   {
     title: 'The same in key order, hot and Zipf keys: repeats / those of 1.1.0',
-    target: { bound: 'at most', goal: 0.25, limit: 0.25 },
+    target: { bound: 'at most', limit: 0.25 },
     digits: 2,
     covers: (cell) =>
       hasShortCalls(cell) && cell.loop === 'forEach by key' && ['hot', 'Zipf'].includes(cell.keys),
@@ -40,28 +40,28 @@ const RULES: readonly Rule[] = [
   },
   {
     title: 'Batches at 15 ms per message: repeats in a join',
-    target: { bound: 'at most', goal: 0, limit: 0 },
+    target: { bound: 'at most', limit: 0 },
     digits: 0,
     covers: ({ handler }) => handler === '15 ms',
     figure: ({ repeats }) => repeats,
   },
   {
     title: 'Messages per second / those of 1.1.0',
-    target: { bound: 'at least', goal: 0.8, limit: 0.8 },
+    target: { bound: 'at least', limit: 0.8 },
     digits: 2,
     covers: () => true,
     figure: speedRatio,
   },
   {
     title: 'The same for batches whose time does not depend on their size',
-    target: { bound: 'at least', goal: 0.9, limit: 0.9 },
+    target: { bound: 'at least', limit: 0.9 },
     digits: 2,
     covers: ({ handler }) => handler.endsWith('per batch'),
     figure: speedRatio,
   },
   {
     title: 'Single messages of 50 ms: the longest wait of a live message, ms',
-    target: { bound: 'under', goal: 2_000, limit: 2_000 },
+    target: { bound: 'at most', limit: 2_000 },
     digits: 0,
     // The first batch of a process has the full size, and a live message has to wait for it.
     covers: (cell) => cell.handler === '50 ms' && !readsBatches(cell),

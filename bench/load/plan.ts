@@ -27,16 +27,16 @@ export const LOAD = {
 } as const;
 
 export const LOAD_TARGETS = {
-  otherConnections: { bound: 'at most', goal: 3, limit: 3 },
-  newConnections: { bound: 'at most', goal: 0, limit: 0 },
-  idleBytes: { bound: 'at most', goal: 200, limit: 200 },
+  otherConnections: { bound: 'at most', limit: 3 },
+  newConnections: { bound: 'at most', limit: 0 },
+  idleBytes: { bound: 'at most', limit: 200 },
 } as const;
 
-export function loadPlanOf(isQuick: boolean): LoadPlan {
+export function loadPlanOf(isQuick: boolean, isCompared: boolean): LoadPlan {
   return {
-    clients: ['connector', 'java'],
+    clients: isCompared ? ['connector', 'java'] : ['connector'],
     ...(isQuick
       ? { partitionCounts: [100], rounds: 1, windowMs: 2_000 }
-      : { partitionCounts: [1_000, 10_000], rounds: 2, windowMs: 6_000 }),
+      : { partitionCounts: [1_000, 10_000], rounds: isCompared ? 2 : 1, windowMs: 6_000 }),
   };
 }

@@ -17,7 +17,7 @@ export function migrationChecksOf(groups: MigrationRuns): Check[] {
 export function deliveryChecksOf(groups: MigrationRuns): Check[] {
   return STORES.map((store) => ({
     title: `Offsets in ${STORE_TITLES[store]}: repeated messages, in both directions`,
-    target: { bound: 'at most', goal: 0, limit: 0 },
+    target: { bound: 'at most', limit: 0 },
     value: repeatedIn(groups[store]),
     digits: 0,
     detail: 'none lost',

@@ -26,6 +26,6 @@ export const MIGRATION = {
 
 /** For the longest silence at the switch, in ms. */
 export const SILENCE_TARGETS: Readonly<Record<Store, Target>> = {
-  zookeeper: { bound: 'at most', goal: 1_000, limit: 2_400 },
-  kafka: { bound: 'at most', goal: 1_000, limit: 2_700 },
+  zookeeper: { bound: 'at most', limit: 2_400 },
+  kafka: { bound: 'at most', limit: 2_700 },
 };

@@ -1,9 +1,9 @@
 import type { Cell } from '../cells';
 import type { ClientName } from '../clientTable';
 import type { Run } from '../figures';
-import { isClear } from './checks';
+import { isClear, pairedChecksOf, timeCheckOf, type PairedCheck } from './checks';
 import { LIVE_INTERVAL, ROUNDS } from './plan';
-import { redRunOf, SIDES, type Pair, type Side } from './results';
+import { redRunOf, SIDES, type Pair, type Side, type Sides } from './results';
 
 /**
  * Runs both sides in each cell, round after round, and swaps their order each time. Unless `rounds` is given, it goes on
@@ -16,14 +16,29 @@ export async function alternate(
   run: (cell: Cell, side: Side, round: number) => Promise<Run>,
 ): Promise<Pair[]> {
   const pairs = cells.map((cell): Pair & Record<Side, Run[]> => ({ cell, client, before: [], now: [] }));
-  for (let round = 0; round < (rounds ?? ROUNDS.max); round++) {
-    if (rounds === null && round >= ROUNDS.min && isClear(pairs)) break;
+  for (let round = 0; needsRound(round, rounds, pairedChecksOf(pairs)); round++) {
     const hasLive = rounds !== null || round % LIVE_INTERVAL === 0;
     for (const pair of pairs.filter(({ cell }) => hasLive || cell.kind !== 'live')) {
-      for (const side of pair.now.length % 2 === 0 ? SIDES : SIDES.toReversed())
-        pair[side].push(await run(pair.cell, side, round));
+      for (const side of orderIn(pair.now.length)) pair[side].push(await run(pair.cell, side, round));
       if (redRunOf(pair) !== undefined) return pairs;
     }
   }
   return pairs;
 }
+
+/** The same for a program of which only the time is compared. */
+export async function alternateTimes(
+  rounds: number | null,
+  msOf: (side: Side) => Promise<number>,
+): Promise<Sides<number>> {
+  const ms: Record<Side, number[]> = { before: [], now: [] };
+  for (let round = 0; needsRound(round, rounds, [timeCheckOf('', ms)]); round++)
+    for (const side of orderIn(round)) ms[side].push(await msOf(side));
+  return ms;
+}
+
+function needsRound(round: number, rounds: number | null, checks: readonly PairedCheck[]): boolean {
+  return round < (rounds ?? (isClear(checks) ? ROUNDS.min : ROUNDS.max));
+}
+
+const orderIn = (round: number): readonly Side[] => (round % 2 === 0 ? SIDES : SIDES.toReversed());

@@ -9,14 +9,16 @@ import { UsageError } from '../options';
 
 const run = promisify(execFile);
 
-/** Builds a commit's package, unless an earlier run has. `folder` has the working tree's clients, which load that build. */
-export async function buildCommit(revision: string): Promise<{ commit: string; folder: string }> {
+/** Builds a commit's package in `build`, unless an earlier run has. `folder` has the working tree's clients, which load it. */
+export async function buildCommit(
+  revision: string,
+): Promise<{ commit: string; build: string; folder: string }> {
   const commit = await hashOf(revision);
   const build = path.join(BUILD, 'commits', commit);
   if (!existsSync(path.join(build, 'lib'))) await buildLib(commit, build);
   for (const name of ['bench', 'spec'])
     await cp(path.join(BUILD, name), path.join(build, name), { recursive: true });
-  return { commit, folder: path.join(build, path.relative(BUILD, CLIENTS_FOLDER)) };
+  return { commit, build, folder: path.join(build, path.relative(BUILD, CLIENTS_FOLDER)) };
 }
 
 async function hashOf(revision: string): Promise<string> {

@@ -1,11 +1,11 @@
-import { failsRun, type Check, type Target } from '../limits';
+import { failsRun, type Check } from '../limits';
 import { peakMib, processorTime, speed } from '../throughput/medians';
-import { CLEAR_ERRORS, TOLERANCE } from './plan';
-import { meanRatioOf, type Ratio } from './ratios';
-import { byClient, type Pair } from './results';
+import { CLEAR_ERRORS, ROUNDS, TOLERANCE } from './plan';
+import { meanRatioOf, pairedRatioOf, type Ratio } from './ratios';
+import { byClient, type Pair, type Sides } from './results';
 
-const GAIN = { bound: 'at least', goal: 1, limit: 1 - TOLERANCE } as const;
-const COST = { bound: 'at most', goal: 1, limit: 1 + TOLERANCE } as const;
+const GAIN = { bound: 'at least', limit: 1 - TOLERANCE } as const;
+const COST = { bound: 'at most', limit: 1 + TOLERANCE } as const;
 
 export const JUDGED = [
   { name: 'speed', figure: speed, target: GAIN },
@@ -13,9 +13,7 @@ export const JUDGED = [
   { name: 'peak memory', figure: peakMib, target: COST },
 ] as const;
 
-interface PairedCheck extends Check, Ratio {
-  readonly target: Required<Target>;
-}
+export type PairedCheck = Check & Ratio;
 
 export function pairedChecksOf(pairs: readonly Pair[]): PairedCheck[] {
   return byClient(pairs).flatMap(([client, own]) =>
@@ -28,9 +26,20 @@ export function pairedChecksOf(pairs: readonly Pair[]): PairedCheck[] {
   );
 }
 
+export function timeCheckOf(subject: string, ms: Sides<number>): PairedCheck {
+  const [ratio, rounds] = [pairedRatioOf([ms]), ms.now.length];
+  return {
+    title: `${subject}: time, now / before`,
+    target: COST,
+    ...ratio,
+    digits: 3,
+    detail: rounds > 1 ? `± ${(ratio.error * 100).toFixed(1)}% in ${rounds} rounds` : undefined,
+    isTooShort: rounds < ROUNDS.min,
+  };
+}
+
 /** Whether one mean is clearly past its limit, or all are clearly within theirs. */
-export function isClear(pairs: readonly Pair[]): boolean {
-  const checks = pairedChecksOf(pairs);
+export function isClear(checks: readonly PairedCheck[]): boolean {
   const clear = checks.filter(
     ({ value, error, target }) => Math.abs(Math.log(value / target.limit)) > CLEAR_ERRORS * error,
   );

@@ -54,8 +54,9 @@ function cellRow(pair: Pair): string[] {
 
 function meanRow(pairs: readonly Pair[]): string[] {
   const ratios = COLUMNS.flatMap(({ figure }) => ['', ratioText(meanRatioOf(pairs, figure))]);
-  const verdict = pairedChecksOf(pairs).some(failsRun) ? 'FAILED' : 'passed';
-  return ['geometric mean', '', ...ratios, isClear(pairs) ? verdict : `${verdict} (uncertain)`];
+  const checks = pairedChecksOf(pairs);
+  const verdict = checks.some(failsRun) ? 'FAILED' : 'passed';
+  return ['geometric mean', '', ...ratios, isClear(checks) ? verdict : `${verdict} (uncertain)`];
 }
 
 function ratioText(ratio: Ratio | null): string {

@@ -1,7 +1,7 @@
 import { CELLS, type Cell } from '../cells';
 import { CLIENT_NAMES, clientNamed, type ClientName } from '../clientTable';
 
-/** How much worse the mean of a loop may be. */
+/** How much worse than before a mean may be. */
 export const TOLERANCE = 0.1;
 /** A mean that is this many standard errors away from its limit needs no more rounds. */
 export const CLEAR_ERRORS = 2.5;

@@ -1,6 +1,6 @@
 import { isRed, type Run } from '../figures';
 import { speed, type Figure } from '../throughput/medians';
-import type { Pair } from './results';
+import type { Pair, Sides } from './results';
 
 /** A figure of the working tree, divided by that of the commit. */
 export interface Ratio {
@@ -16,25 +16,27 @@ const meanOf = (values: readonly number[]): number => sumOf(values) / values.len
 export const valuesOf = (runs: readonly Run[], figure: Figure): number[] =>
   runs.map((run) => (isRed(run) ? NaN : figure(run)));
 
-/**
- * The geometric mean over the cells, each of which is the geometric mean of its rounds' ratios. Unlike a ratio of medians,
- * it only compares runs that followed each other. Null if the figure applies to none of the cells.
- */
+/** Null if the figure applies to none of the cells. */
 export function meanRatioOf(pairs: readonly Pair[], figure: Figure): Ratio | null {
   // The producer sets the speed of live traffic.
   const cells = pairs
     .filter(({ cell }) => figure !== speed || cell.kind !== 'live')
-    .map((pair) => logRatiosOf(pair, figure));
-  if (cells.length === 0) return null;
-  return {
-    value: Math.exp(meanOf(cells.map(meanOf))),
-    error: Math.sqrt(sumOf(cells.map(varianceOfMean))) / cells.length,
-  };
+    .map(({ before, now }) => ({ before: valuesOf(before, figure), now: valuesOf(now, figure) }));
+  return cells.length === 0 ? null : pairedRatioOf(cells);
 }
 
-function logRatiosOf(pair: Pair, figure: Figure): number[] {
-  const before = valuesOf(pair.before, figure);
-  return valuesOf(pair.now, figure).map((now, round) => Math.log(now / (before[round] ?? NaN)));
+/**
+ * The geometric mean over the cells, each of which is the geometric mean of its rounds' ratios. Unlike a ratio of medians,
+ * it only compares runs that followed each other.
+ */
+export function pairedRatioOf(cells: readonly Sides<number>[]): Ratio {
+  const logs = cells.map(({ before, now }) =>
+    now.map((value, round) => Math.log(value / (before[round] ?? NaN))),
+  );
+  return {
+    value: Math.exp(meanOf(logs.map(meanOf))),
+    error: Math.sqrt(sumOf(logs.map(varianceOfMean))) / logs.length,
+  };
 }
 
 function varianceOfMean(values: readonly number[]): number {

@@ -5,9 +5,10 @@ import { isRed, type RedRun, type Run } from '../figures';
 /** The commit, and the working tree. */
 export const SIDES = ['before', 'now'] as const;
 export type Side = (typeof SIDES)[number];
+export type Sides<T> = Readonly<Record<Side, readonly T[]>>;
 
 /** The runs of one client in one cell: one on each side for each round. */
-export interface Pair extends Readonly<Record<Side, readonly Run[]>> {
+export interface Pair extends Sides<Run> {
   readonly cell: Cell;
   readonly client: ClientName;
 }

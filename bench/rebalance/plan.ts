@@ -55,29 +55,27 @@ export const TIMING = {
   watchMs: 1_000,
 } as const;
 
-const LONGER_SILENCE_MS = 50;
-
 export const REBALANCE_TARGETS = {
   /** How much longer than usual the partitions that stay are silent, in ms. */
   stay: {
     coordinator: {
-      join: { bound: 'at most', goal: LONGER_SILENCE_MS, limit: 140 },
-      leave: { bound: 'at most', goal: LONGER_SILENCE_MS, limit: 130 },
+      join: { bound: 'at most', limit: 140 },
+      leave: { bound: 'at most', limit: 130 },
     },
-    consumer: { bound: 'at most', goal: LONGER_SILENCE_MS, limit: 110 },
-    zookeeper: { bound: 'at most', goal: LONGER_SILENCE_MS, limit: 300 },
+    consumer: { bound: 'at most', limit: 110 },
+    zookeeper: { bound: 'at most', limit: 300 },
   },
   /** The silence of the partitions that move, divided by that with Java. */
   move: {
     coordinator: {
-      join: { bound: 'under', goal: 1, limit: 1.8 },
-      leave: { bound: 'under', goal: 1, limit: 1.6 },
+      join: { bound: 'at most', limit: 1.8 },
+      leave: { bound: 'at most', limit: 1.6 },
     },
-    consumer: { bound: 'under', goal: 1, limit: 1 },
+    consumer: { bound: 'at most', limit: 1 },
   },
   /** Writes per moved partition with one topic, divided by those with all. If they grew with all partitions, it would be 10. */
-  writes: { bound: 'at most', goal: 2, limit: 2 },
-  assignorMs: { bound: 'under', goal: 1_000, limit: 2_900 },
+  writes: { bound: 'at most', limit: 2 },
+  assignorMs: { bound: 'at most', limit: 2_900 },
 } as const;
 
 export interface RebalancePlan {

@@ -1,15 +1,22 @@
 import { isRed, ratioOf, spreadOf, type Spread } from '../figures';
 import type { Check } from '../limits';
-import { runsOf } from '../results';
-import { DEFAULT_ROUNDS, JOIN_TARGETS, MEMBER_TITLES, PEERS, type MemberName, type Peer } from './plan';
-import type { Comparisons, JoinFigures, JoinResult, JoinRun, SpeedResult } from './results';
+import { runsOf, type CellResult } from '../results';
+import {
+  DEFAULT_ROUNDS,
+  JOIN_TARGETS,
+  MEMBER_TITLES,
+  PEERS,
+  SPEED,
+  type MemberName,
+  type Peer,
+} from './plan';
+import type { Comparisons, JoinFigures, JoinResult, JoinRun } from './results';
 
-export function targetChecksOf({ joins, speeds }: Comparisons, rounds: number): Check[] {
-  const isTooShort =
-    rounds < DEFAULT_ROUNDS || speeds.some(({ target, cell }) => cell.messages < target.messages);
+export function targetChecksOf({ joins, backlog }: Comparisons, rounds: number): Check[] {
+  const isTooShort = rounds < DEFAULT_ROUNDS || backlog.messages < SPEED.messages;
   const checks = [
     ...joins.flatMap((join) => PEERS.map((peer) => joinCheck(join, peer))),
-    ...speeds.map(speedCheck),
+    speedCheck(backlog),
   ];
   return checks.map((check) => ({ ...check, isTooShort }));
 }
@@ -36,7 +43,8 @@ function joinCheck(join: JoinResult, peer: Peer): Check {
   };
 }
 
-function speedCheck({ target: { title, ours, theirs, ratio }, cell }: SpeedResult): Check {
-  const value = ratioOf(runsOf(cell, ours), runsOf(cell, theirs), (run) => run.messagesPerSecond) ?? NaN;
-  return { title: `${title}: the ratio of their speeds`, target: ratio, value, digits: 3 };
+function speedCheck(backlog: CellResult): Check {
+  const [first, second] = SPEED.clients.map((client) => runsOf(backlog, client));
+  const value = ratioOf(first, second, (run) => run.messagesPerSecond) ?? NaN;
+  return { title: `${SPEED.title}: the ratio of their speeds`, target: SPEED.target, value, digits: 3 };
 }

@@ -3,8 +3,8 @@ import { clientNamed } from '../clientTable';
 import { measureCell } from '../measureCell';
 import type { Surroundings } from '../surroundings';
 import { measureJoins } from './measureJoins';
-import { JOIN, SPEED_TARGETS } from './plan';
-import type { Comparisons, JoinResult, SpeedResult } from './results';
+import { JOIN, SPEED } from './plan';
+import type { Comparisons, JoinResult } from './results';
 
 /** Runs all comparisons that have a target. */
 export async function compare(
@@ -12,18 +12,14 @@ export async function compare(
   rounds: number,
   percent: number,
 ): Promise<Comparisons> {
-  // These come first, because they also warm up the broker for the joins, where milliseconds count.
-  const speeds: SpeedResult[] = [];
-  for (const target of SPEED_TARGETS) {
-    surroundings.log(target.title);
-    const planned = scaled({ ...TOPIC_KIND, messages: target.messages }, percent);
-    const clients = [target.ours, target.theirs].map(clientNamed);
-    speeds.push({ target, cell: await measureCell(surroundings, planned, clients, rounds) });
-  }
+  // This comes first, because it also warms up the broker for the joins, where milliseconds count.
+  surroundings.log(SPEED.title);
+  const cell = scaled({ ...TOPIC_KIND, messages: SPEED.messages }, percent);
+  const backlog = await measureCell(surroundings, cell, SPEED.clients.map(clientNamed), rounds);
   const joins: JoinResult[] = [];
   for (const partitions of JOIN.partitionCounts) {
     surroundings.log(`Longest silence when a second member joins, ${partitions} partitions`);
     joins.push(await measureJoins(surroundings, partitions, rounds));
   }
-  return { joins, speeds };
+  return { joins, backlog };
 }

@@ -3,14 +3,14 @@ import { isRed } from '../figures';
 import { cellTable, othersText, table } from '../markdown';
 import type { Report } from '../results';
 import { joinMsOf, silenceOf, targetChecksOf } from './checks';
-import { JOIN, MEMBER_TITLES, MEMBERS } from './plan';
+import { JOIN, MEMBER_TITLES, MEMBERS, SPEED } from './plan';
 import type { JoinResult, JoinRun, TargetResults } from './results';
 
 export function targetsReport(results: TargetResults & { readonly rounds: number }): Report {
-  const { joins, speeds, rounds } = results;
+  const { joins, backlog, rounds } = results;
   const details = [
     `- ZooKeeper and one broker of Kafka ${TOPIC_KIND.kafka} run in one JVM, on the same cores as the clients. They have default settings, except for smaller internal topics, indexes and buffers, and no delay of a new group's first rebalance. The Java clients are of the same release.`,
-    `- Messages have ${TOPIC_KIND.sizeBytes} bytes and are not compressed. The clients run in separate processes and take turns for ${rounds} rounds. Limits and goals apply to the medians.`,
+    `- Messages have ${TOPIC_KIND.sizeBytes} bytes and are not compressed. The clients run in separate processes and take turns for ${rounds} rounds. Limits apply to the medians.`,
     '',
     '### Silence when a second member joins',
     '',
@@ -23,12 +23,14 @@ export function targetsReport(results: TargetResults & { readonly rounds: number
     '',
     '### Throughput',
     '',
-    `- Both clients of a comparison read the same topic of ${TOPIC_KIND.partitions} partitions with their default settings. The connector is in a ZooKeeper group unless the table says otherwise.`,
+    `- Both clients read the same topic of ${TOPIC_KIND.partitions} partitions with their default settings. The connector is in a ZooKeeper group unless the table says otherwise.`,
     '- The only work for each message is to count it and add it to a checksum. A run with a wrong count or checksum is marked RED.',
     '- Messages per second are measured from the arrival of the first fetch response to the last message. A ratio is the median of the ratios in each round. "As fast as" leaves a margin for the noise between runs.',
-    '- kafkajs verifies no checksums, which favours it.',
-    `- ${othersText(speeds.map(({ cell }) => cell))}`,
-    ...speeds.flatMap(({ target, cell }) => ['', `#### ${target.title}`, '', ...cellTable(cell)]),
+    `- ${othersText([backlog])}`,
+    '',
+    `#### ${SPEED.title}`,
+    '',
+    ...cellTable(backlog),
   ];
   const pauses = joins.map(
     (join) =>

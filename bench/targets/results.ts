@@ -1,6 +1,6 @@
 import type { RedRun } from '../figures';
 import type { CellResult, RunFacts } from '../results';
-import type { MemberName, PartitionCount, SpeedTarget } from './plan';
+import type { MemberName, PartitionCount } from './plan';
 
 /** The longest silence of any partition in one run. */
 export interface JoinFigures {
@@ -18,14 +18,9 @@ export interface JoinResult {
   readonly runs: Readonly<Record<MemberName, readonly JoinRun[]>>;
 }
 
-export interface SpeedResult {
-  readonly target: SpeedTarget;
-  readonly cell: CellResult;
-}
-
 export interface Comparisons {
   readonly joins: readonly JoinResult[];
-  readonly speeds: readonly SpeedResult[];
+  readonly backlog: CellResult;
 }
 
 export type TargetResults = RunFacts & Comparisons;

@@ -19,7 +19,7 @@ export function threadsReport(results: ThreadResults): Report {
     `- Computing is ${COMPUTING_STEPS.toLocaleString('en-US')} steps of a 32-bit xorshift generator for each message, with the same operations in JavaScript and Java. The amount is fixed, and was chosen to take about 100 µs. The column "CPU µs/msg, steady" shows what it took here, including the client.`,
     "- For `JSON.parse`, the work turns the value into a string, parses it and reads one field. Java builds a tree of the whole value with Jackson's `readTree`, so these rows also compare two parsers.",
     '- The clock runs from the first finished message to the last, which the main thread checks for every 5 ms. It leaves out starting and joining, but includes the time in which V8 and the JVM compile the code. A run counts only if the number and the checksum of its finished messages match those of the producer.',
-    `- The clients take turns, and each round starts with another one. Limits and goals apply to the ratio of two medians of messages per second, and need at least ${MIN_ROUNDS} rounds at full size. ${othersText(cells)}`,
+    `- The clients take turns, and each round starts with another one. Limits apply to the ratio of two medians of messages per second, and need at least ${MIN_ROUNDS} rounds at full size. ${othersText(cells)}`,
   ];
   return { summary: cells.map(speedText), details, checks: threadChecksOf(results) };
 }

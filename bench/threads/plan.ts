@@ -22,7 +22,7 @@ export const WORK_CELLS: readonly WorkCell[] = [
     name: 'computing',
     messages: 48_000,
     steps: COMPUTING_STEPS,
-    target: { bound: 'at least', goal: 1.6, limit: 1.6 },
+    target: { bound: 'at least', limit: 1.6 },
   },
-  { ...TOPIC, name: 'JSON.parse', messages: 1_200_000, target: { bound: 'at least', goal: 0.9, limit: 0.9 } },
+  { ...TOPIC, name: 'JSON.parse', messages: 1_200_000, target: { bound: 'at least', limit: 0.9 } },
 ];

@@ -1,8 +1,7 @@
-import { CELLS, isMainCell, isNamed, type Cell } from '../cells';
+import { CELLS, isMainCell, type Cell } from '../cells';
 import { clientNamed, type ClientName } from '../clientTable';
-import type { Check, Target } from '../limits';
-import { rangeText } from '../markdown';
-import { runsOf, type CellResult } from '../results';
+import type { Check } from '../limits';
+import type { CellResult } from '../results';
 import { processorTime, ratioIn, speed, type Figure } from './medians';
 
 /** Of both sides, for a verdict. */
@@ -17,113 +16,83 @@ const FIGURES = {
 
 type Pair = readonly [ours: ClientName, theirs: ClientName];
 
-/** A target for our median divided by theirs: a lower bound for speed, and otherwise an upper one. */
+/** Our median divided by theirs. */
 interface Comparison {
   readonly place: string;
-  readonly appliesTo: (cell: Cell) => boolean;
   readonly pair: Pair;
   readonly figure: keyof typeof FIGURES;
-  readonly target: Target;
-  /** The target is for the geometric mean, and not for the worst cell. */
-  readonly isMean?: true;
+  /** The cells of a geometric mean. Default: the one that `place` names. */
+  readonly covers?: (cell: Cell) => boolean;
 }
 
-const JAVA: Pair = ['connector-batches', 'java'];
-const FRANZ_GO: Pair = ['connector-batches', 'franz-go'];
-
-/** Ratios to other programs depend too much on the machine to have a limit. Load time has one, since no other check covers it. */
-function compare(
-  place: string,
-  pair: Pair,
-  figure: Comparison['figure'],
-  goal: number,
-  limit?: number,
-): Comparison {
-  const target: Target = {
-    bound: figure === 'speed' ? 'at least' : 'at most',
-    goal,
-    ...(limit !== undefined && { limit }),
-  };
-  return { place, appliesTo: (cell) => isNamed(cell, place), pair, figure, target };
-}
-
-function live({ name }: Cell): Comparison[] {
-  return (['connector-await', 'connector-foreach'] as const).flatMap((ours) => [
-    compare(name, [ours, 'franz-go'], 'processor time', 1.2),
-    compare(name, [ours, 'franz-go'], "broker's processor time", 1),
-  ]);
-}
-
-const COMPARISONS: readonly Comparison[] = [
-  ...CELLS.filter(({ kind }) => kind === 'live').flatMap(live),
-  compare('tiny-none', FRANZ_GO, 'processor time', 1),
-  compare('tiny-gzip', FRANZ_GO, 'processor time', 1.5),
-  compare('tiny-snappy', FRANZ_GO, 'processor time', 1.5),
-  compare('tiny-lz4', FRANZ_GO, 'processor time', 1.5),
-  compare('tiny-zstd', FRANZ_GO, 'processor time', 1.5),
-  compare('headers', FRANZ_GO, 'processor time', 1),
-  compare('large', ['connector-decoder', 'franz-go'], 'processor time', 1.4),
-  compare('keys', ['hot-key', 'many-keys'], 'processor time', 1.4, 1.6),
-  compare('seeks', ['seek-time', 'seek-offset'], 'duration', 2, 2.9),
-  compare('require', ['require-connector', 'require-kafkajs'], 'duration', 2, 2.4),
-  compare('backlog-100-none', ['connector-foreach', 'connector-foreach-100'], 'processor time', 1.25, 1.4),
-  compare('backlog-100-none', ['connector-await', 'bare-await'], 'speed', 0.6),
+const LIMITS: readonly (Comparison & { readonly limit: number })[] = [
+  { place: 'keys', pair: ['hot-key', 'many-keys'], figure: 'processor time', limit: 1.6 },
+  { place: 'seeks', pair: ['seek-time', 'seek-offset'], figure: 'duration', limit: 2.9 },
   {
-    ...compare('backlog, geometric mean', FRANZ_GO, 'speed', 1.15),
-    appliesTo: isMainCell,
-    isMean: true,
+    place: 'backlog-100-none',
+    pair: ['connector-foreach', 'connector-foreach-100'],
+    figure: 'processor time',
+    limit: 1.4,
   },
-  {
-    ...compare('backlog without gzip, geometric mean', FRANZ_GO, 'speed', 1),
-    appliesTo: (cell) => isMainCell(cell) && cell.codec !== 'gzip',
-    isMean: true,
-  },
-  compare('backlog', FRANZ_GO, 'speed', 0.8),
-  {
-    ...compare('backlog, except 1024-zstd', JAVA, 'speed', 1.5),
-    appliesTo: (cell) => isMainCell(cell) && cell.name !== 'backlog-1024-zstd',
-  },
-  compare('backlog-1024-zstd', JAVA, 'speed', 1.1),
-  compare('backlog', JAVA, 'processor time', 1),
-  compare('distant', JAVA, 'speed', 3),
-  compare('old', JAVA, 'speed', 1.3),
 ];
 
-/** The clients that the targets compare in this cell. */
-export function pairsIn(cell: Cell): Pair[] {
-  return COMPARISONS.filter(({ appliesTo }) => appliesTo(cell)).map(({ pair }) => pair);
+const MEAN_SPEED = { pair: ['connector-batches', 'franz-go'], figure: 'speed' } as const;
+
+/** Besides those of `batches()` in each cell. They depend too much on the machine to have a limit. */
+const PEER_RATIOS: readonly Comparison[] = [
+  ...CELLS.filter(({ kind }) => kind === 'live').flatMap(({ name }) =>
+    (['connector-await', 'connector-foreach'] as const).flatMap((ours): Comparison[] => [
+      { place: name, pair: [ours, 'franz-go'], figure: 'processor time' },
+      { place: name, pair: [ours, 'franz-go'], figure: "broker's processor time" },
+    ]),
+  ),
+  { place: 'large', pair: ['connector-decoder', 'franz-go'], figure: 'processor time' },
+  { place: 'require', pair: ['require-connector', 'require-kafkajs'], figure: 'duration' },
+  { ...MEAN_SPEED, place: 'backlog, geometric mean', covers: isMainCell },
+  {
+    ...MEAN_SPEED,
+    place: 'backlog without gzip, geometric mean',
+    covers: (cell) => isMainCell(cell) && cell.codec !== 'gzip',
+  },
+];
+
+const appliesTo = ({ place, covers }: Comparison, cell: Cell): boolean =>
+  covers?.(cell) ?? cell.name === place;
+
+const titleOf = ({ place, figure, pair }: Comparison): string =>
+  `${place}: ${figure} of ${pair.map((name) => clientNamed(name).title).join(' / ')}`;
+
+export const clientsWithLimitIn = (cell: Cell): ClientName[] =>
+  LIMITS.flatMap((one) => (appliesTo(one, cell) ? one.pair : []));
+
+export const clientsWithRatioIn = (cell: Cell): ClientName[] =>
+  PEER_RATIOS.flatMap((one) => (appliesTo(one, cell) ? one.pair : []));
+
+/** Null if the run has none of its cells or clients. */
+function valueOf(one: Comparison, cells: readonly CellResult[]): number | null {
+  const ratios = cells
+    .filter((cell) => appliesTo(one, cell))
+    .flatMap((cell) => ratioIn(cell, ...one.pair, FIGURES[one.figure]) ?? []);
+  return ratios.length === 0 ? null : ratios.reduce((a, b) => a * b) ** (1 / ratios.length);
 }
 
-/** A comparison is left out if the run has none of its cells or clients. */
-export function throughputChecksOf(cells: readonly CellResult[]): Check[] {
-  return COMPARISONS.flatMap((one) => {
-    const own = cells.filter((cell) => one.appliesTo(cell) && roundsOf(cell, one.pair) > 0);
-    return own.length === 0 ? [] : [checkOf(one, own)];
+export function peerRatiosOf(cells: readonly CellResult[]): Pick<Check, 'title' | 'value'>[] {
+  return PEER_RATIOS.flatMap((one) => {
+    const value = valueOf(one, cells);
+    return value === null ? [] : { title: titleOf(one), value };
   });
 }
 
-function roundsOf(cell: CellResult, pair: Pair): number {
-  return Math.min(...pair.map((client) => runsOf(cell, client)?.length ?? 0));
+export function throughputChecksOf(cells: readonly CellResult[]): Check[] {
+  return LIMITS.flatMap((one) => {
+    const value = valueOf(one, cells);
+    const isTooShort = !cells.some((cell) => appliesTo(one, cell) && isComplete(cell));
+    const target = { bound: 'at most', limit: one.limit } as const;
+    return value === null ? [] : { title: titleOf(one), target, value, digits: 2, isTooShort };
+  });
 }
 
-function checkOf(
-  { place, appliesTo, pair, figure, target, isMean }: Comparison,
-  cells: readonly CellResult[],
-): Check {
-  const ratios = cells.map((cell) => ratioIn(cell, ...pair, FIGURES[figure]) ?? NaN);
-  const worst = figure === 'speed' ? Math.min(...ratios) : Math.max(...ratios);
-  const range = `${cells[ratios.indexOf(worst)]?.name ?? ''}; all cells: ${rangeText(ratios, 2)}`;
-  const isComplete = CELLS.filter(appliesTo).every(({ name, messages }) =>
-    cells.some(
-      (cell) => cell.name === name && cell.messages >= messages && roundsOf(cell, pair) >= MIN_ROUNDS,
-    ),
-  );
-  return {
-    title: `${place}: ${figure} of ${pair.map((name) => clientNamed(name).title).join(' / ')}`,
-    target,
-    value: isMean ? ratios.reduce((product, one) => product * one) ** (1 / ratios.length) : worst,
-    digits: 2,
-    detail: isMean || cells.length === 1 ? undefined : range,
-    isTooShort: !isComplete,
-  };
+function isComplete({ name, messages, clients }: CellResult): boolean {
+  const isFullSize = CELLS.some((whole) => whole.name === name && messages >= whole.messages);
+  return isFullSize && clients.every(({ runs }) => runs.length >= MIN_ROUNDS);
 }

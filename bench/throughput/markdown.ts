@@ -1,30 +1,23 @@
 import { PARTITIONS } from '../cells';
 import { clientNamed, type ClientName } from '../clientTable';
 import { WARM_UP } from '../liveTraffic';
-import { cellTable, othersText, rough, roughRate, table } from '../markdown';
+import { cellSections, othersText, rough, roughRate, table } from '../markdown';
 import { partOf } from '../options';
 import type { BenchResults, CellResult, Report } from '../results';
-import { CHART_FILE, hasChart } from './chart';
-import { MIN_ROUNDS, throughputChecksOf } from './checks';
+import { MIN_ROUNDS, peerRatiosOf, throughputChecksOf } from './checks';
 import { latenciesIn, medianIn, peakMib, processorTime, ratioIn, speed } from './medians';
 import { PEER_SETTINGS } from './peerSettings';
 import { throughputSummary } from './summary';
 
-type Column = readonly [heading: string, ours: ClientName, theirs: ClientName];
+type Column = readonly [heading: string, client: ClientName];
 
 const PEERS: readonly Column[] = [
-  ['franz-go', 'connector-batches', 'franz-go'],
-  ['Java', 'connector-batches', 'java'],
-  ['Confluent (Node)', 'connector-batches', 'confluent'],
-  ['@platformatic/kafka', 'connector-batches', 'platformatic'],
-  ['kafkajs', 'connector-batches', 'kafkajs'],
-  ['kafka-node', 'connector-batches', 'kafka-node'],
-];
-
-const OWN: readonly Column[] = [
-  ['`batches()` / bare', 'connector-batches', 'bare'],
-  ['`for await` / bare', 'connector-await', 'bare-await'],
-  ['Node 24 / default Node', 'connector-node24', 'connector-batches'],
+  ['franz-go', 'franz-go'],
+  ['Java', 'java'],
+  ['Confluent (Node)', 'confluent'],
+  ['@platformatic/kafka', 'platformatic'],
+  ['kafkajs', 'kafkajs'],
+  ['kafka-node', 'kafka-node'],
 ];
 
 const CELL_TEXTS = {
@@ -45,8 +38,11 @@ export function throughputReport(results: BenchResults & { readonly rounds: numb
   // The parts with cells share a page, which needs the legend and the method only once.
   const isFirstPart = cells.some((cell) => partOf(cell) === 'throughput');
   const backlogs = cells.filter(({ kind }) => kind !== 'live');
+  const ratios = peerRatiosOf(cells).map(({ title, value }) => [
+    title,
+    Number.isNaN(value) ? '**RED**' : value.toFixed(2),
+  ]);
   const details = [
-    ...(hasChart(cells) ? ['', `![Messages per second of each client](${CHART_FILE})`] : []),
     ...(isFirstPart ? cellLines() : []),
     ...section(
       '### Speed and memory',
@@ -55,7 +51,7 @@ export function throughputReport(results: BenchResults & { readonly rounds: numb
     ),
     ...section(
       '### Live latency',
-      'Milliseconds from sending to delivery, in each round. The p99 varies too much between rounds to have a limit or a goal.',
+      'Milliseconds from sending to delivery, in each round. The p99 varies too much between rounds to have a limit.',
       latencyTable(cells),
     ),
     ...section(
@@ -64,17 +60,16 @@ export function throughputReport(results: BenchResults & { readonly rounds: numb
       columnTable(backlogs, PEERS, ratioText),
     ),
     ...section(
-      '### Compared with our own code',
-      'The same ratios. The bare loop only fetches, checks and decodes, without a group, offsets or streams.',
-      columnTable(cells, OWN, ratioText),
+      '### More ratios',
+      'Our median divided by theirs. For times, lower is better for us.',
+      ratios.length === 0 ? [] : table(['figure', 'ratio'], ratios),
     ),
     '',
     ...(isFirstPart
       ? methodLines(results)
       : [`The [method](#method) is that of \`throughput\`. ${othersText(cells)}`]),
     '',
-    '### All figures',
-    ...cells.flatMap((cell) => ['', `#### ${cell.name}`, '', ...cellTable(cell)]),
+    ...cellSections(cells),
   ];
   return { summary: throughputSummary(cells), details, checks: throughputChecksOf(cells) };
 }
@@ -102,11 +97,11 @@ function methodLines(results: BenchResults & { readonly rounds: number }): strin
     '- In the cell distant, the broker advertises a proxy that delays each direction by half the round trip. It does not imitate TCP windows, and does not delay ZooKeeper.',
     '- Each client runs in a separate process. The connector has its default settings, and is in a ZooKeeper group in the cells backlog, old and distant. All other groups are coordinator groups. Every client must read its whole topic, which is checked by count and checksum. Otherwise it is marked RED.',
     `- The clients of a cell read the same topic, and take turns for ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. The figures are medians.`,
-    "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector, the bare loop and Java decode as they deliver, so they are timed from their first message. Confluent's client is timed from its first message too, because Node cannot see its sockets. That favours it. Processor time is the user and system time of all of a client's threads.",
+    "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector and Java decode as they deliver, so they are timed from their first message. Confluent's client is timed from its first message too, because Node cannot see its sockets. That favours it. Processor time is the user and system time of all of a client's threads.",
     `- With live traffic, a client first gets ${WARM_UP.messages} messages at ${WARM_UP.perSecond} per second, which do not count. Latency is the time from sending to delivery. The broker's processor time includes writing the messages, and leaves out its compiler threads.`,
     '- Java, @confluentinc/kafka-javascript, @platformatic/kafka, kafkajs and kafka-node verify no checksums here, which favours them. The last two run only with the codecs that need no native package.',
     "- The event loop's delay is how late a timer of 1 ms fires. Work is the processor time between two turns of the loop, which other processes cannot add to. These timers run in every Node client, except with live traffic.",
-    `- Each limit and goal names its [cells](#cells), and applies to the ratio of two medians in the worst of them, unless it names their mean. Speed is messages per second. A verdict needs all of these cells at full size, and ${MIN_ROUNDS} rounds of both clients.`,
+    `- A limit applies to the ratio of two medians. A verdict needs the cell at full size, and ${MIN_ROUNDS} rounds of both clients.`,
     `- ${othersText(cells)}`,
     ...section(
       '### Settings of the other clients',
@@ -117,12 +112,15 @@ function methodLines(results: BenchResults & { readonly rounds: number }): strin
 }
 
 function speedTable(cells: readonly CellResult[]): string[] {
-  const ours: Column = ['`batches()`', 'connector-batches', 'connector-batches'];
-  return columnTable(cells, [ours, ...PEERS], (cell, [, , client]) => {
-    const [perSecond, mib] = [medianIn(cell, client, speed), medianIn(cell, client, peakMib)];
-    if (perSecond === null || mib === null) return '';
-    return Number.isNaN(perSecond) ? '**RED**' : `${roughRate(perSecond)}, ${rough(mib)} MiB`;
-  });
+  const ours: Column = ['`batches()`', 'connector-batches'];
+  return columnTable(cells, [ours, ...PEERS], speedText);
+}
+
+/** Empty if the client did not run. */
+export function speedText(cell: CellResult, client: ClientName): string {
+  const [perSecond, mib] = [medianIn(cell, client, speed), medianIn(cell, client, peakMib)];
+  if (perSecond === null || mib === null) return '';
+  return Number.isNaN(perSecond) ? '**RED**' : `${roughRate(perSecond)}, ${rough(mib)} MiB`;
 }
 
 function latencyTable(cells: readonly CellResult[]): string[] {
@@ -142,16 +140,17 @@ function latencyTable(cells: readonly CellResult[]): string[] {
 function columnTable(
   cells: readonly CellResult[],
   all: readonly Column[],
-  text: (cell: CellResult, column: Column) => string,
+  text: (cell: CellResult, client: ClientName) => string,
 ): string[] {
-  const columns = all.filter((column) => cells.some((cell) => text(cell, column) !== ''));
+  const columns = all.filter(([, client]) => cells.some((cell) => text(cell, client) !== ''));
   const rows = cells
-    .filter((cell) => columns.some((column) => text(cell, column) !== ''))
-    .map((cell) => [cell.name, ...columns.map((column) => text(cell, column))]);
+    .filter((cell) => columns.some(([, client]) => text(cell, client) !== ''))
+    .map((cell) => [cell.name, ...columns.map(([, client]) => text(cell, client))]);
   return rows.length === 0 ? [] : table(['', ...columns.map(([heading]) => heading)], rows);
 }
 
-function ratioText(cell: CellResult, [, ours, theirs]: Column): string {
+export function ratioText(cell: CellResult, theirs: ClientName): string {
+  const ours = 'connector-batches';
   const [faster, cheaper] = [ratioIn(cell, ours, theirs, speed), ratioIn(cell, theirs, ours, processorTime)];
   if (faster === null || cheaper === null) return '';
   return Number.isNaN(faster) ? '**RED**' : `${rough(faster)} (${rough(cheaper)})`;

@@ -1,24 +1,34 @@
-import { isMainCell, type Cell } from '../cells';
+import { TOPIC_KIND, type Cell } from '../cells';
 import { canRead, CLIENT_NAMES, clientNamed, type Client, type ClientName } from '../clientTable';
 import type { BenchOptions } from '../options';
-import { pairsIn } from './checks';
+import { clientsWithLimitIn, clientsWithRatioIn, MIN_ROUNDS } from './checks';
 
-/** They take up to a minute for a backlog, so they read only the uncompressed ones. */
-const NODE_PEERS: readonly ClientName[] = ['confluent', 'platformatic', 'kafkajs'];
+function gateClientsIn(cell: Cell): ClientName[] {
+  const limited = clientsWithLimitIn(cell);
+  if (limited.length > 0) return limited;
+  if (cell.kind === 'require') return ['require-connector'];
+  return [cell.kind === 'live' ? 'connector-await' : 'connector-batches'];
+}
 
-function defaultClientsIn(cell: Cell, isCore: boolean): ClientName[] {
-  const pairs = pairsIn(cell);
-  if (isCore) return pairs.filter((pair) => !pair.includes('java')).flat();
-  if (cell.kind === 'live') return pairs.flat();
-  const peers = isMainCell(cell) && cell.codec === 'none' ? NODE_PEERS : [];
-  return [...pairs.flat(), 'connector-batches', 'franz-go', ...peers];
+function comparedClientsIn(cell: Cell): ClientName[] {
+  const names: ClientName[] = [...gateClientsIn(cell), ...clientsWithRatioIn(cell), 'franz-go'];
+  if (cell.kind === 'backlog') names.push('java');
+  if (cell.name === TOPIC_KIND.name) names.push('connector-await');
+  return names;
+}
+
+export function roundsIn(
+  cell: Cell,
+  { rounds, isCompared }: Pick<BenchOptions, 'rounds' | 'isCompared'>,
+): number {
+  return rounds ?? (isCompared || clientsWithLimitIn(cell).length > 0 ? MIN_ROUNDS : 1);
 }
 
 export function clientsIn(
   cell: Cell,
-  { clients, isCore }: Pick<BenchOptions, 'clients' | 'isCore'>,
+  { clients, isCompared }: Pick<BenchOptions, 'clients' | 'isCompared'>,
 ): Client[] {
-  const chosen = clients ?? defaultClientsIn(cell, isCore);
+  const chosen = clients ?? (isCompared ? comparedClientsIn(cell) : gateClientsIn(cell));
   return CLIENT_NAMES.filter((name) => chosen.includes(name))
     .map(clientNamed)
     .filter((client) => canRead(client, cell));

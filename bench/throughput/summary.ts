@@ -5,15 +5,10 @@ import { count, listText, rough, roughRange, roughRate } from '../markdown';
 import type { CellResult } from '../results';
 import { latenciesIn, medianIn, peakMib, processorTime, ratioIn, speed, type Figure } from './medians';
 
-type Peers = Readonly<Partial<Record<ClientName, string>>>;
-
-const MAIN_PEERS: Peers = { java: 'the Java client', 'franz-go': 'franz-go (Go)' };
-const NODE_PEERS: Peers = {
-  kafkajs: 'kafkajs',
-  platformatic: '@platformatic/kafka',
-  confluent: "Confluent's client",
-  'kafka-node': 'kafka-node',
-};
+const PEERS = [
+  ['java', 'the Java client'],
+  ['franz-go', 'franz-go (Go)'],
+] as const;
 
 /** The main results in a few paragraphs. A sentence is left out if the run lacks its cells or clients. */
 export function throughputSummary(cells: readonly CellResult[]): string[] {
@@ -21,23 +16,18 @@ export function throughputSummary(cells: readonly CellResult[]): string[] {
   const paragraphs = [
     [
       ...named('backlog-100-none').flatMap((cell) => backlog('From a backlog', cell)),
-      ...comparison('Depending on the message size and the codec, it', named('backlog'), MAIN_PEERS),
+      ...comparison('Depending on the message size and the codec, it', named('backlog')),
     ],
     [
-      ...comparison('Among the other Node clients, `batches()`', named('backlog'), NODE_PEERS),
-      ...comparison(
-        'If the producer puts only two messages into each batch, `batches()`',
-        named('tiny'),
-        MAIN_PEERS,
-      ),
-      ...comparison('With values of 1 MB, it', named('large'), MAIN_PEERS),
+      ...comparison('If the producer puts only two messages into each batch, `batches()`', named('tiny')),
+      ...comparison('With values of 1 MB, it', named('large')),
     ],
     [...named('backlog-100-none').flatMap(singleMessages), ...named('live').flatMap(latency)],
     [
       ...named('old-100-none').flatMap((cell) => backlog(`From a backlog on Kafka ${cell.kafka}`, cell)),
-      ...comparison('Depending on the message size and the codec, it', named('old'), MAIN_PEERS),
+      ...comparison('Depending on the message size and the codec, it', named('old')),
     ],
-    comparison('From one partition with a round trip of 20 ms, `batches()`', named('distant'), MAIN_PEERS),
+    comparison('From one partition with a round trip of 20 ms, `batches()`', named('distant')),
   ];
   return paragraphs.map((sentences) => sentences.join(' ')).filter((text) => text !== '');
 }
@@ -56,8 +46,8 @@ function backlog(opening: string, cell: CellResult): string[] {
   ];
 }
 
-function comparison(subject: string, cells: readonly CellResult[], peers: Peers): string[] {
-  const phrases = (Object.entries(peers) as [ClientName, string][]).flatMap(([peer, title]) => {
+function comparison(subject: string, cells: readonly CellResult[]): string[] {
+  const phrases = PEERS.flatMap(([peer, title]) => {
     const all = cells.map((cell) => ratioIn(cell, 'connector-batches', peer, speed) ?? NaN);
     const ratios = all.filter(Number.isFinite);
     return ratios.length === 0 ? [] : [`${roughRange(ratios)} times as fast as ${title}`];

@@ -2,27 +2,17 @@ import { failsRun, verdictOf, type Check, type Target } from '../../../bench/lim
 import { sectionOf, withSection } from '../../../bench/page';
 import type { RunFacts } from '../../../bench/results';
 
-const TIME: Target = { bound: 'at most', goal: 50, limit: 100 };
-const SPEED: Target = { bound: 'at least', goal: 0.8, limit: 0.5 };
-const MEMORY: Target = { bound: 'under', goal: 150, limit: 190 };
-const PEER: Target = { bound: 'at least', goal: 1 };
+const TIME: Target = { bound: 'at most', limit: 100 };
+const SPEED: Target = { bound: 'at least', limit: 0.5 };
 
 const check = (target: Target, value: number): Check => ({ title: 'pause', target, value, digits: 0 });
 
 describe('the verdict on a figure', () => {
   it.each([
-    [TIME, 50, 'goal reached', false],
-    [TIME, 100, 'within limit, goal not reached', false],
+    [TIME, 100, 'within limit', false],
     [TIME, 101, 'past limit', true],
-    [SPEED, 0.8, 'goal reached', false],
-    [SPEED, 0.5, 'within limit, goal not reached', false],
+    [SPEED, 0.5, 'within limit', false],
     [SPEED, 0.49, 'past limit', true],
-    [MEMORY, 149, 'goal reached', false],
-    [MEMORY, 150, 'within limit, goal not reached', false],
-    [MEMORY, 191, 'past limit', true],
-    [PEER, 1, 'goal reached', false],
-    [PEER, 0.1, 'goal not reached', false],
-    [PEER, NaN, 'not measured', true],
     [TIME, NaN, 'not measured', true],
     [TIME, -Infinity, 'not measured', true],
     [SPEED, Infinity, 'not measured', true],
@@ -61,13 +51,11 @@ describe('a page of results', () => {
       checks: [check(TIME, value)],
     });
 
-  it('opens with the latest summary of each part, and ends with the limits and goals', () => {
+  it('opens with the latest summary of each part, and ends with the limits', () => {
     const sections = [section('a', 10), section('b', 75), section('a', 20)];
     const page = sections.reduce(withSection, '# Title\n').replace(/ +/g, ' ');
     expect(page.split('\n## ')[0]).toBe('# Title\n\n- [a](#a): It took 20 ms.\n- [b](#b): It took 75 ms.\n');
-    expect(page.split('\n').at(-2)).toBe(
-      '| pause | 75 | 100 | at most 50 | 1.50 | within limit, goal not reached |',
-    );
+    expect(page.split('\n').at(-2)).toBe('| pause | 75 | at most 100 | within limit |');
   });
 
   it('says that a figure is missing', () => {

@@ -2,8 +2,8 @@ import { TOPIC_KIND, type Cell } from '../../../bench/cells';
 import type { Run } from '../../../bench/figures';
 import { failsRun } from '../../../bench/limits';
 import { readOptions } from '../../../bench/options';
-import { alternate } from '../../../bench/paired/alternate';
-import { pairedChecksOf } from '../../../bench/paired/checks';
+import { alternate, alternateTimes } from '../../../bench/paired/alternate';
+import { pairedChecksOf, timeCheckOf } from '../../../bench/paired/checks';
 import { pairedReport } from '../../../bench/paired/markdown';
 import { PREVIOUS_RELEASE } from '../../support/previousRelease';
 import { meanRatioOf } from '../../../bench/paired/ratios';
@@ -141,9 +141,22 @@ describe('on a simulated noisy machine', () => {
   });
 });
 
+it.each([
+  ['passes if it is as fast as before', 1, false],
+  ['fails if it takes 20% longer', 1.2, true],
+  ['fails if it reports no time', NaN, true],
+])('a command on a machine that keeps slowing down %s', async (_, factor, isFailure) => {
+  let machineMs = 100;
+  const ms = await alternateTimes(null, (side) => {
+    machineMs *= 1.15;
+    return Promise.resolve(machineMs * (side === 'now' ? factor : 1));
+  });
+  expect(failsRun(timeCheckOf('groups', ms))).toBe(isFailure);
+});
+
 it('a full run compares with the previous release', () => {
   const options = readOptions([]);
-  expect(options).toHaveProperty('parts', expect.arrayContaining(['regression']));
+  expect(options).toHaveProperty('parts', expect.arrayContaining(['regression', 'admin', 'startup']));
   expect(options).toMatchObject({ against: PREVIOUS_RELEASE, rounds: null, isSaved: true });
 });
 

@@ -1,10 +1,13 @@
-import { CELLS, isMainCell, type Cell } from '../../../bench/cells';
+import { CELLS, isMainCell, TOPIC_KIND, type Cell } from '../../../bench/cells';
 import type { ClientName } from '../../../bench/clientTable';
-import { failsRun, verdictOf } from '../../../bench/limits';
-import { readOptions } from '../../../bench/options';
+import { pageOf } from '../../../bench/frame';
+import { verdictOf } from '../../../bench/limits';
+import { peersReport } from '../../../bench/nodePeers/markdown';
+import { fastestIn } from '../../../bench/nodePeers/measurePeers';
+import { COMPARISONS, readOptions } from '../../../bench/options';
 import type { ClientResult } from '../../../bench/results';
-import { throughputChecksOf } from '../../../bench/throughput/checks';
-import { clientsIn } from '../../../bench/throughput/plan';
+import { peerRatiosOf, throughputChecksOf } from '../../../bench/throughput/checks';
+import { clientsIn, roundsIn } from '../../../bench/throughput/plan';
 import { throughputSummary } from '../../../bench/throughput/summary';
 
 const BACKLOGS = CELLS.filter(isMainCell);
@@ -26,6 +29,34 @@ function resultOf({ messages }: Cell, client: ClientName, messagesPerSecond: num
   };
 }
 
+describe('the release gate', () => {
+  const gate = { clients: null, rounds: null, isCompared: false };
+
+  it('runs this package once in each cell without a limit', () => {
+    expect(readOptions(['--part=throughput'])).toMatchObject(gate);
+    const others = CELLS.filter((cell) => clientsIn(cell, gate).length * roundsIn(cell, gate) !== 1);
+    expect(others.map(({ name }) => name)).toEqual(['keys', 'backlog-100-none', 'seeks']);
+    const clients = CELLS.flatMap((cell) => clientsIn(cell, gate));
+    expect(clients.filter(({ program }) => program !== 'connector')).toMatchObject([
+      { name: 'require-connector' },
+    ]);
+  });
+
+  it('runs enough for a verdict on each limit', () => {
+    const cells = CELLS.map((cell) => ({
+      ...cell,
+      clients: clientsIn(cell, gate)
+        .map(({ name }) => resultOf(cell, name, 1))
+        .map((result) => ({ ...result, runs: result.runs.slice(0, roundsIn(cell, gate)) })),
+    }));
+    expect(throughputChecksOf(cells).map(verdictOf)).toEqual(Array(3).fill('within limit'));
+  });
+
+  it('does not overwrite a comparison', () => {
+    expect(COMPARISONS.filter((part) => pageOf(part, false) === pageOf(part, true))).toEqual([]);
+  });
+});
+
 describe('the comparison with other clients', () => {
   const cells = BACKLOGS.map((cell) => ({
     ...cell,
@@ -35,18 +66,17 @@ describe('the comparison with other clients', () => {
     ],
   }));
 
-  it('includes franz-go and Java in every backlog case, and the Node clients in the uncompressed ones', () => {
+  it('includes franz-go and Java in every backlog case', () => {
     const cellsOf = (client: ClientName): Cell[] =>
       BACKLOGS.filter((cell) =>
-        clientsIn(cell, { clients: null, isCore: false }).some(({ name }) => name === client),
+        clientsIn(cell, { clients: null, isCompared: true }).some(({ name }) => name === client),
       );
     expect(cellsOf('franz-go')).toHaveLength(10);
     expect(cellsOf('java')).toHaveLength(10);
-    expect(cellsOf('kafkajs')).toMatchObject([{ codec: 'none' }, { codec: 'none' }]);
   });
 
   it.each([
-    ['--core', ['workloads', 'throughput']],
+    ['--compare', ['peers', 'throughput', 'workloads', 'brokers', 'threads', 'load']],
     ['--clients=hot-key', ['workloads']],
     ['--cells=backlog,old', ['throughput', 'brokers']],
   ])('runs only the parts of the benchmark that %s applies to', (option, parts) => {
@@ -54,11 +84,30 @@ describe('the comparison with other clients', () => {
     expect(options !== 'help' && new Set(options.parts)).toEqual(new Set(parts));
   });
 
-  it('reports a mean without gzip, and does not fail the run for a missed goal', () => {
-    const checks = throughputChecksOf(cells);
-    expect(checks.find(({ title }) => title.includes('without gzip'))?.value).toBeCloseTo(0.1);
-    expect(new Set(checks.map(verdictOf))).toEqual(new Set(['goal not reached']));
-    expect(checks.filter(failsRun)).toEqual([]);
+  it('reports a mean without gzip, and has no limit', () => {
+    expect(peerRatiosOf(cells).find(({ title }) => title.includes('without gzip'))?.value).toBeCloseTo(0.1);
+    expect(throughputChecksOf(cells)).toEqual([]);
+  });
+
+  const cell = { ...TOPIC_KIND, messages: 1 };
+
+  it('tunes a Node client with the fastest of its own candidates', () => {
+    const tried = [2, 3, 1].map((size) => ({ ...resultOf(cell, 'kafkajs-tuned', size), settings: { size } }));
+    const clients = [resultOf(cell, 'platformatic-tuned', 9), ...tried];
+    expect(fastestIn({ ...cell, clients }, 'kafkajs-tuned')).toEqual({ size: 3 });
+  });
+
+  it.each([
+    [1, 4],
+    [4, 1],
+  ])('quotes the smaller lead if defaults reach %d and tuned settings %d', (plain, tuned) => {
+    const clients = [
+      resultOf(cell, 'connector-batches', 8),
+      resultOf(cell, 'kafkajs', plain),
+      resultOf(cell, 'kafkajs-tuned', tuned),
+    ];
+    const { summary } = peersReport({ peers: [], sweeps: [], cells: [{ ...cell, clients }] });
+    expect(summary[0]).toContain('is 2.0 times as fast as kafkajs,');
   });
 
   it('is summarized with two significant digits', () => {

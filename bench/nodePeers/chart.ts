@@ -1,24 +1,13 @@
-import { CODECS, isMainCell, SIZES } from '../cells';
 import type { ClientName } from '../clientTable';
 import { rough, roughRate } from '../markdown';
 import type { BenchResults, CellResult } from '../results';
-import { medianIn, peakMib, speed } from './medians';
+import { medianIn, peakMib, speed } from '../throughput/medians';
+import { LABELS, OURS } from './plan';
 
 export const CHART_FILE = 'latest.svg';
 
-const OURS: ClientName = 'connector-batches';
-const LABELS: readonly (readonly [ClientName, string])[] = [
-  [OURS, 'this package'],
-  ['franz-go', 'franz-go'],
-  ['java', 'Java'],
-  ['confluent', 'Confluent (Node)'],
-  ['platformatic', '@platformatic/kafka'],
-  ['kafkajs', 'kafkajs'],
-  ['kafka-node', 'kafka-node'],
-];
-
 /** In pixels. A column has a label, a bar and a figure in each line. */
-const SIZE = { margin: 20, top: 62, line: 17, gap: 14, label: 135, bar: 170, figure: 115 } as const;
+const SIZE = { margin: 20, top: 62, line: 17, label: 175, bar: 170, figure: 115 } as const;
 const COLUMN = SIZE.label + SIZE.bar + SIZE.figure;
 
 /** The chart has its own background, because a page's theme need not be the one that the browser prefers. */
@@ -44,27 +33,14 @@ interface Bar {
   readonly mib: number;
 }
 
-export function hasChart(cells: readonly CellResult[]): boolean {
-  return cells.some((cell) => isMainCell(cell) && barsOf(cell).length > 0);
-}
-
-/** Draws a bar chart for each main cell: sizes side by side, each with its own scale, and codecs below each other. */
+/** Draws a bar chart for each cell, side by side. */
 export function chartSvg({ cells, machine }: BenchResults): string {
-  const columns = SIZES.map((size) => cells.filter((cell) => isMainCell(cell) && cell.sizeBytes === size));
-  const shapes: string[] = [];
-  let top: number = SIZE.top;
-  for (const codec of CODECS) {
-    let lines = 0;
-    for (const [at, column] of columns.entries()) {
-      const cell = column.find((one) => one.codec === codec);
-      if (cell === undefined) continue;
-      const fastest = Math.max(...column.flatMap(barsOf).map(({ perSecond }) => perSecond));
-      shapes.push(...panel(cell, fastest, SIZE.margin + at * COLUMN, top));
-      lines = Math.max(lines, barsOf(cell).length + 1);
-    }
-    if (lines > 0) top += lines * SIZE.line + SIZE.gap;
-  }
-  const [width, height] = [2 * SIZE.margin + SIZES.length * COLUMN, top + SIZE.margin - SIZE.gap];
+  const shapes = cells.flatMap((cell, at) => panel(cell, SIZE.margin + at * COLUMN));
+  const lines = Math.max(...cells.map((cell) => barsOf(cell).length + 1));
+  const [width, height] = [
+    2 * SIZE.margin + cells.length * COLUMN,
+    SIZE.top + lines * SIZE.line + SIZE.margin,
+  ];
   const title = 'Messages per second that one consumer reads, and its peak memory';
   return `${[
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img">`,
@@ -78,12 +54,13 @@ export function chartSvg({ cells, machine }: BenchResults): string {
   ].join('\n')}\n`;
 }
 
-function panel(cell: CellResult, fastest: number, left: number, top: number): string[] {
+function panel(cell: CellResult, left: number): string[] {
+  const fastest = Math.max(...barsOf(cell).map(({ perSecond }) => perSecond));
   const size = cell.sizeBytes < 1024 ? `${cell.sizeBytes} B` : `${cell.sizeBytes / 1024} KiB`;
   const start = left + SIZE.label;
-  const baselineOf = (line: number): number => top + (line + 1) * SIZE.line - 4;
+  const baselineOf = (line: number): number => SIZE.top + (line + 1) * SIZE.line - 4;
   return [
-    `<text class="strong" x="${start}" y="${baselineOf(0)}">${size} ${cell.codec === 'none' ? 'plain' : cell.codec}</text>`,
+    `<text class="strong" x="${start}" y="${baselineOf(0)}">Values of ${size}</text>`,
     ...barsOf(cell).flatMap(({ client, label, perSecond, mib }, at) => {
       const y = baselineOf(at + 1);
       const length = Math.max(1, Math.round((perSecond / fastest) * SIZE.bar));

@@ -1,0 +1,49 @@
+import { scaled, TOPIC_KIND } from '../cells';
+import type { Settings } from '../clients/job';
+import { canRead, clientNamed, type Client, type ClientName } from '../clientTable';
+import { isRed } from '../figures';
+import { measureCell } from '../measureCell';
+import type { BenchOptions } from '../options';
+import { buildGoClient, peerVersions } from '../peers';
+import type { BenchResults, CellResult } from '../results';
+import { withCluster, type Surroundings } from '../surroundings';
+import { MIN_ROUNDS } from '../throughput/checks';
+import { LABELS, NODE_PEERS, OURS, PEER_CELLS, SWEEP_PERCENT } from './plan';
+
+export interface PeerFigures extends Pick<BenchResults, 'peers' | 'cells'> {
+  /** For each cell, one run of each candidate. */
+  readonly sweeps: readonly CellResult[];
+}
+
+/** In each cell, tries the candidates of each Node client, and then measures the fastest beside its defaults. */
+export async function measurePeers(
+  { percent, rounds }: BenchOptions,
+  log: Surroundings['log'],
+): Promise<PeerFigures> {
+  await buildGoClient();
+  const candidates = NODE_PEERS.flatMap((peer) =>
+    peer.candidates.map((settings) => ({ ...clientNamed(`${peer.name}-tuned`), settings })),
+  );
+  const sweeps: CellResult[] = [];
+  const cells: CellResult[] = [];
+  await withCluster(TOPIC_KIND, log, async (surroundings) => {
+    for (const cell of PEER_CELLS.map((whole) => scaled(whole, percent))) {
+      log(cell.name);
+      const isInstalled = (client: Client): boolean => canRead(client, cell);
+      // Our run warms up the broker for the first candidate.
+      const tried = [clientNamed(OURS), ...candidates].filter(isInstalled);
+      const sweep = await measureCell(surroundings, scaled(cell, SWEEP_PERCENT), tried, 1);
+      const clients = LABELS.map(([name]) => ({ ...clientNamed(name), settings: fastestIn(sweep, name) }));
+      sweeps.push(sweep);
+      cells.push(await measureCell(surroundings, cell, clients.filter(isInstalled), rounds ?? MIN_ROUNDS));
+    }
+  });
+  return { peers: peerVersions(), sweeps, cells };
+}
+
+export function fastestIn({ clients }: CellResult, name: ClientName): Settings | undefined {
+  return clients
+    .filter(({ client }) => client === name)
+    .flatMap(({ settings, runs }) => runs.flatMap((run) => (isRed(run) ? [] : { ...run, settings })))
+    .toSorted((a, b) => b.messagesPerSecond - a.messagesPerSecond)[0]?.settings;
+}

@@ -1,0 +1,55 @@
+import { CELLS, isMainCell } from '../cells';
+import type { Settings } from '../clients/job';
+import type { ClientName } from '../clientTable';
+
+/** Some clients need minutes for a backlog, so they read only the uncompressed ones. */
+export const PEER_CELLS = CELLS.filter((cell) => isMainCell(cell) && cell.codec === 'none');
+
+/** The share of a cell's messages with which each candidate is tried. */
+export const SWEEP_PERCENT = 20;
+
+export interface NodePeer {
+  readonly name: 'platformatic' | 'kafkajs' | 'confluent';
+  readonly label: string;
+  readonly candidates: readonly Settings[];
+}
+
+const FETCH_BYTES = [64, 256, 1024, 4096].map((kib) => kib * 1024);
+/** Two of the clients would otherwise commit after each fetch, which counts against small ones. */
+const COMMIT_MS = 5000;
+
+export const NODE_PEERS: readonly NodePeer[] = [
+  {
+    name: 'platformatic',
+    label: '@platformatic/kafka',
+    candidates: FETCH_BYTES.map((maxBytes) => ({ maxBytes, autocommit: COMMIT_MS })),
+  },
+  {
+    name: 'kafkajs',
+    label: 'kafkajs',
+    candidates: FETCH_BYTES.map((maxBytes) => ({ maxBytes, autoCommitInterval: COMMIT_MS })),
+  },
+  {
+    name: 'confluent',
+    label: 'Confluent (Node)',
+    // By default it moves 1.5 s of messages into JavaScript at once, and stops fetching for 1 s when its queue is full.
+    candidates: [64, 256, 1024, 4096].map((messages) => ({
+      'js.consumer.max.batch.size': messages,
+      'js.consumer.max.cache.size.per.worker.ms': 1,
+      'fetch.queue.backoff.ms': 10,
+    })),
+  },
+];
+
+export const OURS = 'connector-batches';
+
+/** All clients of the comparison. */
+export const LABELS: readonly (readonly [ClientName, string])[] = [
+  [OURS, 'this package'],
+  ['franz-go', 'franz-go'],
+  ['java', 'Java'],
+  ...NODE_PEERS.flatMap(({ name, label }) => [
+    [`${name}-tuned`, `${label}, tuned`] as const,
+    [name, `${label}, defaults`] as const,
+  ]),
+];
