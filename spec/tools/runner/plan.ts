@@ -35,12 +35,17 @@ export interface Run {
   readonly clusters: ClusterKind;
 }
 
-/** Every run there is: each spec file, and again on real servers each integration spec that lets the runner choose. */
-export function allRuns(): Run[] {
-  const files = readdirSync(SPEC, { recursive: true, encoding: 'utf8' })
+/** The paths of all specs below spec/, in the order in which they start. */
+export function specFiles(): string[] {
+  return readdirSync(SPEC, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.spec.ts'))
     .map((file) => file.replaceAll(path.sep, '/'))
     .sort((a, b) => startRank(a) - startRank(b) || a.localeCompare(b));
+}
+
+/** Every run there is: each spec file, and again on real servers each integration spec that lets the runner choose. */
+export function allRuns(): Run[] {
+  const files = specFiles();
   const repeated = files.filter((file) => file.startsWith('integration/') && runsOnBoth(file));
   const stale = REAL_IN_CI.filter((file) => !repeated.includes(file));
   if (stale.length > 0) throw new Error(`No spec for these entries of tiers.ts: ${stale.join(', ')}`);

@@ -1,8 +1,9 @@
 import { PARTS } from '../../../bench/options';
 import { kafkaVersions } from '../../support/cluster/kafkaJars';
 import { MUTATIONS } from '../mutations/mutations';
-import { allRuns, isInTier } from './plan';
+import { specFiles } from './plan';
 import type { Step } from './Results';
+import { tierOf } from './tiers';
 
 export interface Command extends Step {
   /** The arguments of npm. */
@@ -11,8 +12,7 @@ export interface Command extends Step {
 
 const script = (name: string, ...args: string[]): string[] => ['run', '--silent', name, '--', ...args];
 const tool = (name: string): string[] => [`spec/tools/${name}/`];
-const specs = (files: readonly { readonly file: string }[]): string[] =>
-  files.map(({ file }) => `spec/${file}`);
+const specs = (files: readonly string[]): string[] => files.map((file) => `spec/${file}`);
 const whole = (part: string, sources: readonly string[], args: readonly string[]): Command => ({
   part,
   name: part,
@@ -37,12 +37,12 @@ function slices(
 const seeds = (first: number, count: number): string[] =>
   script('schedules', `--seed=${first}`, `--seeds=${count}`);
 const NEWEST_NODE = `node-${process.platform}-${process.arch}@latest`;
-const MUTATED = [...tool('mutations'), ...specs(MUTATIONS.map(({ spec }) => spec))];
+const MUTATED = [...tool('mutations'), ...specs(MUTATIONS.map(({ spec }) => spec.file))];
 
 /** What `npm run test:release` runs besides the specs. */
 export const COMMANDS: readonly Command[] = [
   ...slices('embedded-seeds', tool('schedules'), 2000, 100, seeds),
-  whole('newest-node', specs(allRuns().filter((run) => isInTier(run, 'test'))), [
+  whole('newest-node', specs(specFiles().filter((file) => tierOf(file) === 'test')), [
     'exec',
     '--yes',
     `--package=${NEWEST_NODE}`,
