@@ -91,11 +91,14 @@ async function runAndCount(options: Options): Promise<boolean> {
   );
   const open = results.open(specs);
   const possible = open.filter((run) => whatLacks(run) === null);
-  // A file that jest was told to leave out is not a skipped one.
-  const counted = (): Step[] =>
-    options.isPartial
-      ? [...results.ended(possible), ...open.filter((run) => !possible.includes(run))]
-      : steps;
+  const counted = (): Step[] => {
+    // A file that jest was told to leave out is not a skipped one.
+    if (options.isPartial)
+      return [...results.ended(possible), ...open.filter((run) => !possible.includes(run))];
+    // A step may have been edited after it has passed.
+    const now = code && new Code(ROOT);
+    return steps.map((step) => ({ ...step, code: now?.hashOf(step.sources) }));
+  };
   const print = options.jest.json ? console.error : console.log;
   let running: readonly Step[] = [];
   /** A step whose code has been edited since the start may have run either version. */
@@ -117,7 +120,7 @@ async function runAndCount(options: Options): Promise<boolean> {
   process.prependOnceListener('exit', (status) => {
     dropEdited();
     if (isRelease)
-      console.log(`\nResults in ${path.relative(ROOT, results.file)}\n\n${results.table(steps)}`);
+      console.log(`\nResults in ${path.relative(ROOT, results.file)}\n\n${results.table(counted())}`);
     const { passed, failed, skipped } = results.total(counted());
     const hasOtherFailure = status !== 0 && failed + skipped === 0;
     // Other programs read this line, which is the last one.
