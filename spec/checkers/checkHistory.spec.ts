@@ -692,6 +692,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     ],
     'a loss without a fault': [{ ...COOPERATIVE, endOfA: event(930, 'A', 'lost') }],
     'such a loss of an eager member in ZooKeeper that repeats nothing': [LOST],
+    'such a loss at a real coordinator': [LOST, { ...COORDINATED, ...REAL }],
     'a loss on real servers without a fault or a stall': [{ ...COOPERATIVE, ...LOST }, REAL],
     'a loss after a stall of another member': [{ ...LOST, ...stalled('member', 'B') }, REAL],
     'a loss long after a stall': [{ ...LOST, ...stalled('member', 'A', -5200) }, REAL],
@@ -740,11 +741,6 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
   },
   'nothing is repeated': {
     'a repeat after an orderly release': [REPEATED],
-    'a repeat after a loss without a fault': [{ ...REPEATED, ...LOST }, COORDINATED],
-    'a repeat after such a loss on real servers': [
-      { ...REPEATED, ...LOST },
-      { ...COORDINATED, ...REAL },
-    ],
     'a last shutdown without a commit': [{ finalCommit: [] }],
     'a repeat of what has survived a truncation': [{ ...TRUNCATED, again: read(1040, 'B', 0) }, IN_KAFKA],
     'a repeat of the first message of a recreated topic, with brokers that have topic ids': [
@@ -757,7 +753,6 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
       { ...OVERLOOKED, conversion: heartbeat(700, 'B', [], 0) },
       COORDINATED,
     ],
-    'a repeat after a refused generation in a classic group': [OUTDATED, COORDINATED],
     'a repeat after a member has joined the coordinator without a fault': [
       { ...STRAY, stall: [] },
       { ...MIGRATING, ...IN_KAFKA },
@@ -1240,6 +1235,14 @@ const ALLOWED: Cases = {
 };
 
 describe('the checker of schedules', () => {
+  it.each([
+    ['without a fault', { ...REPEATED, ...LOST }, COORDINATED],
+    ['without a fault on real servers', { ...REPEATED, ...LOST }, { ...COORDINATED, ...REAL }],
+    ['after a refused generation in a classic group', OUTDATED, COORDINATED],
+  ])('reports both a loss %s and its repeats', (_, changes, rules) => {
+    expect(brokenRules(changes, rules)).toEqual(['what stays goes on', 'nothing is repeated']);
+  });
+
   describe.each(Object.entries(WRONG))('reports only the rule "%s"', (rule, cases) => {
     it.each(Object.entries(cases))('for %s', (_, [changes, rules]) => {
       expect(brokenRules(changes, rules)).toEqual([rule]);

@@ -136,12 +136,10 @@ export function* nothingStayingIsGivenUp(
   { name, tenures }: PartitionHistory,
 ): Iterable<Violation> {
   for (const [index, tenure] of tenures.entries()) {
-    const { member, side, end, toMs } = tenure;
-    const isCooperative = history.isCooperative(member);
-    // The loss of an eager member shows as repeats, unless it still commits through its ZooKeeper session.
-    if (end === 'lost' && (isCooperative || side === 'zookeeper') && !isLostOwner(history, tenure))
+    const { member, end, toMs } = tenure;
+    if (end === 'lost' && !isLostOwner(history, tenure))
       yield { rule, atMs: toMs, text: `${member} lost ${name} without a fault` };
-    if (!isCooperative) continue;
+    if (!history.isCooperative(member)) continue;
     if (end !== 'released' || isUnwanted(history, tenure) || wasDeleted(history, tenure)) continue;
     if (hasPaused(history, tenure) || hasFailedListener(history, tenure) || wasTooSlow(history, tenure))
       continue;
