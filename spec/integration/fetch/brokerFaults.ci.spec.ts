@@ -116,6 +116,8 @@ describe.each(['0.8.2.2', '3.9.1'])('with brokers of Kafka %s', (kafka) => {
   /** Checks that each message was delivered once and in order, without another rebalance. */
   async function check({ member, load }: Reader, rebalances: ReturnType<typeof rebalancesOf>): Promise<void> {
     const produced: readonly ProducedAt[] = await load.stop();
+    // Count first: comparing large values at every poll would leave the member, which is in this process, little time.
+    await member.untilReceived(produced.length);
     await waitFor(() => compareDeliveries(produced, [member]).missing.length === 0, {
       timeoutMs: LIMIT_MS,
       description: `all ${produced.length} messages`,
