@@ -818,6 +818,9 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     'a commit of work that has ended after the loss': [
       { ...COMMIT_AFTER_LOSS, second: read(200, 'A', 1, 960) },
     ],
+    'a commit of work that has ended after the loss, in the same turn': [
+      { ...COMMIT_AFTER_LOSS, second: [], afterLoss: read(200, 'A', 1, 930) },
+    ],
     'a commit of an undelivered message': [{ earlyCommit: commit(150, 'A', 2) }],
     'a commit of an unfinished message': [{ first: read(100, 'A', 0, 180) }],
   },
@@ -1090,6 +1093,9 @@ const ALLOWED: Cases = {
     { join: join(1900, 'C', [], true), survey: [survey(14_000, []), survey(17_000)] },
   ],
   'a commit through a lost session': [COMMIT_AFTER_LOSS],
+  'a commit of work that has ended before the loss, in the same turn': [
+    { ...COMMIT_AFTER_LOSS, second: read(200, 'A', 1, 930) },
+  ],
   'a repeat of what a lost owner had not committed': [
     { ...REPEATED, CUT_OFF, endOfA: event(930, 'A', 'lost') },
   ],

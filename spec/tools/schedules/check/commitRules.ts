@@ -90,9 +90,9 @@ export function* onlyProcessedIsCommitted(
 ): Iterable<Violation> {
   let processed = 0;
   for (const commit of partition.commits.toSorted((a, b) => a.sentMs - b.sentMs)) {
-    // Work that ends after the loss of its partition does not count.
-    const byMs = lostTenureOf(history, partition.tenures, commit)?.toMs ?? commit.sentMs;
-    if (commit.offset > processed) processed = firstUnprocessed(partition, byMs, processed);
+    const lost = lostTenureOf(history, partition.tenures, commit);
+    const work = lost === undefined ? partition : workBeforeLoss(partition, lost);
+    if (commit.offset > processed) processed = firstUnprocessed(work, commit.sentMs, processed);
     if (commit.offset > processed) {
       yield violation(
         'only processed messages are committed',
@@ -101,6 +101,14 @@ export function* onlyProcessedIsCommitted(
       );
     }
   }
+}
+
+/** Work that ends after the loss of its partition does not count. */
+function workBeforeLoss(partition: PartitionHistory, lost: Tenure): PartitionHistory {
+  const deliveries = partition.deliveries.filter((one) =>
+    one.tenure === lost ? one.isProcessedInTenure : one.processedMs < lost.toMs,
+  );
+  return { ...partition, deliveries, skips: partition.skips.filter(({ atMs }) => atMs < lost.toMs) };
 }
 
 export function* offsetsNeverGoBack(history: History, partition: PartitionHistory): Iterable<Violation> {

@@ -41,6 +41,8 @@ export interface Delivery extends EntryOf<'delivered'> {
   /** The last one of that owner. */
   readonly seek: Seek | undefined;
   processedMs: number;
+  /** Times cannot show this: the simulated clock stands still during a turn of the event loop. */
+  isProcessedInTenure: boolean;
 }
 
 export interface Commit extends EntryOf<'commit'> {
@@ -137,7 +139,7 @@ export function partitionHistories(history: History): PartitionHistory[] {
         const tenure = open.get(entry.partition);
         const { deliveries, seeks } = of(entry.partition);
         const seek = seeks.findLast((one) => one.tenure === tenure);
-        deliveries.push({ ...entry, tenure, seek, processedMs: Infinity });
+        deliveries.push({ ...entry, tenure, seek, processedMs: Infinity, isProcessedInTenure: false });
         break;
       }
       case 'reset':
@@ -158,7 +160,9 @@ export function partitionHistories(history: History): PartitionHistory[] {
         const delivery = of(entry.partition).deliveries.findLast(
           (one) => one.member === member && one.offset === entry.offset && one.atMs <= entry.deliveredMs,
         );
-        if (delivery) delivery.processedMs = atMs;
+        if (delivery === undefined) break;
+        delivery.processedMs = atMs;
+        delivery.isProcessedInTenure = delivery.tenure?.end === null;
         break;
       }
       case 'failed for good': {
