@@ -174,6 +174,12 @@ const FAILED: Entry[] = [
   ...read(200, 'A', 1).slice(0, 1),
   { atMs: 850, member: 'A', type: 'work failed', partition, offset: 1, deliveredMs: 200 },
 ];
+const RETRIED_BY_NEXT_LOOP: Lines = {
+  started: started('A', { loop: 'forEach', order: 'none' }),
+  second: FAILED,
+  rejected: { atMs: 860, member: 'A', type: 'loop rejected' },
+  retry: read(870, 'A', 1),
+};
 const CUT_OFF = fault(800, 950, { kind: 'break', member: 'A', target: 'all', share: 1 });
 const COMMIT_AFTER_LOSS: Lines = {
   CUT_OFF,
@@ -740,6 +746,10 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     'a wrong payload': [{ produced: { atMs: 0, type: 'produced', partition, offset: 1, value: 'other' } }],
   },
   'nothing is repeated': {
+    'failed work that starts anew in the same loop': [{ ...RETRIED_BY_NEXT_LOOP, rejected: [] }],
+    'finished work that comes again after a rejected loop': [
+      { ...RETRIED_BY_NEXT_LOOP, second: read(200, 'A', 1) },
+    ],
     'a repeat after an orderly release': [REPEATED],
     'a last shutdown without a commit': [{ finalCommit: [] }],
     'a repeat of what has survived a truncation': [{ ...TRUNCATED, again: read(1040, 'B', 0) }, IN_KAFKA],
@@ -948,6 +958,7 @@ const ALLOWED: Cases = {
   'a last commit past a transaction marker': [{ MARKER, finalCommit: commit(20_010, 'B', 5) }],
   'a last commit before a transaction marker': [{ MARKER }],
   'a repeat of work whose retry a release has cancelled': [{ ...REPEATED, second: FAILED }],
+  'a repeat of work whose retry a rejected loop has cancelled': [RETRIED_BY_NEXT_LOOP],
   'an expiry long after the release': [expired(81_000), IN_KAFKA],
   'an expiry in the store that the group does not use': [expired(19_000)],
   'an expiry while a transaction may be open': [QUIET, { ...IN_KAFKA, ...MANUAL, kafka: '1.1' }],

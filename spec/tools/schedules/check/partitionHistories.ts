@@ -139,7 +139,8 @@ export function partitionHistories(history: History): PartitionHistory[] {
         const tenure = open.get(entry.partition);
         const { deliveries, seeks } = of(entry.partition);
         const seek = seeks.findLast((one) => one.tenure === tenure);
-        deliveries.push({ ...entry, tenure, seek, processedMs: Infinity, isProcessedInTenure: false });
+        const delivery = { ...entry, tenure, seek, processedMs: Infinity, isProcessedInTenure: false };
+        if (!isRetryByNextLoop(history, deliveries, delivery)) deliveries.push(delivery);
         break;
       }
       case 'reset':
@@ -188,6 +189,21 @@ export function partitionHistories(history: History): PartitionHistory[] {
   for (const partition of partitions.values())
     partition.skips.push(...calls.flatMap((call) => committedEarly(history, partition, call)));
   return [...partitions.values()];
+}
+
+/** A loop that rejects cancels retries, so the next loop gets the messages that were waiting for one. */
+function isRetryByNextLoop(history: History, deliveries: readonly Delivery[], next: Delivery): boolean {
+  const { member, partition, offset, value, tenure, seek, atMs } = next;
+  const rejection = history.all('loop rejected').findLast((one) => one.member === member && one.atMs <= atMs);
+  if (rejection === undefined) return false;
+  const first = deliveries.findLast(
+    (one) => one.value === value && one.tenure === tenure && one.seek === seek,
+  );
+  if (first?.processedMs !== Infinity) return false;
+  return history
+    .all('work failed')
+    .filter((one) => one.member === member && one.partition === partition && one.offset === offset)
+    .some((one) => one.deliveredMs === first.atMs && one.atMs <= rejection.atMs);
 }
 
 function addSeek(partition: PartitionHistory, seek: Seek): void {

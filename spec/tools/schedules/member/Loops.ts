@@ -131,6 +131,7 @@ export class Loops {
           continue;
         }
         if (!ConnectorError.is(error) || error.code !== 'OFFSET_MISSING') throw error;
+        record({ type: 'loop rejected' });
         const { topic = '', partition = 0 } = error.context;
         await calls.startFromFirst({ topic, partition });
       }
