@@ -84,6 +84,7 @@ const join = (
   type: 'join request',
   owned,
   sentMs,
+  arrivedMs: sentMs,
   isAbandoned,
   isRefused: false,
 });
@@ -403,6 +404,12 @@ const STRAY: Lines = {
   stall: fault(0, 800, { kind: 'stall', member: 'C' }),
   join: join(810, 'C', []),
   failed: event(925, 'A', 'not committed'),
+};
+/** C has sent its join before the group was back in ZooKeeper. */
+const LATE_JOIN: Lines = {
+  ...STRAY,
+  stall: fault(-20, 800, { kind: 'slow', member: 'C', target: 'brokers', delayMs: 1000 }),
+  join: { ...join(810, 'C', [], true), sentMs: -15 },
 };
 const MARKED = { ...IN_KAFKA, isMarked: true };
 /** The partition goes from A in ZooKeeper to B at the coordinator. A is the steward. */
@@ -765,6 +772,10 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     ],
     'a repeat after a member has joined the coordinator without a fault': [
       { ...STRAY, stall: [] },
+      { ...MIGRATING, ...IN_KAFKA },
+    ],
+    'a repeat after a join that is late without a fault': [
+      { ...LATE_JOIN, stall: [] },
       { ...MIGRATING, ...IN_KAFKA },
     ],
     'a repeat by the same owner': [{ again: read(300, 'A', 1) }],
@@ -1185,6 +1196,10 @@ const ALLOWED: Cases = {
   ],
   'a repeat after a member that has missed the way back has joined the coordinator': [
     STRAY,
+    { ...MIGRATING, ...IN_KAFKA },
+  ],
+  'a repeat after a join that the network has held up until after the way back': [
+    LATE_JOIN,
     { ...MIGRATING, ...IN_KAFKA },
   ],
   'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],

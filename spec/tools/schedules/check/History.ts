@@ -194,6 +194,7 @@ export type WireFact =
       readonly type: 'join request';
       readonly owned: readonly string[];
       readonly sentMs: number;
+      readonly arrivedMs: number;
       readonly isAbandoned: boolean;
       /** The coordinator has found no strategy in common with the other members. */
       readonly isRefused: boolean;

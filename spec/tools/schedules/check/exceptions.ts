@@ -1,4 +1,5 @@
 /** The cases in which a rule does not apply. */
+import type { MigrationPhase } from '../../../../lib';
 import {
   hitsOnlyBrokers,
   STALL_MS,
@@ -194,7 +195,7 @@ export function isLostOwner(history: History, tenure: Tenure): boolean {
   )
     return true;
   if ((end === 'lost' || hasFailedCommit) && wasLeftBehind(history, tenure)) return true;
-  if (hasFailedCommit && wasBlockedByStray(history, tenure)) return true;
+  if (hasFailedCommit && wasBlockedByStray(history, tenure, toMs)) return true;
   const { store, sessionMs } = history.rules;
   // A session can still end for a fault that is over.
   const period = { fromMs: Math.min(stopMs, toMs) - sessionMs, toMs };
@@ -216,20 +217,28 @@ function wasLeftBehind(history: History, { member, toMs }: Tenure): boolean {
     .some((one) => one.member === member && one.atMs > (last?.atMs ?? Infinity) && one.atMs <= toMs);
 }
 
+/** The default of `group.initial.rebalance.delay.ms`. The session of a group's first member starts after it. */
+const INITIAL_DELAY_MS = 3_000;
+
 /**
- * A member that has missed the way back may join the coordinator before it learns of that. Until it is gone again, the
- * coordinator refuses the commits of the members in ZooKeeper.
+ * A join may reach the coordinator after the way back, because its member has missed that, or because the network has held it
+ * up. Until that member is gone again, the coordinator refuses the commits of the members in ZooKeeper.
  */
-function wasBlockedByStray(history: History, { side, toMs }: Tenure): boolean {
+export function wasBlockedByStray(history: History, { side }: Tenure, atMs: number): boolean {
   const { store, sessionMs } = history.rules;
   if (side !== 'zookeeper' || store === 'zookeeper') return false;
-  return history.all('join request').some(({ member, sentMs }) => {
-    if (sentMs > toMs || sentMs < toMs - sessionMs) return false;
-    const phase = history.all('state written').findLast(({ atMs }) => atMs < sentMs)?.phase;
-    const isBack = phase === 'restoring' || phase === 'unlocking' || phase === 'zookeeper';
+  const phaseAt = (ms: number): MigrationPhase | undefined =>
+    history.all('state written').findLast((one) => one.atMs < ms)?.phase;
+  const isBackAt = (ms: number): boolean =>
+    ['restoring', 'unlocking', 'zookeeper'].includes(phaseAt(ms) ?? '');
+  return history.all('join request').some(({ member, sentMs, arrivedMs }) => {
+    const goneMs = arrivedMs + INITIAL_DELAY_MS + sessionMs + unnoticedMs(history);
+    if (atMs < arrivedMs || atMs > goneMs) return false;
+    if (!isBackAt(sentMs))
+      return isBackAt(arrivedMs) && history.wasCutOff(member, { fromMs: sentMs, toMs: arrivedMs }, 'kafka');
     const period = { fromMs: sentMs - sessionMs, toMs: sentMs };
     return (
-      isBack && history.phaseOf(member, sentMs) !== phase && history.wasCutOff(member, period, 'zookeeper')
+      history.phaseOf(member, sentMs) !== phaseAt(sentMs) && history.wasCutOff(member, period, 'zookeeper')
     );
   });
 }

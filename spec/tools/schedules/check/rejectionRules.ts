@@ -1,7 +1,7 @@
 /** When a seek or commit may reject. See docs/reference/offsets.md and errors.md. */
 import type { Fault } from '../plan/Schedule';
 import { callsOf, type Call } from './calls';
-import { wasEvicted, wasHindered, wasTooSlow } from './exceptions';
+import { wasBlockedByStray, wasEvicted, wasHindered, wasTooSlow } from './exceptions';
 import type { History, Period, Rules } from './History';
 import { COMMIT_LIMIT_MS } from './memberRules';
 import type { PartitionHistory, Tenure } from './partitionHistories';
@@ -85,6 +85,7 @@ function hadToWait(history: History, tenures: readonly Tenure[], call: Call): bo
 /** A coordinator refuses commits while its group is rebalancing, and those of a member that it has removed. */
 function mayBeRefused(history: History, covered: readonly Tenure[], call: Call): boolean {
   if (covered.some((one) => wasEvicted(history, one, call.endMs))) return true;
+  if (covered.some((one) => wasBlockedByStray(history, one, call.atMs))) return true;
   const { fromMs, toMs } = aftermathOf(history, call);
   return history.all('join request').some(({ sentMs, atMs }) => sentMs <= toMs && atMs >= fromMs);
 }
