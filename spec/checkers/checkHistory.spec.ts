@@ -528,6 +528,10 @@ const SEEK: Request = { kind: 'seek', partition, goal: { offset: 1 } };
 const COMMIT = { kind: 'commit', positions: { [partition]: 1 }, isExact: false } as const;
 const rejected = (atMs: number, request: Request, code: string, origin?: Origin): Entry[] =>
   call(atMs, atMs + 1, request, origin, { error: `${code}: why` });
+const refusedAfterLateJoin = (atMs: number): Cases[string] => [
+  { ...LATE_JOIN, call: rejected(atMs, COMMIT, 'COMMIT_FAILED').map((one) => ({ ...one, member: 'B' })) },
+  { ...MIGRATING, ...IN_KAFKA },
+];
 
 const LITTLE_MEMORY: Lines = { started: started('C', { hasLittleMemory: true }) };
 /** C reads two equal backlogs. In each turn, a partition delivers this many messages. */
@@ -572,6 +576,7 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     ],
     'a commit that fails without a fault': [{ call: rejected(300, COMMIT, 'COMMIT_FAILED') }],
     'such a commit on real servers': [{ call: rejected(300, COMMIT, 'COMMIT_FAILED') }, REAL],
+    'a commit that fails after the session of a late join': refusedAfterLateJoin(10_500),
     'a seek that does not wait for the next partitions': [{ call: rejected(950, SEEK, 'NOT_OWNED') }],
     'a commit that does not wait for them': [
       { call: rejected(950, { ...COMMIT, positions: {} }, 'COMMIT_FAILED') },
@@ -1094,6 +1099,7 @@ const ALLOWED: Cases = {
   'a rejected seek from a listener, which cannot wait for partitions': [
     { call: rejected(950, SEEK, 'NOT_OWNED', { place: 'listener', sinceMs: 940 }) },
   ],
+  'a commit that fails during the session of a late join': refusedAfterLateJoin(9500),
   'a commit that fails while the member is cut off': [
     { call: rejected(850, COMMIT, 'COMMIT_FAILED'), CUT_OFF },
   ],
