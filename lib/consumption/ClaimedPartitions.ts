@@ -4,6 +4,7 @@ import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { PauseTarget } from '../common/positionTypes';
 import type { TopicPartition } from '../common/types';
+import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { isPosition } from '../offsets/OffsetStore';
 import type { BlockingQueue } from '../stream/BlockingQueue';
 import { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
@@ -18,6 +19,8 @@ interface Entry {
   readonly wasRecreated: boolean;
   /** If set, the reason why the remembered offsets must not be reused when the partition is assigned again. */
   outdatedBy?: 'replaced cluster' | 'removed topic';
+  /** The lowest offset to which the application has tried to seek since the partition was given up. */
+  refusedSeek?: number;
 }
 
 /**
@@ -103,6 +106,16 @@ export class ClaimedPartitions {
       if (topics.has(entry.partition.topic)) entry.outdatedBy ??= 'removed topic';
   }
 
+  /**
+   * Records a seek of a partition that this member does not own. The application may have wanted to retry a message, and
+   * now counts on the next owner for that. If the next owner is this member, it must not continue after that message.
+   */
+  seekRefused(at: TopicPartition, nextOffset: number): void {
+    const entry = this.#entries.get(keyOf(at));
+    if (entry !== undefined) entry.refusedSeek = Math.min(nextOffset, entry.refusedSeek ?? Infinity);
+    this.#claim?.store.seekRefused?.(at, nextOffset);
+  }
+
   topicRecreated(topic: string): void {
     for (const partition of this.owned) if (partition.topic === topic) partition.forgetIfGone();
   }
@@ -129,17 +142,10 @@ export class ClaimedPartitions {
     const isRemembered =
       found === null && last !== undefined && isSameTopic(last, topic, evidence.get(key)?.isAdded === true);
     const stored = isRemembered ? storedBy(last.partition) : found;
-    // The committed offset may be one that this member has read or written before (`isOwn`). It then belongs to the
-    // topic as it was at that time, which may since have been deleted and recreated. So pass the topic's earlier
-    // identity along with the offset. If the topic has been recreated, the offset is then recognized as stale.
     const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
     const before = isUnbroken(last?.token, token) ? last?.partition : undefined;
-    const partition = this.#partitionFor(
-      at,
-      queue,
-      isOwn ? { ...stored, topic: last.partition.reader.history.topic } : stored,
-      before,
-    );
+    const partition = this.#partitionFor(at, queue, isOwn ? inLogOf(last.partition, stored) : stored, before);
+    if (last?.refusedSeek !== undefined) partition.moveBackTo(last.refusedSeek);
     if (partition.reader.history.topic === null) partition.bind(topic.identity);
     if (entry?.outdatedBy === 'replaced cluster') partition.commits.replaces(entry.partition.commits);
     // The store may have no offset although this member remembers one. Schedule a commit that restores the offset.
@@ -211,6 +217,17 @@ function isSameTopic({ partition, wasRecreated }: Entry, topic: KnownTopic, isAd
     partition.reader.history.topic === identity &&
     wasRecreated === identity.isRecreated
   );
+}
+
+/**
+ * Completes a committed offset that this member has read or written before. It belongs to the log as it was at that time,
+ * which may since have been recreated or truncated. Detecting that takes the topic's earlier identity and the leader
+ * epoch, which ZooKeeper does not store.
+ */
+function inLogOf({ reader: { history } }: PartitionTopicInfo, stored: StoredPosition): StoredPosition {
+  const leaderEpoch =
+    stored.leaderEpoch === NO_EPOCH ? history.epochBefore(stored.nextOffset) : stored.leaderEpoch;
+  return { ...stored, topic: history.topic, leaderEpoch };
 }
 
 function storedBy(partition: PartitionTopicInfo): StoredPosition | null {

@@ -89,6 +89,8 @@ export interface OffsetStore {
    * @param deadline - the deadline for the read. The write gets the same amount of time again.
    */
   renew?(partitions: readonly Renewal[], deadline: Deadline): Promise<void>;
+  /** Only a store that holds positions instead of commits has this method; see `ClaimedPartitions.seekRefused`. */
+  seekRefused?(at: TopicPartition, nextOffset: number): void;
   /** Closes the store's connections. */
   close(): void;
 }

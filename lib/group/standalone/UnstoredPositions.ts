@@ -4,7 +4,15 @@ import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import { wrongArguments } from '../../common/wrongArguments';
 import type { OffsetStore, StoredPositions } from '../../offsets/OffsetStore';
+import type { LogHistory } from '../../stream/partition/LogHistory';
 import type { PartitionTopicInfo } from '../../stream/partition/PartitionTopicInfo';
+
+interface KeptPosition {
+  nextOffset: number;
+  /** See `CommitState.restartOffset`. */
+  readonly restartOffset: number;
+  readonly history: LogHistory;
+}
 
 /**
  * Replaces the offset store if there is no `group.id`. It keeps the positions of released partitions in memory, so that
@@ -16,18 +24,24 @@ import type { PartitionTopicInfo } from '../../stream/partition/PartitionTopicIn
 export class UnstoredPositions implements OffsetStore {
   readonly forgets = false;
   /** The positions of released partitions, by {@link keyOf}. */
-  readonly #positions = new Map<string, StoredPosition>();
+  readonly #positions = new Map<string, KeptPosition>();
 
   keep(released: readonly PartitionTopicInfo[]): void {
-    for (const [key, { topic }] of this.#positions) if (topic?.isGone === true) this.#positions.delete(key);
+    for (const [key, { history }] of this.#positions)
+      if (history.topic?.isGone === true) this.#positions.delete(key);
     for (const partition of released) {
       const { processedOffset: nextOffset, history } = partition.reader;
       // Keep the position only if the topic has an id. Otherwise a recreated topic could not be recognised, and its
       // first messages would be skipped.
       if (nextOffset === null || history.topic?.id == null) continue;
-      const leaderEpoch = history.epochBefore(nextOffset);
-      this.#positions.set(keyOf(partition), { nextOffset, leaderEpoch, topic: history.topic });
+      const { restartOffset } = partition.commits;
+      this.#positions.set(keyOf(partition), { nextOffset, restartOffset, history });
     }
+  }
+
+  seekRefused(at: TopicPartition, nextOffset: number): void {
+    const kept = this.#positions.get(keyOf(at));
+    if (kept) kept.nextOffset = Math.min(kept.nextOffset, Math.max(nextOffset, kept.restartOffset));
   }
 
   /** Drops the remembered positions of partitions that are being consumed again. */
@@ -37,7 +51,7 @@ export class UnstoredPositions implements OffsetStore {
 
   read(partitions: readonly TopicPartition[]): Promise<StoredPositions> {
     return Promise.resolve(
-      new Map(partitions.map(keyOf).map((key) => [key, this.#positions.get(key) ?? null])),
+      new Map(partitions.map(keyOf).map((key) => [key, positionOf(this.#positions.get(key))])),
     );
   }
 
@@ -48,6 +62,12 @@ export class UnstoredPositions implements OffsetStore {
   close(): void {
     // There are no connections to close.
   }
+}
+
+function positionOf(kept: KeptPosition | undefined): StoredPosition | null {
+  if (kept === undefined) return null;
+  const { nextOffset, history } = kept;
+  return { nextOffset, leaderEpoch: history.epochBefore(nextOffset), topic: history.topic };
 }
 
 export function noGroupId(): ConnectorError {

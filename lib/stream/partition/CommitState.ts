@@ -22,6 +22,8 @@ export class CommitState {
    * commit retries by itself.
    */
   #jumpOffset: number | null = null;
+  /** The target of the last seek or offset reset, whether or not it still needs a commit. */
+  #startOffset = 0;
   /**
    * Set if the log has lost messages that the application had already received, because the log was truncated or the
    * topic was recreated. The offsets between `from` and `to` may now belong to other messages. `isStored` is true if
@@ -49,6 +51,14 @@ export class CommitState {
    */
   get committedOffset(): number | null {
     return this.#committedOffset;
+  }
+
+  /**
+   * How far back reading can restart: at the last commit, or at the target of a seek or offset reset that no commit has
+   * followed. An earlier offset may be out of range, and `auto.offset.reset` could then skip messages.
+   */
+  get restartOffset(): number {
+    return (this.#committedOffset === null ? null : this.#storedOffset) ?? this.#startOffset;
   }
 
   /** The error of the last commit. Null if that commit succeeded. */
@@ -173,13 +183,14 @@ export class CommitState {
 
   continueFrom(before: CommitState): void {
     this.#committedOffset = before.#committedOffset;
+    this.#startOffset = before.#startOffset;
     this.#isManual = before.#isManual;
     this.#truncation = before.#truncation;
   }
 
   jumped(nextOffset: number): void {
     this.#committedOffset = null;
-    this.#jumpOffset = nextOffset;
+    this.#startOffset = this.#jumpOffset = nextOffset;
   }
 
   /** Records that the log has lost its messages from this offset on. */

@@ -373,6 +373,20 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
+   * Moves the position back towards `nextOffset`, at most to `commits.restartOffset`, and never forward. Unlike a seek,
+   * this keeps the leader epochs, and does not allow the committed offset to decrease.
+   */
+  moveBackTo(nextOffset: number): void {
+    const { deliveredOffset, processedOffset, history } = this.reader;
+    const to = Math.max(nextOffset, this.commits.restartOffset);
+    if (deliveredOffset === null || to >= deliveredOffset) return;
+    // `to` may lie inside an unfinished batch, whose earlier messages must not count as processed yet.
+    this.reader.moveTo(Math.min(to, processedOffset ?? to), history);
+    this.reader.markDelivered(to);
+    this.#fetchAgain();
+  }
+
+  /**
    * Called when the application commits `nextOffset`. Returns true if reading must also move to that offset.
    *
    * A commit normally leaves the position alone. But if the partition had no committed offset, the application's commit

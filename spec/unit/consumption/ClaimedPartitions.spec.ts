@@ -104,3 +104,50 @@ describe.each([UNBROKEN, BROKEN])('a partition that is claimed again (%s)', (tok
     expect(claim(stored, token).fetch.offset).toBe(stored);
   });
 });
+
+describe('a partition that comes back after refused seeks', () => {
+  it.each([
+    [[6], 6],
+    [[6, 7], 6],
+    [[7, 6], 6],
+    [[2], 5],
+    [[20], 8],
+  ])('to %j continues at %i, between its last commit and its position', (offsets, position) => {
+    const { partitions, claim } = released();
+    for (const offset of offsets) partitions.seekRefused(AT, offset);
+    const { fetch, reader, commits } = claim(5, UNBROKEN);
+    expect([fetch.offset, reader.deliveredOffset, reader.processedOffset]).toEqual([
+      position,
+      position,
+      position,
+    ]);
+    expect([reader.history.epochBefore(5), commits.needs(4)]).toEqual([3, false]);
+  });
+
+  it('does not go below a commit that was stored after the seek, without a response', () => {
+    const { partitions, claim } = released();
+    partitions.seekRefused(AT, 6);
+    partitions.get(AT)?.commits.notStored(7);
+    expect(claim(7, UNBROKEN).fetch.offset).toBe(7);
+  });
+
+  it.each([5, 20])('starts at the stored offset (%i) if it has had another owner', (stored) => {
+    const { partitions, claim } = released();
+    partitions.seekRefused(AT, 6);
+    expect(claim(stored, BROKEN).fetch.offset).toBe(stored);
+  });
+
+  it('counts no message of an unfinished batch as processed', () => {
+    const { partitions, claim } = released();
+    partitions.get(AT)?.reader.markDelivered(12);
+    partitions.seekRefused(AT, 10);
+    expect(claim(5, UNBROKEN)).toMatchObject({ fetch: { offset: 10 }, reader: { processedOffset: 8 } });
+  });
+
+  it('goes back only once', () => {
+    const { partitions, claim } = released();
+    partitions.seekRefused(AT, 6);
+    claim(5, UNBROKEN).reader.markProcessed(9);
+    expect(claim(5, UNBROKEN).fetch.offset).toBe(9);
+  });
+});
