@@ -8,7 +8,7 @@ import type { MetadataCache } from './MetadataCache';
 import { requestMetadata, type MetadataSources } from './requestMetadata';
 import type { TopicIdentity } from './TopicIdentity';
 
-/** How long to wait for a silent broker. The whole commit through a lost session has only a second. */
+/** How long to wait for a silent broker. The whole commit through a lost session has only 3 s. */
 const HEAD_START_MS = 250;
 
 interface Sources extends Pick<MetadataSources, 'pool' | 'brokers' | 'identity'> {

@@ -7,7 +7,7 @@ import type { ZookeeperClient } from './ZookeeperClient';
 import { ABSENT_PATH, IMPOSSIBLE_VERSION } from './ZookeeperHeartbeat';
 
 /** How long the last work may delay a close request. Other members may be waiting for the session's znodes. */
-const LAST_WORK_MS = 1_000;
+export const LAST_WORK_MS = 3_000;
 
 /** A session whose lease is over, but which a server has accepted. The ensemble refuses its writes once it has expired. */
 export interface LostSession {
@@ -30,6 +30,8 @@ export class SessionCloser {
   /** True if the client has stopped only because one server said that the session had expired. */
   #isReportedExpired = false;
   #lastWork: LastWork | undefined;
+  /** Why the latest attempt at the last work has failed. Cleared when one succeeds, or when the warning is logged. */
+  #failure: unknown;
   readonly #lastWorkEnds = new AbortController();
 
   constructor(client: ZookeeperClient, logger: Logger) {
@@ -66,6 +68,7 @@ export class SessionCloser {
     }
     this.giveUp();
     for (const timer of timers) clearTimeout(timer);
+    this.#warnOfFailure();
   }
 
   reportedExpired(): void {
@@ -97,10 +100,20 @@ export class SessionCloser {
         await requests.replace(ABSENT_PATH, Buffer.alloc(0), IMPOSSIBLE_VERSION);
         await work({ id: sessionId, requests, signal });
       });
-      this.#lastWork = undefined;
+      this.#lastWork = this.#failure = undefined;
     } catch (error) {
+      this.#failure = error;
       this.#logger.info('an attempt to commit through the lost session has failed', { sessionId, error });
     }
+  }
+
+  #warnOfFailure(): void {
+    if (this.#failure === undefined) return;
+    this.#logger.warn(
+      'the commit through the lost session has failed, so work since the last commit may be repeated',
+      { sessionId: this.#client.sessionId, error: this.#failure },
+    );
+    this.#failure = undefined;
   }
 }
 

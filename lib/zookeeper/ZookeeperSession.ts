@@ -3,7 +3,7 @@ import { ConnectorError } from '../common/errors';
 import { HostAddresses } from '../common/HostAddresses';
 import type { Moment, SessionState } from '../common/lease';
 import { SessionLease } from '../common/SessionLease';
-import { SessionCloser, type LastWork } from './SessionCloser';
+import { LAST_WORK_MS, SessionCloser, type LastWork } from './SessionCloser';
 import {
   chrootMissing,
   loginRequired,
@@ -151,10 +151,7 @@ export class ZookeeperSession {
     const session = new ZookeeperSession(options);
     try {
       await session.#open();
-      if (last) {
-        last.end();
-        await last.#closer.finish(CLOSE_TIMEOUT_MS, session.#client.server);
-      }
+      if (last) await session.#closePrevious(last);
       session.#isOpen = true;
       return session;
     } catch (error) {
@@ -328,6 +325,17 @@ export class ZookeeperSession {
     } finally {
       signal?.removeEventListener('abort', abort);
     }
+  }
+
+  /** Closes the session that this one replaces, with time for its last work. A shutdown cuts that to the limit of `close`. */
+  async #closePrevious(last: ZookeeperSession): Promise<void> {
+    const { signal } = this.#options;
+    const hurry = (): void => void last.close();
+    last.end();
+    if (signal?.aborted) hurry();
+    signal?.addEventListener('abort', hurry, { once: true });
+    await last.#closer.finish(2 * LAST_WORK_MS, this.#client.server);
+    signal?.removeEventListener('abort', hurry);
   }
 
   async #abandon(): Promise<void> {

@@ -1,3 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
 import type { EmbeddedCluster, EmbeddedClusterOptions } from '../../../lib/testing';
 import { connectResponse } from '../../../lib/testing/zookeeper/server/frames';
 import { ABSENT_PATH } from '../../../lib/zookeeper/ZookeeperHeartbeat';
@@ -41,6 +43,10 @@ class Scene implements AsyncDisposable {
 
   get received(): (string | null)[] {
     return this.#members.flatMap(({ messages }) => messages.map(({ value }) => value));
+  }
+
+  get commitWarnings(): string[] {
+    return this.#members.flatMap(({ logged }) => logged.warnings).filter((text) => text.includes('commit'));
   }
 
   async join({ properties, ...options }: JoinOptions = {}): Promise<LocalMember> {
@@ -200,11 +206,46 @@ describe('a ZooKeeper session that outlives its lease', () => {
     await scene.deliver('after');
   });
 
+  it.concurrent('does not hide a truncation below the offset that it stores', async () => {
+    await using scene = await Scene.start({ kafka: '3.9' });
+    const { cluster, group, tap } = scene;
+    const member = await scene.join();
+    await scene.deliver('before');
+    await scene.interrupt();
+    // Another owner in the topic makes the member start at the stored offsets, and not at its positions in memory.
+    await using admin = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
+    await admin.create(group.owner(2), 'another');
+    await admin.remove(group.owner(2));
+    cluster.electUncleanLeader(group.topic, 0, 1, 0);
+    const values = ['new 0', 'new 1', 'new 2', 'new 3'];
+    cluster.produce(
+      group.topic,
+      values.map((value) => ({ partition: 0, value })),
+    );
+    await scene.recover();
+    await group.until('the last message', () => scene.received.includes('new 3'));
+    expect(tap.of('setData', group.offset(0))[0]).toMatchObject({ data: String(EACH), error: 0 });
+    expect(scene.received.slice(2 * EACH)).toEqual(values);
+    expect(member.eventsOf('partition:truncated')).toHaveLength(1);
+  });
+
   it.concurrent('stores nothing for a partition whose owner node was deleted', async () => {
     await using scene = await afterLoss();
     await using admin = await ZookeeperAdmin.connect(scene.cluster.zookeeperConnect);
     await admin.remove(scene.group.owner(0));
     await scene.recover();
+    expect(scene.offsets).toEqual([0, EACH]);
+  });
+
+  it.concurrent('stores nothing for a partition whose owner node belongs to another session', async () => {
+    await using scene = await afterLoss();
+    const { cluster, group, tap } = scene;
+    await using admin = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
+    const threadId = String((await admin.get(group.owner(0)))?.data);
+    await admin.remove(group.owner(0));
+    await admin.create(group.owner(0), threadId, { ephemeral: true });
+    await tap.proxy.accept();
+    await group.until('the close request', () => tap.records.some(({ op }) => op === 'closeSession'));
     expect(scene.offsets).toEqual([0, EACH]);
   });
 
@@ -238,6 +279,33 @@ describe('a ZooKeeper session that outlives its lease', () => {
     hold.release();
     await scene.untilRejoined();
     expect(scene.offsets).toEqual([0, 0]);
+    expect(scene.commitWarnings).toEqual([expect.stringContaining('may be repeated')]);
+  });
+
+  it.concurrent('commits although ZooKeeper needs more than a second for it', async () => {
+    await using scene = await afterLoss();
+    const { group, tap } = scene;
+    const hold = tap.hold(({ op, path }) => op === 'getData' && path === group.offset(0));
+    await tap.proxy.accept();
+    await hold.held;
+    await delay(1_200);
+    hold.release();
+    await scene.untilRejoined();
+    expect(scene.offsets).toEqual([EACH, EACH]);
+    expect(scene.commitWarnings).toEqual([]);
+  });
+
+  it.concurrent('commits without a warning if only the first attempt fails', async () => {
+    await using scene = await afterLoss();
+    const { group, tap } = scene;
+    const hold = tap.hold(({ op, path }) => op === 'getData' && path === group.offset(0));
+    await tap.proxy.accept();
+    await hold.held;
+    tap.proxy.cut();
+    hold.release();
+    await scene.untilRejoined();
+    expect(scene.offsets).toEqual([EACH, EACH]);
+    expect(scene.commitWarnings).toEqual([]);
   });
 
   it.concurrent('commits and is closed even if a deposed leader has reported it as expired', async () => {

@@ -49,6 +49,17 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
     spec: afterLoss('stores nothing for a partition whose owner node was deleted'),
   },
   {
+    fault: 'a lost session accepts the owner node of any session',
+    edits: [
+      {
+        file: 'lib/offsets/writeAfterLoss.ts',
+        find: 'owner?.ephemeralOwner !== id',
+        replace: 'owner === null',
+      },
+    ],
+    spec: afterLoss('stores nothing for a partition whose owner node belongs to another session'),
+  },
+  {
     fault: 'a lost session overwrites any version of an offset',
     edits: [{ file: 'lib/offsets/writeAfterLoss.ts', find: 'node.version', replace: '-1' }],
     spec: afterLoss('keeps an offset that is stored between its read and its write'),

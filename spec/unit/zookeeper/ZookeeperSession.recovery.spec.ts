@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
+
 import type { SessionState } from '../../../lib/common/lease';
 import { silentLogger } from '../../../lib/common/logger';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
@@ -120,6 +123,27 @@ describe('a session that is lost while no server is available', () => {
     zookeeper.onConnect = () => 'let in';
     await opening;
     expect(zookeeper.countOf(OP.close)).toBe(1);
+  });
+
+  it('has only the time of a shutdown for its last work, even while the next session is waiting for it', async () => {
+    const lost = await lostSessions();
+    const ends: string[] = [];
+    let hasStarted = false;
+    lost.beforeClosing(async ({ signal }) => {
+      hasStarted = true;
+      await once(signal, 'abort');
+      ends.push('the work');
+    });
+    const shutdown = new AbortController();
+    const ending = jest.spyOn(lost, 'end');
+    zookeeper.timeoutMs = LONG_MS;
+    zookeeper.onConnect = () => 'let in';
+    const opening = open({ signal: shutdown.signal }, lost);
+    await until('the work and the next session', () => hasStarted && ending.mock.calls.length > 0);
+    shutdown.abort();
+    // Timers fire in order, however busy the machine is.
+    await Promise.all([opening, delay(2_000).then(() => ends.push('the limit'))]);
+    expect(ends).toEqual(['the work', 'the limit']);
   });
 
   it('keeps trying to reach a server until close is called, even if the next session cannot be opened', async () => {

@@ -7,6 +7,7 @@ export const OP = {
   connect: 0,
   create: 1,
   exists: 3,
+  setData: 5,
   ping: 11,
   multi: 14,
   auth: 100,
@@ -150,7 +151,7 @@ const STAT = Buffer.alloc(68);
 const CHECKED = Buffer.concat([ints(13), Buffer.from([0]), ints(0, -1), Buffer.from([1]), ints(-1)]);
 
 function bodyOf(op: number, path: string): Buffer {
-  if (op === OP.exists) return STAT;
+  if (op === OP.exists || op === OP.setData) return STAT;
   if (op === OP.multi) return CHECKED;
   return op === OP.create ? framed(Buffer.from(path)) : NOTHING;
 }
