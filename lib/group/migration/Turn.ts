@@ -1,6 +1,7 @@
 import type { RebalanceTrigger } from '../../common/events';
 import type { OwnedPartition, TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
+import type { CommitAfterLoss } from '../../consumption/AutomaticCommits';
 import type { Consumption, Loss } from '../../consumption/Consumption';
 import type { GroupMembershipOptions } from '../GroupMembership';
 import { Handover, type FinishedAttempt, type RevokeOptions } from '../Handover';
@@ -87,6 +88,10 @@ class HandoverInTurn extends Handover {
 
   override get unreleased(): TopicPartition[] {
     return this.#isWaiting ? [] : super.unreleased;
+  }
+
+  override prepareForLoss(): CommitAfterLoss | null {
+    return this.#isWaiting ? null : super.prepareForLoss();
   }
 
   override abandon(loss?: Loss): void {

@@ -320,8 +320,9 @@ export class ZKRebalanceListener implements Driver {
   #commitBeforeClosing(session: ZookeeperSession): void {
     const { config } = this.#context;
     const { handover, cluster } = this.#parts;
-    // Only ZooKeeper can refuse the write of an expired session, and a migration may switch to the other store.
-    if (config['offsets.storage'] !== 'zookeeper' || config['group.membership'] !== 'zookeeper') return;
+    // Only ZooKeeper can refuse the write of an expired session. A migration is no obstacle: the write needs our owner
+    // znode, and offsets are copied only after locks have replaced all owner znodes.
+    if (config['offsets.storage'] !== 'zookeeper') return;
     const commit = handover.prepareForLoss();
     if (commit) session.beforeClosing((lost) => commit(writeAfterLoss(lost, config['group.id'], cluster)));
   }

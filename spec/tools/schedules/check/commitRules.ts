@@ -48,11 +48,11 @@ export function* onlyOwnersCommit(
  * session's owner node keeps later owners out, unless somebody deletes it.
  */
 function lostTenureOf(history: History, tenures: readonly Tenure[], commit: Commit): Tenure | undefined {
-  const { member, sentMs, arrivedMs, outcome, isConditional = false } = commit;
+  const { member, sentMs, arrivedMs, outcome, isCopy, isConditional = false } = commit;
   const { membership, commits } = history.rules;
-  if (!isConditional || membership !== 'zookeeper' || commits !== 'automatic') return undefined;
+  if (!isConditional || isCopy || membership === 'none' || commits !== 'automatic') return undefined;
   const tenure = tenures.findLast((one) => one.member === member && one.fromMs <= sentMs);
-  if (tenure?.end !== 'lost' || tenure.toMs > sentMs) return undefined;
+  if (tenure?.end !== 'lost' || tenure.side !== 'zookeeper' || tenure.toMs > sentMs) return undefined;
   const hasSuccessor = tenures.some(({ fromMs }) => fromMs > tenure.fromMs && fromMs < arrivedMs);
   const isTooLate = outcome === 'stored' && hasSuccessor && !oustedBefore(history, commit, arrivedMs);
   return isTooLate ? undefined : tenure;
