@@ -327,7 +327,8 @@ export class BrokerFetcher {
    * of fetcher must stay below that version:
    *
    * - A `leader` fetcher that does not know all its leader epochs. If its broker lost the leadership, the broker would
-   *   keep responding as a follower. Only a leader epoch in the request makes it report an error.
+   *   keep responding as a follower. Only a leader epoch in the request makes it report an error. With `client.rack`,
+   *   this is accepted, because older versions cannot name a rack. The next metadata refresh then finds the new leader.
    * - A `fallback` fetcher, which reads from the leader because a follower has failed. The leader could redirect it to
    *   that follower again.
    *
@@ -336,7 +337,8 @@ export class BrokerFetcher {
   #maxVersion(): number {
     const { source } = this.#settings;
     const { topics, haveEpochs } = this.#partitions.leaders;
-    if (source === 'fallback' || (source === 'leader' && !haveEpochs)) return LAST_FOR_LEADERS;
+    const hasRack = Boolean(this.#context.config['client.rack']);
+    if (source === 'fallback' || (source === 'leader' && !haveEpochs && !hasRack)) return LAST_FOR_LEADERS;
     return topics.some(({ id }) => id === null) ? LAST_BY_NAME : Infinity;
   }
 

@@ -110,14 +110,50 @@ describe('client.rack', () => {
     expect(leader.listed).toEqual([]);
   });
 
-  it('uses a version that only leaders serve if the epoch is unknown', async () => {
+  it.each([{}, { 'client.rack': '' }])(
+    'uses a version that only leaders serve if the epoch is unknown, with %j',
+    async (settings) => {
+      await using replicas = await Replicas.start();
+      replicas.leader.leaderEpoch = replicas.follower.leaderEpoch = -1;
+      replicas.produce(3);
+      await using t = replicas.manager(settings);
+      t.start(1);
+      await received(t, 3);
+      expect(new Set(replicas.leader.fetches.map(({ version }) => version))).toEqual(new Set([10]));
+    },
+  );
+
+  it('falls back to a version that only leaders serve if the epoch is unknown and the replica fails', async () => {
     await using replicas = await Replicas.start();
     replicas.leader.leaderEpoch = replicas.follower.leaderEpoch = -1;
+    replicas.follower.log('t12', 0).errorCode = REPLICA_NOT_AVAILABLE;
     replicas.produce(3);
     await using t = replicas.manager();
     t.start(1);
+    expect(await received(t, 3)).toEqual(offsets(3));
+    expect(replicas.leader.fetches.slice(0, 2).map(({ version }) => version)).toEqual([11, 10]);
+  });
+
+  it('needs only one metadata refresh to leave a former leader if the epoch is unknown', async () => {
+    await using replicas = await Replicas.start();
+    const { leader, follower } = replicas;
+    leader.leaderEpoch = follower.leaderEpoch = -1;
+    replicas.produce(3);
+    follower.produce('t12', 0, ...values(3));
+    const cluster = clusterOf([leader]);
+    await using t = new ManagerUnderTest(cluster, { 'client.rack': 'b', 'metadata.max.age.ms': 1000 });
+    t.start(1);
     await received(t, 3);
-    expect(new Set(replicas.leader.fetches.map(({ version }) => version))).toEqual(new Set([10]));
+    const findLeaders = cluster.findLeaders.bind(cluster);
+    jest
+      .spyOn(cluster, 'findLeaders')
+      .mockImplementationOnce(findLeaders)
+      .mockRejectedValue(new Error('no second refresh'));
+    follower.others.add(leader);
+    leader.leaderOf = follower.leaderOf = () => follower;
+    expect(await received(t, 6)).toEqual(offsets(6));
+    expect(new Set(replicas.racks)).toEqual(new Set(['b']));
+    expect(t.recorded).toEqual([]);
   });
 
   it('resets the position only if it is out of range at the leader, too', async () => {
