@@ -53,6 +53,13 @@ export class KnownBrokers {
     return this.#configured !== this.#bootstrap;
   }
 
+  /** The number of brokers in the latest metadata or, until there is any, in the last read of ZooKeeper. */
+  get liveCount(): number {
+    return this.#advertised.size > 0
+      ? this.#advertised.size
+      : this.#configured.length - this.#bootstrap.length;
+  }
+
   /**
    * Returns the broker with this id from the latest metadata. The object stays the same until the next metadata
    * arrives.

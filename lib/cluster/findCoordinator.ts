@@ -7,6 +7,9 @@ import type { Cluster } from './Cluster';
 import { coordinatorFailure, isFinal } from './coordinatorErrors';
 import type { AnyBrokerOptions } from './KnownBrokers';
 
+/** Kafka's default for `offsets.topic.replication.factor`. */
+export const DEFAULT_REPLICAS = 3;
+
 export const NO_COORDINATOR: Hint = {
   problem: 'no group coordinator has appeared',
   advice:
@@ -14,6 +17,19 @@ export const NO_COORDINATOR: Hint = {
     'on a single broker, set it to 1',
   causes: ({ context }) => context.brokerCode === COORDINATOR_NOT_AVAILABLE,
 };
+
+/** Names the replication factor only if there are too few brokers for its default. */
+function noCoordinatorAmong(brokers: Cluster['brokers']): Hint {
+  return {
+    ...NO_COORDINATOR,
+    // A getter, because a client may learn the list of brokers between the failure and its report.
+    get advice() {
+      return brokers.liveCount < DEFAULT_REPLICAS
+        ? NO_COORDINATOR.advice
+        : 'for the causes of COORDINATOR_NOT_AVAILABLE, see docs/reference/errors.md';
+    },
+  };
+}
 
 /**
  * Asks brokers until one of them names the coordinator of the group. As a side effect, the broker creates the topic
@@ -34,7 +50,7 @@ export async function findCoordinator(
         throw legacy === '0.8' && isLost ? tooOld(error) : error;
       });
     if (errorCode === NONE) return brokers.at(coordinator);
-    if (errorCode === COORDINATOR_NOT_AVAILABLE) hints.see(NO_COORDINATOR);
+    if (errorCode === COORDINATOR_NOT_AVAILABLE) hints.see(noCoordinatorAmong(brokers));
     const failure = coordinatorFailure(errorCode, 'FindCoordinator', group, brokerAddress(broker));
     // Return a permanent error instead of throwing it, so that no other broker is asked. All would give the same
     // answer.

@@ -153,6 +153,34 @@ it.concurrent('all clients name the replication factor if no coordinator appears
   expect(unaffected.log.join()).not.toContain(REPLICAS);
 });
 
+it.concurrent(
+  'all clients report a missing coordinator without that factor if three brokers run',
+  async () => {
+    await using old = await startCluster({ topics, brokers: 3 });
+    await using kafka4 = await startCluster({ topics, brokers: 3, kafka: '4' });
+    for (const cluster of [old, kafka4]) cluster.failNextRequest({ ...NOT_AVAILABLE, times: 1_000_000 });
+    const reports = await Promise.all([
+      ...withCoordinator(old, kafka4).map(async (settings) => {
+        await using member = new Newcomer(settings);
+        await member.untilAdvised('no group coordinator has appeared');
+        return JSON.stringify([settings, member.log, member.connector.health()]);
+      }),
+      complaintOf(`reset-offsets --group g -b ${addressOf(kafka4)} --topic orders --to-earliest --execute`),
+      failureOfMigrating(old),
+    ]);
+    expect(reports.filter((report) => report?.includes(REPLICAS))).toEqual([]);
+    for (const report of reports) expect(report).toContain(NOT_AVAILABLE.errorCode);
+  },
+);
+
+it.concurrent('a mistyped group is not blamed on that factor if ZooKeeper is in use', async () => {
+  await using cluster = await startCluster({ topics });
+  const complaint = await complaintOf(`describe --group typo --zookeeper ${cluster.zookeeperConnect}`);
+  expect(complaint).toContain('neither in ZooKeeper nor known to the brokers');
+  expect(complaint).not.toContain(REPLICAS);
+  expect(await complaintOf(`describe --group typo -b ${addressOf(cluster)}`)).toContain(REPLICAS);
+});
+
 it.concurrent('no client blames an address that the user has typed, or one that has worked', async () => {
   await using cluster = await startCluster({ topics });
   const settings = { 'zookeeper.connect': cluster.zookeeperConnect };

@@ -1,10 +1,7 @@
-import { NO_COORDINATOR } from '../../cluster/findCoordinator';
+import { DEFAULT_REPLICAS, NO_COORDINATOR } from '../../cluster/findCoordinator';
 import { orNull } from '../../common/orError';
 import { OFFSETS_TOPIC } from '../../kafka/protocol/findCoordinator';
 import type { ClusterAccess } from '../cluster/ClusterAccess';
-
-/** Kafka's default for `offsets.topic.replication.factor`. */
-const DEFAULT_REPLICAS = 3;
 
 /**
  * Returns a hint if the cluster has no offsets topic, and too few brokers to create one with Kafka's defaults. A
@@ -12,7 +9,7 @@ const DEFAULT_REPLICAS = 3;
  */
 export function offsetsTopicHint({ metadata, cluster }: ClusterAccess): string | null {
   const isMissing = orNull(metadata)?.hasTopic(OFFSETS_TOPIC) === false;
-  if (!isMissing || cluster.brokers.advertised.length >= DEFAULT_REPLICAS) return null;
+  if (!isMissing || cluster.brokers.liveCount >= DEFAULT_REPLICAS) return null;
   return `the brokers list no topic ${OFFSETS_TOPIC}. If a member is waiting for a group coordinator, ${NO_COORDINATOR.advice}`;
 }
 
@@ -29,5 +26,10 @@ export function zookeeperAdvice(access: ClusterAccess): string {
 
 export function warnOfOffsetsTopic(access: ClusterAccess): void {
   const hint = offsetsTopicHint(access);
-  if (hint !== null) access.logger.warn(hint + zookeeperAdvice(access));
+  if (hint !== null) access.logger.warn(hint + zookeeperAdvice(access), { missingTopic: OFFSETS_TOPIC });
+}
+
+/** Recognizes the warning of {@link warnOfOffsetsTopic} by its fields. */
+export function isOffsetsTopicWarning(fields: object = {}): boolean {
+  return 'missingTopic' in fields && fields.missingTopic === OFFSETS_TOPIC;
 }

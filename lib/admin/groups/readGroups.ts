@@ -100,7 +100,8 @@ export async function readGroup(access: ClusterAccess, group: string): Promise<G
 export function assertExists(access: ClusterAccess, record: GroupRecord): void {
   if (exists(record)) return;
   assertComplete(record);
-  const hint = offsetsTopicHint(access);
+  // A cluster whose groups are all in ZooKeeper needs no offsets topic.
+  const hint = access.usesZookeeper ? null : offsetsTopicHint(access);
   const where = access.usesZookeeper
     ? 'neither in ZooKeeper nor known to the brokers; check its name, and the chroot in zookeeper.connect (--zookeeper)'
     : `not known to the brokers${zookeeperAdvice(access)}`;

@@ -1,4 +1,5 @@
 import { isUnderWay } from '../../admin/groups/migrationState';
+import { isOffsetsTopicWarning } from '../../admin/groups/offsetsTopicHint';
 import type {
   GroupDescription,
   GroupFilter,
@@ -8,7 +9,6 @@ import type {
 } from '../../admin/types';
 import { TWO_KINDS } from '../../admin/verify';
 import { shortList } from '../../common/partitionNames';
-import { NO_COORDINATOR } from '../../cluster/findCoordinator';
 import type { Logger } from '../../common/logger';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { required, usageError, type Values } from '../options';
@@ -51,7 +51,7 @@ export const groups: Command = {
     const watch = watchOf(values);
     let hasHint = false;
     const warn: Logger['warn'] = (message, fields) => {
-      hasHint ||= message.includes(NO_COORDINATOR.advice);
+      hasHint ||= isOffsetsTopicWarning(fields);
       terminal.logger.warn(message, fields);
     };
     const admin = invocation.admin({ logger: { ...terminal.logger, warn } });
