@@ -32,7 +32,12 @@ const RED = '❌';
 /** Shown for what a release does not support, or what is not tested here. */
 const NONE = '–';
 
-const PLATFORMS = `## Platforms
+const PLATFORMS = `## Hosted and compatible servers
+
+No vendor's server, such as Confluent Cloud, Amazon MSK, Azure Event Hubs, Redpanda or WarpStream, has been run with this
+package. What these pages say about them comes from their manuals and from public reports.
+
+## Platforms
 
 **Run, all on Linux (x64):**
 
