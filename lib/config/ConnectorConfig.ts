@@ -370,8 +370,9 @@ export interface ConnectorConfig {
 
   /**
    * How many bytes a broker collects before it responds to a fetch. A larger value means fewer requests but
-   * higher latency. With 0, the broker responds immediately even if it has no data, which wastes CPU time on
-   * both sides.
+   * higher latency. Keep it below what one fetch can return (`fetch.message.max.bytes` for each of this
+   * member's partitions on a broker), or every fetch waits for `fetch.wait.max.ms`, even with a backlog. With
+   * 0, the broker responds immediately even if it has no data, which wastes CPU time on both sides.
    * - Allowed: a whole number from 0 to 2147483647 (bytes)
    * - Default: 1
    */
@@ -400,7 +401,9 @@ export interface ConnectorConfig {
 
   /**
    * This client's rack. If it is set, the client fetches from a replica whose `broker.rack` matches, instead
-   * of from the leader. This needs Kafka 2.4 or later, and `replica.selector.class` on the brokers.
+   * of from the leader. This needs Kafka 2.4 or later, and `replica.selector.class` on the brokers. It also
+   * works with other servers that offer Fetch v11. If they offer Metadata only up to v8, the client may keep
+   * reading from a former leader for up to `metadata.max.age.ms`.
    * - Allowed: any text
    * - Default: none
    */
@@ -834,6 +837,31 @@ export interface ConnectorConfig {
    * - Default: none
    */
   readonly 'sasl.oauthbearer.client.credentials.client.secret'?: string | undefined;
+
+  /**
+   * The OAuth client id, as in librdkafka. It is used only if neither
+   * `sasl.oauthbearer.client.credentials.client.id` nor the JAAS entry gives one.
+   * - Allowed: any text
+   * - Default: none
+   */
+  readonly 'sasl.oauthbearer.client.id'?: string | undefined;
+
+  /**
+   * The OAuth client secret, as in librdkafka. It is used only if neither
+   * `sasl.oauthbearer.client.credentials.client.secret` nor the JAAS entry gives one.
+   * - Allowed: any text
+   * - Default: none
+   */
+  readonly 'sasl.oauthbearer.client.secret'?: string | undefined;
+
+  /**
+   * The SASL extensions to send with the token, as in librdkafka. They are sent only if the login uses
+   * `sasl.oauthbearer.client.id` or `sasl.oauthbearer.client.secret`, and the JAAS entry has no options named
+   * `extension_NAME`.
+   * - Allowed: comma-separated pairs, such as "logicalCluster=lkc-1,identityPoolId=pool-1"
+   * - Default: none
+   */
+  readonly 'sasl.oauthbearer.extensions'?: string | undefined;
 
   /**
    * The OAuth scope to request. It overrides the option `scope` in `sasl.jaas.config`.

@@ -69,12 +69,13 @@ export function resolveConfig(
   const hintFor = misspellingHints(unknown);
 
   const problems: string[] = [];
+  const tolerated: string[] = [];
   const warnings = [
     ...readingWarnings(input as object),
     ...unknownNameWarnings(unknown, givenParts, strayNames(input as object)),
     ...givenParts.warnings,
   ];
-  const values = readValues({ givenParts, outcomes, problems, warnings }, (name, setting) => {
+  const values = readValues({ givenParts, outcomes, problems, tolerated, warnings }, (name, setting) => {
     if (setting.default !== 'required' || !appliesTo(kind, setting)) return;
     problems.push(missingProblem(name, setting, givenParts, hintFor));
   });
@@ -89,7 +90,9 @@ export function resolveConfig(
   // `sasl` is an option of the constructor, not a setting. If the user has put it among the settings, report that
   // first, because it may be the cause of the other problems.
   if (problems.length > 0 && isLogin(given.get('sasl'))) problems.unshift(MISPLACED_LOGIN);
-  if (problems.length > 0) throw configError(withFileAdvice(problems, misreadValues(input as object)));
+  if (problems.length > 0)
+    throw configError(withFileAdvice([...problems, ...tolerated], misreadValues(input as object)));
+  warnings.push(...tolerated.map((problem) => `${problem}. It has no effect.`));
   const givenKeys = new Set([...settings.keys()].filter((name) => given.has(name)));
   // The cast is safe, because `readValues` and `fillDefaults` have stored a valid value for every setting.
   const config = Object.freeze({
@@ -127,11 +130,13 @@ function readValues(
     readonly givenParts: GivenSettings;
     readonly outcomes: ReadonlyMap<string, PlaceholderOutcome>;
     readonly problems: string[];
+    /** Receives the problems of lenient settings. */
+    readonly tolerated: string[];
     readonly warnings: string[];
   },
   onMissing: (name: string, setting: Setting) => void,
 ): Values {
-  const { givenParts, outcomes, problems, warnings } = parts;
+  const { givenParts, outcomes, problems, tolerated, warnings } = parts;
   const { settings, given, nameOf } = givenParts;
   const values: Values = new Map();
   const unused = unusedSettings(given.get('security.protocol'));
@@ -147,15 +152,14 @@ function readValues(
     const isUnfilled = problem !== undefined || (typeof raw === 'string' && raw.trim() === '');
     if (isUnfilled && unused.includes(name)) continue;
     if (warning !== undefined) warnings.push(warning);
+    const found = setting.isLenient ? tolerated : problems;
     if (problem !== undefined) {
-      problems.push(problem);
+      found.push(problem);
       continue;
     }
     const read = readSettingValue(setting, raw, () => isReplaced || mayBeSecret(name, setting, given));
     if ('problem' in read)
-      problems.push(
-        `${nameOf(name)}: ${read.problem}${warning !== undefined ? `; ${PLACEHOLDER_ADVICE}` : ''}`,
-      );
+      found.push(`${nameOf(name)}: ${read.problem}${warning !== undefined ? `; ${PLACEHOLDER_ADVICE}` : ''}`);
     else values.set(name, read.value);
     if ('dropped' in read) warnings.push(droppedWarning(name, read.dropped));
   }

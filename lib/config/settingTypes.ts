@@ -33,6 +33,8 @@ interface SettingBase {
   readonly needs?: string;
   /** If true, a blank string or null counts as not set. */
   readonly emptyIsUnset?: true;
+  /** If true, an invalid value causes only a warning, because the setting may be meant for another client. */
+  readonly isLenient?: true;
 }
 
 /**

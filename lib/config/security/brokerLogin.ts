@@ -4,6 +4,7 @@ import type { SaslLogin } from '../../security/sasl/SaslExchange';
 import { brokerEntry, passwordSettings, type BrokerEntry } from './jaasConfig';
 import { JAAS_FILE } from './jaasFile';
 import { kerberosCredentials, warnNoRenewal } from './kerberosCredentials';
+import { ignoreLibrdkafka } from './librdkafkaOauth';
 import { oauthLogin } from './oauthLogin';
 import { addProblem, isRefused, warnNoEffect, type SecurityInput } from './securityInput';
 
@@ -12,6 +13,9 @@ const USER = ['sasl.username', 'sasl.password'] as const;
 
 /** Builds the SASL login for brokers. If it adds to `input.problems`, the result must not be used. */
 export function brokerLogin(input: SecurityInput, custom: SaslLogin | undefined): SaslSettings | undefined {
+  if (custom !== undefined) ignoreLibrdkafka(input, 'the option sasl provides the login');
+  else if (input.valueOf('sasl.mechanism') !== 'OAUTHBEARER')
+    ignoreLibrdkafka(input, 'the mechanism is not OAUTHBEARER');
   const user = USER.filter((name) => input.valueOf(name) !== undefined);
   const whyUnused = custom === undefined ? whyNoUser(input) : 'the option sasl replaces it';
   if (user.length > 0 && whyUnused === null) return userLogin(input);

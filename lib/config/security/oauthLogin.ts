@@ -12,6 +12,7 @@ import type { Setting } from '../settingTypes';
 import { readSettingValue, type ConfigValue } from '../settingValue';
 import { brokerEntry, type BrokerEntry } from './jaasConfig';
 import { JAAS_FILE } from './jaasFile';
+import { ignoreLibrdkafka, LIBRDKAFKA, librdkafkaExtensions } from './librdkafkaOauth';
 import { addProblem, isRefused, type SecurityInput } from './securityInput';
 import { tlsSettings } from './tlsContext';
 
@@ -28,6 +29,7 @@ const CREDENTIALS = {
   clientSecret: 'sasl.oauthbearer.client.credentials.client.secret',
   scope: 'sasl.oauthbearer.scope',
 } as const;
+const REQUIRED = ['clientId', 'clientSecret'] as const;
 
 type Entry = Pick<BrokerEntry, 'setting' | 'options'>;
 
@@ -42,12 +44,12 @@ export function oauthLogin(input: SecurityInput): DescribedLogin | undefined {
     ? brokerEntry(input, 'OAUTHBEARER')
     : { setting: 'sasl.jaas.config', options: new Map() };
   if (entry === undefined) return undefined;
-  const extensions = extensionsOf(input, entry);
-  const login =
-    url.protocol === 'file:'
-      ? oauthBearer(async () => ({ token: await tokenIn(url), extensions }))
-      : clientLogin(input, entry, url, extensions);
-  return login && { ...login, who: 'the token', source: `${ENDPOINT} and ${entry.setting}` };
+  const isFile = url.protocol === 'file:';
+  if (isFile) ignoreLibrdkafka(input, 'the token is read from a file');
+  const login = isFile ? fileLogin(url, extensionsOf(input, entry)) : clientLogin(input, entry, url);
+  const others =
+    !isFile && needsLibrdkafka(input, entry) ? 'the other sasl.oauthbearer settings' : entry.setting;
+  return login && { ...login, who: 'the token', source: `${ENDPOINT} and ${others}` };
 }
 
 /** Validates the URL of the token endpoint. Error messages never show the URL, because it may contain a password. */
@@ -74,6 +76,10 @@ function endpointUrl(input: SecurityInput): URL | undefined {
   return url;
 }
 
+function fileLogin(url: URL, extensions: Record<string, string>): SaslLogin {
+  return oauthBearer(async () => ({ token: await tokenIn(url), extensions }));
+}
+
 async function tokenIn(url: URL): Promise<string> {
   const path = fileURLToPath(url);
   const stats = await stat(path);
@@ -95,30 +101,60 @@ function extensionsOf(input: SecurityInput, { setting, options }: Entry): Record
   return extensions;
 }
 
-function clientLogin(
+function javaCredential(
   input: SecurityInput,
   entry: Entry,
-  url: URL,
-  extensions: Record<string, string>,
-): SaslLogin | undefined {
-  const credential = (option: keyof typeof CREDENTIALS): string | undefined => {
-    const name = CREDENTIALS[option];
-    const value = (input.valueOf(name) ?? entry.options.get(option))?.trim();
-    if (value) return value;
-    if (option !== 'scope' && !isRefused(input, name)) {
-      const wrong = `the option ${option} is missing, but ${ENDPOINT} requires it`;
-      addProblem(input, entry.setting, wrong, `OAuthBearerLoginModule with ${option}="…", or ${name}`);
-    }
-    return undefined;
-  };
-  const [clientId, clientSecret] = [credential('clientId'), credential('clientSecret')];
+  option: keyof typeof CREDENTIALS,
+): string | undefined {
+  const value = (input.valueOf(CREDENTIALS[option]) ?? entry.options.get(option))?.trim();
+  return value === '' ? undefined : value;
+}
+
+/** True if Java's settings and the JAAS entry are not enough to request a token. */
+function needsLibrdkafka(input: SecurityInput, entry: Entry): boolean {
+  return REQUIRED.some((option) => javaCredential(input, entry, option) === undefined);
+}
+
+function requiredCredential(
+  input: SecurityInput,
+  entry: Entry,
+  option: (typeof REQUIRED)[number],
+): string | undefined {
+  const [name, fallback] = [CREDENTIALS[option], LIBRDKAFKA[option]];
+  const java = javaCredential(input, entry, option);
+  if (java !== undefined)
+    ignoreLibrdkafka(input, `${input.isGiven(name) ? name : entry.setting} overrides it`, [fallback]);
+  const value = java ?? input.valueOf(fallback)?.trim();
+  if (value === undefined && !isRefused(input, name)) {
+    const wrong = `the option ${option} is missing, but ${ENDPOINT} requires it`;
+    addProblem(
+      input,
+      entry.setting,
+      wrong,
+      `OAuthBearerLoginModule with ${option}="…", or ${name}, or ${fallback}`,
+    );
+  }
+  return value;
+}
+
+function clientExtensions(input: SecurityInput, entry: Entry): Record<string, string> {
+  const inEntry = extensionsOf(input, entry);
+  if (needsLibrdkafka(input, entry) && Object.keys(inEntry).length === 0) return librdkafkaExtensions(input);
+  const why = `this login takes its extensions from options named ${EXTENSION}NAME in ${entry.setting}`;
+  ignoreLibrdkafka(input, why, [LIBRDKAFKA.extensions]);
+  return inEntry;
+}
+
+function clientLogin(input: SecurityInput, entry: Entry, url: URL): SaslLogin | undefined {
+  const extensions = clientExtensions(input, entry);
+  const [clientId, clientSecret] = REQUIRED.map((option) => requiredCredential(input, entry, option));
   const tls = url.protocol === 'https:' ? endpointTls(input, entry) : undefined;
   if (url.protocol === 'http:' && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname)) {
     input.warnings.push(`${ENDPOINT} does not use https, so the client secret is sent unencrypted.`);
   }
   if (clientId === undefined || clientSecret === undefined) return undefined;
   const encodesCredentials = input.valueOf('sasl.oauthbearer.header.urlencode') === true;
-  const scope = credential('scope');
+  const scope = javaCredential(input, entry, 'scope');
   return tokenEndpointLogin({ url, tls, clientId, clientSecret, scope, encodesCredentials, extensions });
 }
 

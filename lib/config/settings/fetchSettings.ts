@@ -86,7 +86,7 @@ export const FETCH_SETTINGS = {
     unit: 'bytes',
     default: 1,
     min: 0,
-    doc: 'How many bytes a broker collects before it responds to a fetch. A larger value means fewer requests but higher latency. With 0, the broker responds immediately even if it has no data, which wastes CPU time on both sides.',
+    doc: "How many bytes a broker collects before it responds to a fetch. A larger value means fewer requests but higher latency. Keep it below what one fetch can return (`fetch.message.max.bytes` for each of this member's partitions on a broker), or every fetch waits for `fetch.wait.max.ms`, even with a backlog. With 0, the broker responds immediately even if it has no data, which wastes CPU time on both sides.",
     source: 'kafka.consumer.ConsumerConfig',
   },
   'fetch.wait.max.ms': {
@@ -111,7 +111,7 @@ export const FETCH_SETTINGS = {
     default: 'none',
     expected: 'any text',
     problem: () => undefined,
-    doc: "This client's rack. If it is set, the client fetches from a replica whose `broker.rack` matches, instead of from the leader. This needs Kafka 2.4 or later, and `replica.selector.class` on the brokers.",
+    doc: "This client's rack. If it is set, the client fetches from a replica whose `broker.rack` matches, instead of from the leader. This needs Kafka 2.4 or later, and `replica.selector.class` on the brokers. It also works with other servers that offer Fetch v11. If they offer Metadata only up to v8, the client may keep reading from a former leader for up to `metadata.max.age.ms`.",
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'queued.max.message.chunks': {

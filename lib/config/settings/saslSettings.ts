@@ -11,6 +11,8 @@ const OPTIONAL_TEXT = {
   source: 'org.apache.kafka.common.config.SaslConfigs',
 } as const;
 
+const LIBRDKAFKA_TEXT = { ...OPTIONAL_TEXT, isLenient: true, source: 'this package' } as const;
+
 /** The SASL settings for logging in to the brokers. */
 export const SASL_SETTINGS = {
   'sasl.mechanism': {
@@ -77,6 +79,20 @@ export const SASL_SETTINGS = {
     ...OPTIONAL_TEXT,
     secret: true,
     doc: 'The OAuth client secret. It overrides the option `clientSecret` in `sasl.jaas.config`.',
+  },
+  'sasl.oauthbearer.client.id': {
+    ...LIBRDKAFKA_TEXT,
+    doc: 'The OAuth client id, as in librdkafka. It is used only if neither `sasl.oauthbearer.client.credentials.client.id` nor the JAAS entry gives one.',
+  },
+  'sasl.oauthbearer.client.secret': {
+    ...LIBRDKAFKA_TEXT,
+    secret: true,
+    doc: 'The OAuth client secret, as in librdkafka. It is used only if neither `sasl.oauthbearer.client.credentials.client.secret` nor the JAAS entry gives one.',
+  },
+  'sasl.oauthbearer.extensions': {
+    ...LIBRDKAFKA_TEXT,
+    expected: 'comma-separated pairs, such as "logicalCluster=lkc-1,identityPoolId=pool-1"',
+    doc: 'The SASL extensions to send with the token, as in librdkafka. They are sent only if the login uses `sasl.oauthbearer.client.id` or `sasl.oauthbearer.client.secret`, and the JAAS entry has no options named `extension_NAME`.',
   },
   'sasl.oauthbearer.scope': {
     ...OPTIONAL_TEXT,

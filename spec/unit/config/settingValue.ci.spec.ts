@@ -62,9 +62,10 @@ describe('A value of the wrong type', () => {
   });
 
   it.each(SECRETS)('is not shown for %s', (name) => {
-    const got = ALWAYS_WRONG.map(
-      ([, value]) => onlyProblemOf(name, value).split(/: it is not|; expected/)[0],
-    );
+    const isLenient = new Map(TABLE).get(name)?.isLenient;
+    const complaintOf = (value: unknown): string | undefined =>
+      isLenient ? resolveConfig({ ...REQUIRED, [name]: value }).warnings.at(-1) : onlyProblemOf(name, value);
+    const got = ALWAYS_WRONG.map(([, value]) => complaintOf(value)?.split(/: it is not|; expected/)[0]);
     expect(got).toEqual(
       [
         'a symbol (hidden)',

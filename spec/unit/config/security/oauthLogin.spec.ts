@@ -1,9 +1,11 @@
 import { pathToFileURL } from 'node:url';
 
+import { oauthBearer } from '../../../../lib';
+import { resolveConfig } from '../../../../lib/config/resolveConfig';
 import { TokenServer, tokenSettings } from '../../../support/TokenServer';
 import { waitFor } from '../../../support/waitFor';
 import { CA, SERVER } from '../../kafka/support/tlsFixtures';
-import { problemsOf, resolve, type GivenSettings } from '../support/securitySettings';
+import { PLAIN_LOGIN, problemsOf, resolve, type GivenSettings } from '../support/securitySettings';
 import { StoreFiles } from '../support/tlsFixtures';
 
 const files = new StoreFiles();
@@ -125,5 +127,115 @@ describe('a token endpoint', () => {
     const problems = problemsOf(tokenSettings(url, options));
     expect(problems).toEqual([expect.stringContaining(why)]);
     expect(problems.join()).not.toContain('hush');
+  });
+});
+
+describe("librdkafka's OAuth settings", () => {
+  const ID = 'sasl.oauthbearer.client.id';
+  const SECRET = 'sasl.oauthbearer.client.secret';
+  const EXTENSIONS = 'sasl.oauthbearer.extensions';
+  const THREE = {
+    [ID]: 'rd',
+    [SECRET]: 'hush-rd',
+    [EXTENSIONS]: 'logicalCluster=lkc-1,identityPoolId=pool-1',
+  };
+  const SENT = ['logicalCluster=lkc-1', 'identityPoolId=pool-1'];
+  const MEMBER = { 'group.id': 'g', 'zookeeper.connect': 'h1:2181' };
+  const PROVIDER = {
+    'config.providers': 'file',
+    'config.providers.file.class': 'org.apache.kafka.common.config.provider.FileConfigProvider',
+  };
+  const secrets = files.text('secret=hush-file');
+  const UNRESOLVED = `\${file:${secrets}:none}`;
+  const jaas = (options: string): GivenSettings => ({
+    'sasl.jaas.config': tokenSettings(UNUSED_URL, options)['sasl.jaas.config'],
+  });
+  const settingsWith = (url: string, others: GivenSettings = {}): GivenSettings => ({
+    'security.protocol': 'SASL_PLAINTEXT',
+    'sasl.mechanisms': 'OAUTHBEARER',
+    'sasl.oauthbearer.method': 'oidc',
+    'sasl.oauthbearer.token.endpoint.url': url,
+    ...THREE,
+    ...others,
+  });
+  const JAVA = {
+    'sasl.oauthbearer.client.credentials.client.id': 'java',
+    'sasl.oauthbearer.client.credentials.client.secret': 'hush-java',
+  };
+
+  it.each<[string, GivenSettings, credentials: string, extensions: string[], ignored: string[]]>([
+    ['by themselves', {}, 'rd:hush-rd', SENT, []],
+    [
+      'with a secret from a provider',
+      { ...PROVIDER, [SECRET]: `\${file:${secrets}:secret}` },
+      'rd:hush-file',
+      SENT,
+      [],
+    ],
+    ['with spaces and escapes', { [EXTENSIONS]: 'a=b=c, d=e\\,f,' }, 'rd:hush-rd', ['a=b=c', 'd=e,f'], []],
+    ['with invalid extensions', { [EXTENSIONS]: 'a=b,hush' }, 'rd:hush-rd', [], [EXTENSIONS]],
+    ['beside an empty JAAS entry', jaas(''), 'rd:hush-rd', SENT, []],
+    ['beside an id in the JAAS entry', jaas('clientId="app"'), 'app:hush-rd', SENT, [ID]],
+    ['beside extensions in the JAAS entry', jaas('extension_a="b"'), 'rd:hush-rd', ['a=b'], [EXTENSIONS]],
+    ['beside a login in the JAAS entry', jaas(ACCOUNT), 'app:hush+hush', [], [EXTENSIONS, ID, SECRET]],
+    ["beside Java's settings", JAVA, 'java:hush-java', [], [EXTENSIONS, ID, SECRET]],
+  ])('give the right login %s', async (_, others, credentials, extensions, ignored) => {
+    using server = await TokenServer.start(() => GRANTED);
+    const settings = settingsWith(server.url, others);
+    expect((await loginWith(settings)()).split('\x01').slice(2, -2)).toEqual(extensions);
+    expect(server.requests).toMatchObject([{ credentials }]);
+    const { warnings } = resolve(settings);
+    expect(warnings.map((warning) => warning.split(' has no effect')[0])).toEqual(ignored);
+    expect(warnings.join()).not.toContain('hush');
+  });
+
+  const IGNORED = `${ID}, ${SECRET}, ${EXTENSIONS} have no effect`;
+
+  it('add nothing to a token from a file', async () => {
+    const settings = settingsWith(pathToFileURL(files.text('abc')).href);
+    expect(await loginWith(settings)()).toBe('n,,\x01auth=Bearer abc\x01\x01');
+    expect(resolve(settings).warnings).toEqual([expect.stringContaining(IGNORED)]);
+  });
+
+  it.each([
+    ['without SASL', { 'security.protocol': 'PLAINTEXT' }, {}],
+    ['with another mechanism', { 'sasl.mechanism': 'PLAIN', 'sasl.jaas.config': PLAIN_LOGIN }, {}],
+    ['with the option sasl', {}, { sasl: oauthBearer(() => 'abc') }],
+  ])('cause a warning %s', (_, others, logins) => {
+    const { warnings } = resolveConfig(
+      { ...MEMBER, 'security.protocol': 'SASL_SSL', ...THREE, ...others },
+      logins,
+    );
+    expect(warnings).toEqual([expect.stringContaining(IGNORED)]);
+  });
+
+  it.each([
+    ['are not text', { hush: 'hush' }],
+    ['cannot be resolved', UNRESOLVED],
+  ])('do not prevent another login if they %s', (_, value) => {
+    for (const name of Object.keys(THREE)) {
+      const { warnings } = resolveConfig({
+        ...MEMBER,
+        ...PROVIDER,
+        ...tokenSettings(UNUSED_URL, ACCOUNT),
+        [name]: value,
+      });
+      expect(warnings).toEqual([expect.stringMatching(`^${name}: .* no effect`)]);
+      expect(warnings.join()).not.toContain('hush');
+    }
+  });
+
+  it('are explained in the error if the only secret cannot be resolved', () => {
+    expect(problemsOf(settingsWith(UNUSED_URL, { ...PROVIDER, [SECRET]: UNRESOLVED }))).toEqual([
+      expect.stringContaining('clientSecret is missing'),
+      expect.stringContaining(`${SECRET}: cannot replace`),
+    ]);
+  });
+
+  it('keep the secret out of the error if the server quotes it', async () => {
+    using server = await TokenServer.start(() => [401, { error: 'Not hush-rd' }]);
+    await expect(loginWith(settingsWith(server.url))()).rejects.toMatchObject({
+      message: `no token from ${server.url}: HTTP status 401`,
+    });
   });
 });

@@ -1,0 +1,35 @@
+import { areExtensions } from '../../security/sasl/OAuthToken';
+import { warnNoEffect, type SecurityInput } from './securityInput';
+
+/**
+ * librdkafka's OAuth settings. A file that several clients share may have them beside another login, which they must
+ * neither change nor prevent.
+ */
+export const LIBRDKAFKA = {
+  clientId: 'sasl.oauthbearer.client.id',
+  clientSecret: 'sasl.oauthbearer.client.secret',
+  extensions: 'sasl.oauthbearer.extensions',
+} as const;
+
+/** Warns that these settings have no effect, if they are set. */
+export function ignoreLibrdkafka(input: SecurityInput, why: string, names = Object.values(LIBRDKAFKA)): void {
+  const given = names.filter((name) => input.valueOf(name) !== undefined);
+  if (given.length > 0) warnNoEffect(input, given, why);
+}
+
+/** Reads `sasl.oauthbearer.extensions`. As in librdkafka, `\,` is a comma within a value. */
+export function librdkafkaExtensions(input: SecurityInput): Record<string, string> {
+  const pairs = (input.valueOf(LIBRDKAFKA.extensions) ?? '')
+    .split(/(?<!\\),/)
+    .filter((pair) => pair.trim() !== '')
+    .map((pair): [string, string] => {
+      const [name = '', ...value] = pair.replaceAll('\\,', ',').split('=');
+      return [name.trim(), value.join('=').trim()];
+    });
+  const extensions = Object.fromEntries(pairs);
+  if (areExtensions(extensions)) return extensions;
+  const why =
+    'each item must be name=value, with a name of letters, other than "auth", and a value of printable ASCII';
+  warnNoEffect(input, [LIBRDKAFKA.extensions], why);
+  return {};
+}
