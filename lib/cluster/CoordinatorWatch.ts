@@ -6,6 +6,7 @@ import { metadataRequest } from '../kafka/protocol/metadata';
 import type { Cluster } from './Cluster';
 import { findCoordinator } from './findCoordinator';
 import { HEAD_START_MS } from './KnownBrokers';
+import { isSameAddress, isSameBroker } from './sameBroker';
 
 /**
  * The pause between checks, and the time limit of each. A new coordinator waits one session timeout for each member.
@@ -44,7 +45,7 @@ export class CoordinatorWatch {
   /** Call this whenever the client has connected to a broker. */
   add(client: CoordinatorClient): void {
     this.#clients.add(client);
-    // If the connections lead to different brokers, one of them is wrong.
+    // If the connections lead to different addresses, one of them may be out of date.
     const brokers = [...this.#clients]
       .filter(({ group }) => group === client.group)
       .flatMap((one) => one.broker() ?? []);
@@ -74,7 +75,7 @@ export class CoordinatorWatch {
       await this.#wakeup.wait(signal, CHECK_MS);
       for (const client of this.#clients) {
         const broker = client.broker();
-        // One check serves all clients of a coordinator.
+        // One check serves all clients at an address. Another address of the same broker can fail on its own.
         if (broker !== undefined && this.#clientsOf(client.group, broker)[0] === client)
           await this.#check(client.group, broker, signal);
       }
@@ -92,29 +93,39 @@ export class CoordinatorWatch {
     for (const client of this.#clientsOf(group, broker)) client.onReplaced();
   }
 
-  /** Returns the broker that has replaced this coordinator, or null. Rejects if no other broker names a coordinator. */
+  /**
+   * Returns the broker that has replaced this coordinator, or null. That may be the same broker at a new address.
+   * Rejects if the brokers that it asks name no coordinator.
+   */
   async #successorOf(
     group: string,
     coordinator: BrokerEndpoint,
     signal: AbortSignal,
   ): Promise<BrokerEndpoint | null> {
     const { brokers } = this.#cluster;
-    const ask = async (all: readonly BrokerEndpoint[]): Promise<BrokerEndpoint | null> => {
-      const among = brokers.inOrderToTry(all.filter((one) => !isSame(one, coordinator)));
-      const named = await findCoordinator(this.#cluster, group, { signal, among });
-      return isSame(named, coordinator) ? null : named;
-    };
-    const successor = await ask(brokers.advertised);
-    if (successor === null) return null;
-    // The broker that has answered may be the one that is cut off. Such a broker still lists the others, but they no
-    // longer list it. So only those that our coordinator lists can overrule it.
+    const ask = (among: readonly BrokerEndpoint[]): ReturnType<typeof findCoordinator> =>
+      findCoordinator(this.#cluster, group, { signal, among: brokers.inOrderToTry(among) });
+    const elsewhere = brokers.advertised.filter((one) => !isSameAddress(one, coordinator));
+    const others = without(elsewhere, coordinator);
+    // If the only broker of a cluster has moved, nobody else can say so.
+    const { coordinator: supposed, informant } = await ask(others.length > 0 ? others : elsewhere);
+    if (isSameAddress(supposed, coordinator)) return null;
+
     const listed = await new Deadline(HEAD_START_MS, signal)
       .run((ending) => this.#brokersKnownTo(coordinator, ending))
       .catch(() => null);
-    if (listed !== null) return ask(listed);
-    // Our coordinator is dead or slow. Let a third broker decide, if there is one.
-    const neutral = brokers.advertised.filter((one) => !isSame(one, coordinator) && !isSame(one, successor));
-    return neutral.length === 0 ? successor : ask(neutral);
+    // Another address of the same broker is a change only if ours does not answer.
+    const isSame = listed === null ? isSameAddress : isSameBroker;
+    if (isSame(supposed, coordinator)) return null;
+
+    // A broker that is cut off still lists the others, but they no longer list it. So while our coordinator answers,
+    // only those that it lists can overrule it.
+    const trusted = without(listed ?? others, coordinator);
+    if (listed !== null && trusted.length === 0) return null;
+    // Even a listed informant may be out of date. Let a third broker decide, or the successor if there is none.
+    const third = without(trusted, informant);
+    const { coordinator: confirmed } = await ask(third.length > 0 ? third : [supposed]);
+    return isSame(confirmed, coordinator) ? null : confirmed;
   }
 
   async #brokersKnownTo(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerEndpoint[]> {
@@ -128,11 +139,11 @@ export class CoordinatorWatch {
   #clientsOf(group: string, coordinator: BrokerEndpoint): CoordinatorClient[] {
     return [...this.#clients].filter((client) => {
       const broker = client.broker();
-      return client.group === group && broker !== undefined && isSame(broker, coordinator);
+      return client.group === group && broker !== undefined && isSameAddress(broker, coordinator);
     });
   }
 }
 
-function isSame(a: BrokerEndpoint, b: BrokerEndpoint): boolean {
-  return brokerAddress(a) === brokerAddress(b);
+function without(brokers: readonly BrokerEndpoint[], broker: BrokerEndpoint): BrokerEndpoint[] {
+  return brokers.filter((one) => !isSameBroker(one, broker));
 }

@@ -8,13 +8,13 @@ import { thisMoment, type Moment } from '../common/lease';
 import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { brokerAddress, type BrokerEndpoint, type BrokerVersions } from '../kafka/connection/brokerVersions';
 import { COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, REQUEST_TIMED_OUT } from '../kafka/protocol/errorCodes';
-import { findCoordinatorRequest } from '../kafka/protocol/findCoordinator';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { Cluster } from './Cluster';
 import { ConnectionAttempts, type Attempt } from './ConnectionAttempts';
 import type { CoordinatorClient } from './CoordinatorWatch';
 import { findCoordinator } from './findCoordinator';
 import { HEAD_START_MS } from './KnownBrokers';
+import { isSameBroker } from './sameBroker';
 
 /** A response that has either a single error code, or one error code per partition or group. */
 export type WithErrorCodes = { readonly errorCode: number } | readonly { readonly errorCode: number }[];
@@ -104,8 +104,13 @@ export class GroupCoordinator {
    * request. Never rejects.
    */
   #unanswered: Promise<unknown> | null = null;
-  /** The address of a coordinator that may have been replaced without knowing. The next look-up asks others first. */
-  #doubted: string | null = null;
+  /** A coordinator that may have been replaced without knowing. The next look-up asks others first. */
+  #doubted: BrokerEndpoint | null = null;
+  /**
+   * The brokers that look-ups have started with in this round. One broker may be out of date, so each gets its turn,
+   * until a coordinator serves a request. A connection proves nothing, because a former coordinator accepts it too.
+   */
+  #askedFirst: BrokerEndpoint[] = [];
   readonly #watched: CoordinatorClient;
   #isClosed = false;
 
@@ -116,7 +121,7 @@ export class GroupCoordinator {
       group,
       broker: () => (this.#connection?.closed === false ? this.#connection.broker : undefined),
       onReplaced: () => {
-        this.#doubted = this.#connection && brokerAddress(this.#connection.broker);
+        this.#doubted = this.#connection?.broker ?? null;
         this.#connection?.close();
       },
     };
@@ -213,26 +218,23 @@ export class GroupCoordinator {
       return responding;
     });
     if (hasError(response, [NOT_COORDINATOR, ...FAILED_WRITE])) this.#drop();
+    else this.#askedFirst = [];
     if (hasError(response, FAILED_WRITE)) {
-      this.#doubted = broker;
+      this.#doubted = connection.broker;
       // The member's other connections stay until a successor is known, so a slow coordinator misses no heartbeat.
       this.#cluster.coordinatorWatch.checkNow();
     }
     return { response, broker, sentAt };
   }
 
-  async #isCoordinator(broker: BrokerEndpoint, signal: AbortSignal): Promise<boolean> {
-    const deadline = new Deadline(CHECK_LIMIT_MS, signal);
-    try {
-      const named = await deadline.run((ending) => this.#lookUp(CHECK_LIMIT_MS, ending));
-      if (brokerAddress(named) !== brokerAddress(broker)) return false;
-      await deadline.run((ending) =>
-        this.#cluster.pool.request(broker, findCoordinatorRequest(this.#group), { signal: ending }),
+  /** Asks only the broker itself. `CoordinatorWatch` weighs what the others say, and closes the connection if need be. */
+  #isCoordinator(broker: BrokerEndpoint, signal: AbortSignal): Promise<boolean> {
+    return new Deadline(CHECK_LIMIT_MS, signal)
+      .run((ending) => findCoordinator(this.#cluster, this.#group, { signal: ending, among: [broker] }))
+      .then(
+        ({ coordinator }) => isSameBroker(coordinator, broker),
+        () => false,
       );
-      return true;
-    } catch {
-      return false;
-    }
   }
 
   /**
@@ -253,13 +255,22 @@ export class GroupCoordinator {
       step.ms = deadline.leftMs;
       return pool.take(coordinator, signal);
     };
-    const opening = this.#addAttempt(async (signal) =>
-      connectTo(await this.#lookUp(step.ms, signal), signal),
+    let firstAttempt: Promise<BrokerConnection> | undefined;
+    const opening = this.#addAttempt(
+      (signal) => (firstAttempt = this.#lookUp(step.ms, signal).then((named) => connectTo(named, signal))),
     );
     const waiting = new AbortController();
     // A dead host cannot be told apart from a slow login. So leave the attempt alone, and add one only for a new address.
     void this.#keepLookingUp(waiting.signal, (named) => {
-      if (!tried.has(brokerAddress(named))) this.#opening?.add((signal) => connectTo(named, signal));
+      if (tried.has(brokerAddress(named))) return;
+      this.#opening?.add((signal) =>
+        connectTo(named, signal).catch(async (error: unknown) => {
+          tried.delete(brokerAddress(named));
+          // A stale broker may have named a dead one. Failing now would also end a slow login to the right one.
+          if (isUnreachable(error)) await firstAttempt?.catch(() => undefined);
+          throw error;
+        }),
+      );
     });
     try {
       return await deadline.run(
@@ -308,9 +319,14 @@ export class GroupCoordinator {
     const headStartMs = Math.min(HEAD_START_MS, wantedMs / BROKERS_PER_LOOK_UP);
     const doubted = this.#doubted;
     this.#doubted = null;
-    const rankOf = (broker: BrokerEndpoint): number => Number(brokerAddress(broker) === doubted);
-    const among = [...(await this.#cluster.brokers.all())].sort((a, b) => rankOf(a) - rankOf(b));
-    return findCoordinator(this.#cluster, this.#group, { signal, headStartMs, among });
+    const all = await this.#cluster.brokers.all();
+    const trusted = all.filter((one) => doubted === null || !isSameBroker(one, doubted));
+    const unasked = trusted.filter((one) => !this.#askedFirst.some((asked) => isSameBroker(one, asked)));
+    if (unasked.length === 0) this.#askedFirst = [];
+    // Move only one broker ahead of the connected ones, so that silent brokers cost at most one more head start.
+    const among = [...new Set([...unasked.slice(0, 1), ...trusted, ...all])];
+    this.#askedFirst.push(...among.slice(0, 1));
+    return (await findCoordinator(this.#cluster, this.#group, { signal, headStartMs, among })).coordinator;
   }
 
   #drop(): void {

@@ -32,14 +32,14 @@ function noCoordinatorAmong(brokers: Cluster['brokers']): Hint {
 }
 
 /**
- * Asks brokers until one of them names the coordinator of the group. As a side effect, the broker creates the topic
- * `__consumer_offsets` if it does not exist yet.
+ * Asks brokers until one of them, the informant, names the coordinator of the group. As a side effect, that broker
+ * creates the topic `__consumer_offsets` if it does not exist yet.
  */
 export async function findCoordinator(
   { pool, brokers, hints }: Pick<Cluster, 'pool' | 'brokers' | 'hints'>,
   group: string,
   options: AnyBrokerOptions,
-): Promise<BrokerEndpoint> {
+): Promise<{ readonly coordinator: BrokerEndpoint; readonly informant: BrokerEndpoint }> {
   let temporary: ConnectorError | undefined;
   const asking = brokers.askAny(async (broker, signal) => {
     const { legacy } = await pool.versionsOf(broker, signal);
@@ -49,7 +49,7 @@ export async function findCoordinator(
         const isLost = ConnectorError.is(error) && error.code === 'BROKER_UNREACHABLE' && !signal.aborted;
         throw legacy === '0.8' && isLost ? tooOld(error) : error;
       });
-    if (errorCode === NONE) return brokers.at(coordinator);
+    if (errorCode === NONE) return { coordinator: brokers.at(coordinator), informant: broker };
     if (errorCode === COORDINATOR_NOT_AVAILABLE) hints.see(noCoordinatorAmong(brokers));
     const failure = coordinatorFailure(errorCode, 'FindCoordinator', group, brokerAddress(broker));
     // Return a permanent error instead of throwing it, so that no other broker is asked. All would give the same

@@ -99,7 +99,7 @@ export class Coordinators {
   async find(group: string): Promise<BrokerEndpoint> {
     const among = this.#cluster.brokers.inOrderToTry(this.#cluster.brokers.advertised);
     try {
-      return await findCoordinator(this.#cluster, group, { signal: this.#signal, among });
+      return (await findCoordinator(this.#cluster, group, { signal: this.#signal, among })).coordinator;
     } catch (error) {
       const { broker, brokerCode } = ConnectorError.is(error) ? error.context : {};
       if (broker === undefined || brokerCode === undefined) throw error;

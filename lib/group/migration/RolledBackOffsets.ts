@@ -163,7 +163,7 @@ export class RolledBackOffsets implements OffsetStore {
     if (this.#group === 'unknown') this.#giveUpDeadline ??= new Deadline(GIVE_UP_AFTER_MS);
     const { cluster } = this.#parts;
     const group = this.#context.config['group.id'];
-    const broker = await findCoordinator(cluster, group, { signal });
+    const { coordinator: broker } = await findCoordinator(cluster, group, { signal });
     // Use the shared connection, because a single request is not worth another login.
     const request = allOffsetsRequest(group, { requireStable: true });
     const { errorCode, partitions: offsets } = await cluster.pool.request(broker, request, { signal });

@@ -5,6 +5,7 @@ import { joinAs, untilValue, type Kind } from '../../support/group/everyKind';
 import { TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { responseOfDeposed } from '../../support/proxy/deposedCoordinator';
+import { FaultProxy } from '../../support/proxy/FaultProxy';
 import { report } from '../../support/report';
 import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import { bootstrapOnKafka4 } from '../support/tappedCluster';
@@ -146,6 +147,28 @@ describe('a coordinator that is only slow', () => {
       expect(used.filter((apis) => apis.some((api) => api?.endsWith('Heartbeat')))).toHaveLength(1);
     },
   );
+});
+
+describe('a coordinator behind a gateway', () => {
+  it.concurrent('keeps its member under another address, until it is really replaced', async () => {
+    await using cluster = await start('3.9');
+    await using one = await FaultProxy.to(cluster.taps.of(1).proxy);
+    await using two = await FaultProxy.to(cluster.taps.of(2).proxy);
+    await using group = await TestGroup.on(cluster, { topics: TOPICS, properties: MANUAL });
+    const member = await reader(cluster, group, 'coordinator');
+    await group.until('the first heartbeat', () => heartbeatsAt(cluster, 1) > 0);
+    for (const tap of cluster.taps.all)
+      tap.rewrite('FindCoordinator', (found) => ({ ...found, port: (found.nodeId === 1 ? one : two).port }));
+    const lookUps = lookUpsAt(cluster, 2, 3);
+    await group.until('two checks', () => lookUpsAt(cluster, 2, 3) >= lookUps + 2);
+    const heartbeats = heartbeatsAt(cluster, 1);
+    await group.until('another heartbeat', () => heartbeatsAt(cluster, 1) > heartbeats);
+    expect(one.openCount).toBe(0);
+    depose(cluster);
+    await group.until('a heartbeat at the successor', () => heartbeatsAt(cluster, 2) > 0);
+    await pass(cluster, [member], 'after');
+    expect(member.errors).toEqual([]);
+  });
 });
 
 describe('a coordinator whose host has vanished', () => {

@@ -34,6 +34,17 @@ export const CLUSTER_MUTATIONS: readonly Mutation[] = [
     spec: SPECS.emptyMetadata,
   },
   {
+    fault: 'a slow coordinator is left without asking a third broker',
+    edits: [
+      {
+        file: 'lib/cluster/CoordinatorWatch.ts',
+        find: 'const third = without(trusted, informant);',
+        replace: 'const third = listed === null ? [] : without(trusted, informant);',
+      },
+    ],
+    spec: SPECS.thirdBroker,
+  },
+  {
     fault: 'a position is committed to a topic that was created again',
     edits: [{ file: COMMITS, find: 'return identity?.isGone !== true;', replace: 'return true;' }],
     spec: SPECS.goneTopic,

@@ -173,6 +173,10 @@ export const SPECS = {
     'cluster/requestMetadata.spec.ts',
     'metadata comes from the next broker if one has just started',
   ),
+  thirdBroker: unit(
+    'cluster/coordinatorChanges.spec.ts',
+    'a coordinator that does not answer is kept if the third broker contradicts one that names itself',
+  ),
   goneTopic: unit(
     'consumption/OffsetCommits.spec.ts',
     'OffsetCommits for a topic that was created again checks before it writes, drops the position, and stores the others',

@@ -7,8 +7,10 @@ import type { RequestOptions } from '../../../../lib/kafka/connection/BrokerRequ
 import { BrokerVersions, type BrokerEndpoint } from '../../../../lib/kafka/connection/brokerVersions';
 import type { ApiVersionsResponse } from '../../../../lib/kafka/protocol/apiVersions';
 import { NO_UUID } from '../../../../lib/kafka/protocol/encoding/types';
-import { NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../../../../lib/kafka/protocol/errorCodes';
+import { NONE, NOT_COORDINATOR, UNKNOWN_TOPIC_OR_PARTITION } from '../../../../lib/kafka/protocol/errorCodes';
 import { FETCH } from '../../../../lib/kafka/protocol/fetch';
+import { FIND_COORDINATOR } from '../../../../lib/kafka/protocol/findCoordinator';
+import { HEARTBEAT } from '../../../../lib/kafka/protocol/groupRequests';
 import { LIST_OFFSETS } from '../../../../lib/kafka/protocol/listOffsets';
 import { METADATA, type TopicMetadata } from '../../../../lib/kafka/protocol/metadata';
 import { decodeResponse, encodeRequest, type KafkaRequest } from '../../../../lib/kafka/protocol/wire';
@@ -24,6 +26,8 @@ export class FakeNode {
   /** The ids of the brokers that it lists. */
   brokers: readonly number[];
   topics: readonly TopicMetadata[] = [];
+  /** The group coordinator that it names. */
+  coordinator = { id: 1, host: 'b1' };
   metadataVersion = 12;
   isDown = false;
   connectMs = 0;
@@ -37,6 +41,15 @@ export class FakeNode {
   }
 
   respond(key: number, exchange: { bytes: Buffer; version: number }, record: (what: string) => void): Buffer {
+    const { id, host } = this.coordinator;
+    if (key === FIND_COORDINATOR.key) {
+      record('coordinator');
+      return serve(FIND_COORDINATOR, exchange, () => ({ nodeId: id, host, port: 1 }));
+    }
+    if (key === HEARTBEAT.key)
+      return serve(HEARTBEAT, exchange, () => ({
+        errorCode: id === this.endpoint.id ? NONE : NOT_COORDINATOR,
+      }));
     if (key === LIST_OFFSETS.key) {
       return serve(LIST_OFFSETS, exchange, ({ topics }) => {
         const asked = topics.flatMap(({ partitions }) => partitions);
@@ -83,7 +96,7 @@ export class FakeNetwork {
   readonly hosts = new Map<string, FakeNode>();
   /** All connections so far. */
   readonly connections: BrokerConnection[] = [];
-  /** The requests, such as "b1 all", "b1 t,u" (Metadata) and "b1 offsets partition@epoch". */
+  /** The requests, such as "b1 all", "b1 t,u" (Metadata), "b1 coordinator" and "b1 offsets partition@epoch". */
   readonly asked: string[] = [];
 
   constructor(count = 1, topics: readonly TopicMetadata[] = []) {
@@ -118,7 +131,7 @@ export class FakeNetwork {
   };
 
   #connectionTo(broker: BrokerEndpoint, node: FakeNode): BrokerConnection {
-    const apiKeys = [FETCH, LIST_OFFSETS, METADATA].map((api) => {
+    const apiKeys = [FETCH, LIST_OFFSETS, METADATA, FIND_COORDINATOR, HEARTBEAT].map((api) => {
       const maxVersion = api === METADATA ? node.metadataVersion : api.clientVersions.max;
       return { apiKey: api.key, minVersion: 0, maxVersion };
     });
@@ -135,6 +148,11 @@ export class FakeNetwork {
       const body = node.respond(message.api.key, { bytes, version }, (what) => {
         this.asked.push(`${broker.host} ${what}`);
       });
+      if (options.isHeldBack !== undefined) {
+        // The response is held back until the client has checked once.
+        await delay(timeoutMs, closing.signal);
+        if (!(await options.isHeldBack())) closing.abort();
+      }
       const waitMs = Math.min(respondMs, timeoutMs);
       if (waitMs > 0) await untilAnyAborted([closing.signal, signal], (ending) => delay(waitMs, ending));
       if (node.isDown || respondMs > timeoutMs || signal.aborted) closing.abort();
