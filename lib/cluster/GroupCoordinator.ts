@@ -91,6 +91,8 @@ export class GroupCoordinator {
   readonly #group: string;
   /** The connection to the coordinator. Null while the coordinator is unknown. */
   #connection: BrokerConnection | null = null;
+  /** The broker id that the look-up gave for each connection. One that was opened to a bootstrap server has none itself. */
+  readonly #ids = new WeakMap<BrokerConnection, number | undefined>();
   #versions: BrokerVersions | null = null;
   /**
    * Runs the callbacks of `inTurn` one at a time, because requests to the coordinator must not be reordered, and a
@@ -119,9 +121,9 @@ export class GroupCoordinator {
     this.#group = group;
     this.#watched = {
       group,
-      broker: () => (this.#connection?.closed === false ? this.#connection.broker : undefined),
+      broker: () => (this.#connection?.closed === false ? this.#brokerOf(this.#connection) : undefined),
       onReplaced: () => {
-        this.#doubted = this.#connection?.broker ?? null;
+        this.#doubted = this.#connection && this.#brokerOf(this.#connection);
         this.#connection?.close();
       },
     };
@@ -206,7 +208,7 @@ export class GroupCoordinator {
     const late = `group coordinator ${place} has not responded to ${message.api.name}`;
     const response = await within(late, deadline, (signal) => {
       if (mayBeHeldBack) {
-        const isHeldBack = (): Promise<boolean> => this.#isCoordinator(connection.broker, signal);
+        const isHeldBack = (): Promise<boolean> => this.#isCoordinator(this.#brokerOf(connection), signal);
         return connection.request(message, { timeoutMs, isHeldBack, signal });
       }
       // When the deadline passes, the caller stops waiting, but the request should stay in flight. Aborting it would
@@ -220,7 +222,7 @@ export class GroupCoordinator {
     if (hasError(response, [NOT_COORDINATOR, ...FAILED_WRITE])) this.#drop();
     else this.#askedFirst = [];
     if (hasError(response, FAILED_WRITE)) {
-      this.#doubted = connection.broker;
+      this.#doubted = this.#brokerOf(connection);
       // The member's other connections stay until a successor is known, so a slow coordinator misses no heartbeat.
       this.#cluster.coordinatorWatch.checkNow();
     }
@@ -248,12 +250,14 @@ export class GroupCoordinator {
     const { pool } = this.#cluster;
     const step = { isLookUp: true, what: 'no broker has named the group coordinator', ms: deadline.leftMs };
     const tried = new Set<string>();
-    const connectTo = (coordinator: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> => {
+    const connectTo = async (coordinator: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> => {
       tried.add(brokerAddress(coordinator));
       step.isLookUp = false;
       step.what = `the group coordinator, ${brokerAddress(coordinator)}, could not be connected to`;
       step.ms = deadline.leftMs;
-      return pool.take(coordinator, signal);
+      const connection = await pool.take(coordinator, signal);
+      this.#ids.set(connection, coordinator.id);
+      return connection;
     };
     let firstAttempt: Promise<BrokerConnection> | undefined;
     const opening = this.#addAttempt(
@@ -327,6 +331,11 @@ export class GroupCoordinator {
     const among = [...new Set([...unasked.slice(0, 1), ...trusted, ...all])];
     this.#askedFirst.push(...among.slice(0, 1));
     return (await findCoordinator(this.#cluster, this.#group, { signal, headStartMs, among })).coordinator;
+  }
+
+  #brokerOf(connection: BrokerConnection): BrokerEndpoint {
+    const id = this.#ids.get(connection);
+    return id === undefined ? connection.broker : { ...connection.broker, id };
   }
 
   #drop(): void {

@@ -156,11 +156,10 @@ describe('a coordinator behind a gateway', () => {
     await using two = await FaultProxy.to(cluster.taps.of(2).proxy);
     await using group = await TestGroup.on(cluster, { topics: TOPICS, properties: MANUAL });
     const member = await reader(cluster, group, 'coordinator');
-    await group.until('the first heartbeat', () => heartbeatsAt(cluster, 1) > 0);
     for (const tap of cluster.taps.all)
       tap.rewrite('FindCoordinator', (found) => ({ ...found, port: (found.nodeId === 1 ? one : two).port }));
     const lookUps = lookUpsAt(cluster, 2, 3);
-    await group.until('two checks', () => lookUpsAt(cluster, 2, 3) >= lookUps + 2);
+    await group.until('three look-ups', () => lookUpsAt(cluster, 2, 3) >= lookUps + 3);
     const heartbeats = heartbeatsAt(cluster, 1);
     await group.until('another heartbeat', () => heartbeatsAt(cluster, 1) > heartbeats);
     expect(one.openCount).toBe(0);

@@ -155,6 +155,18 @@ describe('a coordinator with several addresses', () => {
     expect(await member.heartbeat()).toBe('b1:1');
   });
 
+  it('is recognized on a connection that was opened to a bootstrap server, without an id', async () => {
+    const network = new FakeNetwork(3);
+    const { cluster, heartbeat } = await clientOf(network, 3);
+    const spare = await settled(cluster.pool.take({ host: 'b1', port: 1 }, signal));
+    cluster.pool.giveBack(spare);
+    await heartbeat();
+    network.setAll({ coordinator: { id: 1, host: 'gateway' } });
+    await pass(3 * ONE_CHECK_MS);
+    expect(await heartbeat(1_000)).toBe('b1:1');
+    expect(spare.closed).toBe(false);
+  });
+
   it('cannot vouch for itself at another one after it has been replaced', async () => {
     const { network, member } = await behindGateway(3);
     // Its other address is now the only one with a connection for look-ups.
