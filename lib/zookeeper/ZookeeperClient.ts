@@ -42,6 +42,7 @@ import {
   type ZnodeStat,
   type ZookeeperSecurity,
 } from './sessionTypes';
+import { ZnodeCache } from './ZnodeCache';
 
 /** The values of the `state` event of node-zookeeper-client's connection manager that this class handles. */
 const STATE = { disconnected: 0, connected: 2, closed: -2, expired: -3, authenticationFailed: -4 } as const;
@@ -112,6 +113,7 @@ export class ZookeeperClient {
    * reconnecting, these watches are reported as fired, so that the code that set them reads the znodes again.
    */
   #droppedWatches: string[] = [];
+  readonly #cache = new ZnodeCache();
   #connected = false;
   readonly #attempts: ServerAttempts;
   readonly #forgetConnection: () => void;
@@ -246,6 +248,10 @@ export class ZookeeperClient {
       if (watch) this.#client.getData(path, this.#watcher, onData);
       else this.#client.getData(path, onData);
     });
+  }
+
+  readCached(path: string, deadline: Deadline): Promise<Znode> {
+    return this.#cache.get(path, () => this.read(path, true, deadline));
   }
 
   children(path: string, watch: boolean, deadline: Deadline): Promise<string[]> {
@@ -420,6 +426,7 @@ export class ZookeeperClient {
         this.#connected = false;
         this.#attempts.disconnected(wasConnected);
         this.#forgetConnection();
+        this.#cache.clear();
         clearUnsent(this.#connections);
         this.#droppedWatches = this.#droppedWatches.concat(
           takeExcessWatches(this.#connections, this.#options.chroot),
@@ -446,9 +453,10 @@ export class ZookeeperClient {
 
   /**
    * Reports that a watch has fired. The report is deferred, so that it runs outside the socket handler, and after the
-   * promise of the read that set the watch has resolved.
+   * promise of the read that set the watch has resolved. The cache must know at once, before the next response is read.
    */
   #fired(path: string): void {
+    this.#cache.forget(path);
     setImmediate(() => {
       if (!this.#givenUp) this.#options.events.watchFired(path);
     });

@@ -214,6 +214,14 @@ export class ZookeeperSession {
   }
 
   /**
+   * Like `read`, but watches a znode that exists, and sends no further request for it until it is written or deleted.
+   * The data is at least as new as any earlier response (see `ZnodeCache`), but the counts of children may be older.
+   */
+  readCached(path: string): Promise<Znode | null> {
+    return this.#requests.readCached(path);
+  }
+
+  /**
    * Returns the names of a znode's children in any order, or null if the znode does not exist. If `watch` is true and
    * the znode does not exist, the watch fires when the znode is created.
    */

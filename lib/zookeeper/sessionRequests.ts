@@ -74,6 +74,12 @@ export class SessionRequests {
     return this.#orAbsent(path, watch, deadline, () => this.#gate.client.read(path, watch, deadline));
   }
 
+  readCached(path: string): Promise<Znode | null> {
+    const deadline = this.#deadline();
+    // Do not watch a missing znode. If it never came back, the watch would stay until the session ends.
+    return this.#orAbsent(path, false, deadline, () => this.#gate.client.readCached(path, deadline));
+  }
+
   children(path: string, watch: boolean, deadline = this.#deadline()): Promise<string[] | null> {
     return this.#orAbsent(path, watch, deadline, () => this.#gate.client.children(path, watch, deadline));
   }

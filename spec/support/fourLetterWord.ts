@@ -16,12 +16,12 @@ export async function fourLetterWord(
 ): Promise<string> {
   const socket = connect({ host, port });
   socket.setTimeout(LIMIT_MS, () => socket.destroy(new Error(`no response to ${word}`)));
-  let text = '';
-  socket.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
+  const chunks: Buffer[] = [];
+  socket.on('data', (chunk: Buffer) => chunks.push(chunk));
   const ended = once(socket, 'close'); // rejects if the socket has an error
   socket.write(word);
   await ended;
-  return text;
+  return Buffer.concat(chunks).toString();
 }
 
 /** The session's connections to the server. */

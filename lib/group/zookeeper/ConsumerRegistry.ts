@@ -97,9 +97,9 @@ export class ConsumerRegistry {
    * Updates the subscription in this member's registration. Does nothing if it is up to date, or if the znode is
    * missing.
    *
-   * The other members watch only the list of registrations, not their content. To notify them, this method deletes and
-   * recreates the znode. It does both in one transaction, so that nobody computes an assignment while this member's
-   * registration is missing.
+   * The other members rebalance when the list of registrations changes, not their content. To notify them, this method
+   * deletes and recreates the znode. It does both in one transaction, so that nobody computes an assignment while this
+   * member's registration is missing.
    */
   async update(subscription: Subscription): Promise<void> {
     if (subscription === this.#registered) return;
@@ -112,12 +112,19 @@ export class ConsumerRegistry {
 
   /**
    * Returns the registrations of all members, and sets a watch for changes. A member that leaves meanwhile is omitted.
+   *
+   * The other members' registrations come from the session's cache. If every member read them all, the requests of a
+   * rebalance would grow with the square of the group's size. A plan still cannot use a stale one, because the list is
+   * always read from the server first, and the cache is at least as new as that response. If a member changes its
+   * registration after that, `update` fires the watch on the list, which leads to another plan.
    */
   async members(): Promise<Map<string, RegisteredMember>> {
     const ids = (await this.#session.children(this.#paths.ids, { watch: true })) ?? [];
     const registrations = await inParallel(ids, async (id) => {
       const path = this.#paths.id(id);
-      const node = await this.#session.read(path);
+      const node = await (id === this.#consumerId
+        ? this.#session.read(path)
+        : this.#session.readCached(path));
       if (node === null) return null;
       const isLive = node.ephemeralOwner !== NO_SESSION;
       if (!isLive) {

@@ -1,4 +1,4 @@
-import { ZookeeperConsumerConnector, type KafkaStream } from '../../../lib';
+import { ZookeeperConsumerConnector, type ConnectorConfig, type KafkaStream } from '../../../lib';
 import { waitFor } from '../../support/waitFor';
 import { SimulatedProcess, type Simulation } from '../schedules/simulated/Simulation';
 
@@ -27,12 +27,13 @@ export class Service {
     this.#read = read;
   }
 
-  async startMember(): Promise<void> {
+  async startMember(overrides: Partial<ConnectorConfig> = {}): Promise<void> {
     const process = new SimulatedProcess();
     const settings = {
       'zookeeper.connect': this.#zookeeperConnect,
       'group.id': 'service',
       'consumer.id': `member-${this.#nextId--}`,
+      ...overrides,
     };
     await this.#runIn(process, async () => {
       const connector = new ZookeeperConsumerConnector(settings, { logger: null });

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 
 import { bundle, ROOT } from '../schedules/command/bundle';
+import type { LargeGroup, RequestCounts } from './largeGroup';
 import type { UnevenFigures, UnevenWork } from './unevenWork';
 import type { Figures, Workload } from './Workload';
 
@@ -16,7 +17,8 @@ const LIMIT_MS = 300_000;
 /** Plays the workload in a process of its own, because the simulation replaces its timers and sockets for good. */
 export function measure(workload: Workload): Promise<Figures>;
 export function measure(workload: UnevenWork): Promise<UnevenFigures>;
-export async function measure(workload: Workload | UnevenWork): Promise<unknown> {
+export function measure(workload: LargeGroup): Promise<RequestCounts>;
+export async function measure(workload: Workload | UnevenWork | LargeGroup): Promise<unknown> {
   await mkdir(FOLDER, { recursive: true });
   const folder = await mkdtemp(path.join(FOLDER, 'program-'));
   try {

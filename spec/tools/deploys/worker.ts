@@ -7,12 +7,13 @@ import { redirect } from '../schedules/network/redirect';
 import { SimulatedNetwork } from '../schedules/simulated/SimulatedNetwork';
 import { simulateTime } from '../schedules/simulated/simulateTime';
 import { Simulation } from '../schedules/simulated/Simulation';
+import { countRequests, type LargeGroup } from './largeGroup';
 import { play } from './play';
 import { playUneven, type UnevenWork } from './unevenWork';
 import type { Workload } from './Workload';
 
 const { workload, seed } = JSON.parse(process.argv[2] ?? '') as {
-  workload: Workload | UnevenWork;
+  workload: Workload | UnevenWork | LargeGroup;
   seed: number;
 };
 const simulation = new Simulation();
@@ -28,8 +29,12 @@ redirect(() => ({}));
 Object.defineProperty(EventLoopTurn, 'shared', { get: () => simulation.current.turn });
 Math.random = randomOf(seed);
 
+function playWorkload(): Promise<unknown> {
+  if (typeof workload === 'string') return playUneven(simulation, workload, seed);
+  if ('protocol' in workload) return countRequests(simulation, workload, seed);
+  return play(simulation, workload, seed);
+}
+
 void simulation.run(async () => {
-  const playing =
-    typeof workload === 'string' ? playUneven(simulation, workload, seed) : play(simulation, workload, seed);
-  process.stdout.write(JSON.stringify(await playing));
+  process.stdout.write(JSON.stringify(await playWorkload()));
 });

@@ -16,6 +16,7 @@ type Part = Pick<
   | 'setHeartbeatPath'
   | 'exists'
   | 'read'
+  | 'readCached'
   | 'children'
   | 'createWithParents'
   | 'write'
@@ -80,6 +81,10 @@ export class FakeSession implements Part {
 
   read(path: string): Promise<Znode | null> {
     return this.#respond(`read ${path}`, () => this.#node(path));
+  }
+
+  readCached(path: string): Promise<Znode | null> {
+    return this.read(path);
   }
 
   children(path: string): Promise<string[] | null> {

@@ -1,0 +1,54 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { EmbeddedCluster } from '../../../lib/testing';
+import { fourLetterWord } from '../../support/fourLetterWord';
+import type { Simulation } from '../schedules/simulated/Simulation';
+import { Service, TOPIC } from './Service';
+
+/** Lets the last rebalance end, also if it has not begun when the partitions are first counted. */
+const SETTLE_MS = 1_000;
+
+export interface LargeGroup {
+  readonly protocol: 'eager' | 'cooperative';
+  readonly members: number;
+  readonly partitions: number;
+}
+
+/** The requests that ZooKeeper receives from the whole group, including heartbeats. */
+export interface RequestCounts {
+  readonly join: number;
+  readonly leave: number;
+}
+
+/** Lets one member join an idle group, and then another one leave. */
+export async function countRequests(
+  simulation: Simulation,
+  { protocol, members, partitions }: LargeGroup,
+  seed: number,
+): Promise<RequestCounts> {
+  const cluster = await EmbeddedCluster.start({ seed, kafka: '3.9', topics: { [TOPIC]: partitions } });
+  const [server] = cluster.zookeeperServers;
+  if (server === undefined) throw new Error('The cluster has no ZooKeeper');
+  const service = new Service(simulation, cluster.zookeeperConnect, partitions, (stream) =>
+    stream.forEach(() => undefined),
+  );
+  const start = (number: number): Promise<void> =>
+    service.startMember({
+      // A new member sorts first, so that nearly all partitions move.
+      'consumer.id': `member-${999 - number}`,
+      'rebalance.protocol': protocol,
+      // Keeps the periodic check out of the counts.
+      'metadata.max.age.ms': 3_600_000,
+    });
+  const received = async (): Promise<number> => {
+    await sleep(SETTLE_MS);
+    return Number(/^Received: (\d+)$/m.exec(await fourLetterWord(server, 'srvr'))?.[1]);
+  };
+
+  await Promise.all(Array.from({ length: members }, (_, number) => start(number)));
+  const atStart = await received();
+  await start(members);
+  const afterJoin = await received();
+  await service.stopOldest();
+  return { join: afterJoin - atStart, leave: (await received()) - afterJoin };
+}
