@@ -57,7 +57,7 @@ export interface Driver extends Pick<
    * Called when a rebalance is requested, for example by the application. The driver may cut short an earlier attempt
    * that is still waiting for partitions, so that the requested rebalance can start.
    */
-  triggered?(): void;
+  triggered?(trigger: RebalanceTrigger): void;
   /**
    * Returns the partitions that are assigned to other members, but that those members have not taken over. Drivers for
    * coordinator groups omit this method, because the coordinator itself removes members that are stuck.

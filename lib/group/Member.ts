@@ -89,12 +89,12 @@ export class Member implements GroupMembership {
   }
 
   trigger(trigger: RebalanceTrigger): void {
-    this.driver.triggered?.();
+    this.driver.triggered?.(trigger);
     this.runs.trigger(trigger);
   }
 
   request(trigger: RebalanceTrigger, isEnough?: () => boolean): Promise<ConnectorError | null> {
-    this.driver.triggered?.();
+    this.driver.triggered?.(trigger);
     return this.runs.request(trigger, isEnough);
   }
 

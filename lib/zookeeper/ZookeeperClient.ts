@@ -254,6 +254,10 @@ export class ZookeeperClient {
     return this.#cache.get(path, () => this.read(path, true, deadline));
   }
 
+  clearCache(): void {
+    this.#cache.clear();
+  }
+
   children(path: string, watch: boolean, deadline: Deadline): Promise<string[]> {
     return this.#request<string[] | undefined>(deadline, (callback) =>
       watch

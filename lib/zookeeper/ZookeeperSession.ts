@@ -221,6 +221,11 @@ export class ZookeeperSession {
     return this.#requests.readCached(path);
   }
 
+  /** Makes `readCached` read each znode from the server again. */
+  clearCache(): void {
+    this.#client.clearCache();
+  }
+
   /**
    * Returns the names of a znode's children in any order, or null if the znode does not exist. If `watch` is true and
    * the znode does not exist, the watch fires when the znode is created.

@@ -1,5 +1,6 @@
 import { delay } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
+import type { RebalanceTrigger } from '../../common/events';
 import type { SessionState } from '../../common/lease';
 import { keyOf, without } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
@@ -156,6 +157,14 @@ export class ZKRebalanceListener implements Driver {
       this.#context.logger.debug('the conflicting owner nodes could not be watched', { error });
       return ms;
     }
+  }
+
+  /**
+   * Makes the periodic check read every registration again, in case a watch event was missed. This cannot wait for the
+   * check's own run, which may be merged with another, or queued behind one that keeps failing.
+   */
+  triggered(trigger: RebalanceTrigger): void {
+    if (trigger === 'interval') this.#sessions.current?.session.clearCache();
   }
 
   topicRecreated(topic: string): void {

@@ -4,9 +4,10 @@ import { ConsumerRegistry } from '../../../lib/group/zookeeper/ConsumerRegistry'
 import { encodeRegistration } from '../../../lib/group/zookeeper/registration';
 import { GroupPaths } from '../../../lib/zookeeper/paths';
 import type { ZookeeperSession } from '../../../lib/zookeeper/ZookeeperSession';
-import { cluster, useCluster } from '../../support/cluster/useCluster';
+import { cluster, useCluster, zookeeper } from '../../support/cluster/useCluster';
 import { useSessions } from '../../support/cluster/useSessions';
 import { dataWatchesOf, MORE_WORDS } from '../../support/fourLetterWord';
+import { TestGroup } from '../../support/group/TestGroup';
 import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 import { waitFor } from '../../support/waitFor';
 
@@ -139,4 +140,17 @@ describe('the registrations for a plan', () => {
       expect(reads(...ids)).toEqual(ids.map(() => 2));
     },
   );
+});
+
+it.each([
+  ['in a stable group', registration(1)],
+  ['while a rebalance keeps failing', Buffer.from('{')],
+])('the periodic check reads an unchanged registration again %s', async (_when, data) => {
+  await using tap = await ZookeeperTap.start(cluster);
+  await using group = await TestGroup.on(cluster, { partitions: 1 });
+  await group.join({ properties: { 'zookeeper.connect': tap.connectString, 'metadata.max.age.ms': 1_000 } });
+  const path = group.paths.id('other');
+  await zookeeper.create(path, data, { ephemeral: true });
+  await group.until('three reads', () => tap.of('getData', path).length >= 3);
+  expect(tap.of('event', path)).toEqual([]);
 });
