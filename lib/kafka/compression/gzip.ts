@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 
-import { gunzipSmall, MAX_SMALL_BYTES } from './gzipLibrary';
 import { type Allocate, resultOf } from './outputBuffer';
+import { gzipStream } from './zlibStreams';
 
 const MIN_CHUNK_BYTES = 1024;
 /**
@@ -18,7 +18,7 @@ const MAX_BYTES_PER_BYTE = 1032;
  */
 export function gunzip(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const hintBytes = compressed.length >= 4 ? compressed.readUInt32LE(compressed.length - 4) + 1 : 0;
-  const small = hintBytes <= MAX_SMALL_BYTES ? gunzipSmall(compressed) : null;
+  const small = hintBytes <= gzipStream.maxBytes ? gzipStream.decode(compressed) : null;
   if (small !== null && small.length <= maxBytes) return resultOf(small, allocate);
   const plausibleBytes = Math.min(hintBytes, maxBytes + 1, compressed.length * MAX_BYTES_PER_BYTE);
   const chunkSize = Math.min(Math.max(plausibleBytes, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);

@@ -2,6 +2,7 @@ import * as zlib from 'node:zlib';
 
 import { DamagedError, TooLargeError } from './damage';
 import { type Allocate, finishedOutput, outputFor, resultOf } from './outputBuffer';
+import { zstdStream } from './zlibStreams';
 import { type ZstdFrame, zstdFramesOf, BLOCK_HEADER_BYTES, RLE_BLOCK, RAW_BLOCK } from './zstdFrames';
 import { zstdLibrary } from './zstdLibrary';
 import { ZstdLiterals } from './zstdLiterals';
@@ -18,24 +19,42 @@ const native = (zlib as { readonly zstdDecompressSync?: NativeZstd }).zstdDecomp
 const MIN_CHUNK_BYTES = 1024;
 const MAX_CHUNK_BYTES = 1024 * 1024;
 
+/** For less compressed data, resetting the reused stream costs more on Node 22.15 than the stream saves. */
+const STREAM_FROM_BYTES = 1024;
+
 /**
- * Compressed data below this size is decompressed with the WebAssembly library. Node's own zstd is slower for small
- * data, because it sets up a new stream and window for each call.
+ * For compressed data below this size, the WebAssembly library is faster than `zstdDecompressSync`, which sets up a new
+ * stream and window for each call.
  */
 const LIBRARY_BELOW_BYTES = native === undefined ? Infinity : 32 * 1024;
 
 const withoutLibrary: typeof zstdInJs = native === undefined ? zstdInJs : zstdNative(native);
 
 /**
- * Decompresses all zstd frames in `compressed`. If the input is smaller than `LIBRARY_BELOW_BYTES`, the WebAssembly
- * decoder is tried first. If the input is larger or that decoder fails, the function uses Node's built-in zstd, or the
- * JavaScript decoder if Node has none. Unlike the WebAssembly decoder, these two can report what is wrong with the
- * data.
+ * Decompresses all zstd frames in `compressed`. It tries Node's reused stream and then the WebAssembly decoder, each for
+ * the sizes that suit it. The rest goes to `zstdDecompressSync`, or to the JavaScript decoder if Node has no zstd. Only
+ * these two report what is wrong with the data.
  */
 export function zstd(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
-  if (compressed.length >= LIBRARY_BELOW_BYTES) return withoutLibrary(compressed, maxBytes);
-  const decoded = zstdLibrary.decode(compressed, boundOf(zstdFramesOf(compressed), maxBytes));
+  const frames = zstdFramesOf(compressed);
+  let decoded = decodeInStream(compressed, frames, maxBytes);
+  if (compressed.length < LIBRARY_BELOW_BYTES)
+    decoded ??= zstdLibrary.decode(compressed, boundOf(frames, maxBytes));
   return decoded === null ? withoutLibrary(compressed, maxBytes, allocate) : resultOf(decoded, allocate);
+}
+
+/**
+ * Returns a view that is valid until the next call, or null if another decoder is needed. The stream gets only a single,
+ * complete frame, because it may stop after the first one, and accept an incomplete one without an error.
+ */
+function decodeInStream(compressed: Buffer, frames: readonly ZstdFrame[], maxBytes: number): Buffer | null {
+  if (zstdStream === null || compressed.length < STREAM_FROM_BYTES) return null;
+  const [frame] = frames;
+  if (frame?.start !== 0 || frame.end !== compressed.length) return null;
+  if (frame.boundBytes > zstdStream.maxBytes) return null;
+  const output = zstdStream.decode(compressed);
+  if (output === null || output.length > maxBytes) return null;
+  return frame.contentBytes === null || frame.contentBytes === output.length ? output : null;
 }
 
 /**

@@ -7,11 +7,11 @@ import { npmInstall } from './commands';
 /** The oldest that is supported, and the newest of each line. CI tries only both ends. */
 export const NODES = ['20.0.0', ...(isFull() ? ['20.20.2', '22.23.5'] : []), '24.22.3'];
 
-/** Installs all of them below this folder. */
-export async function installNodes(folder: string): Promise<void> {
+/** Installs them below this folder. */
+export async function installNodes(folder: string, versions = NODES): Promise<void> {
   const platform = `${process.platform}-${process.arch}`;
   await mkdir(path.join(folder, 'nodes'));
-  const nodes = NODES.map((version) => `node-${version}@npm:node-${platform}@${version}`);
+  const nodes = versions.map((version) => `node-${version}@npm:node-${platform}@${version}`);
   await npmInstall(path.join(folder, 'nodes'), nodes);
 }
 

@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
-import { gunzipSmall, MAX_SMALL_BYTES } from '../../../../lib/kafka/compression/gzipLibrary';
+import { gzipStream } from '../../../../lib/kafka/compression/zlibStreams';
 import { errorOf, inflate } from './support/inflate';
 
 const ABC = gzipSync('abc');
@@ -37,12 +37,12 @@ describe('gzip', () => {
     ['a wrong size, however large', Buffer.concat([ABC.subarray(0, -4), Buffer.alloc(4, 0xff)])],
   ])('rejects %s', (_name, compressed) => {
     expect(isTooLarge(errorOf(() => inflate('gzip', compressed)))).toBe(false);
-    expect(gunzipSmall(ABC)?.toString()).toBe('abc');
+    expect(gzipStream.decode(ABC)?.toString()).toBe('abc');
   });
 
   it('reuses one stream for small sets, and returns bytes that do not change', () => {
     const first = inflate('gzip', gzipSync('first'));
-    const [one, other] = [gunzipSmall(ABC), gunzipSmall(ABC)];
+    const [one, other] = [gzipStream.decode(ABC), gzipStream.decode(ABC)];
 
     expect(one?.toString()).toBe('abc');
     expect(one?.buffer).toBe(other?.buffer);
@@ -50,9 +50,9 @@ describe('gzip', () => {
   });
 
   it.each([-4, -3, -2, 100_000])(
-    'reads a small last member after one that is %d bytes longer than MAX_SMALL_BYTES',
+    'reads a small last member after one that is %d bytes longer than the reused stream allows',
     (more) => {
-      const text = 'x'.repeat(MAX_SMALL_BYTES + more);
+      const text = 'x'.repeat(gzipStream.maxBytes + more);
       const compressed = Buffer.concat([gzipSync(text), ABC]);
 
       expect(inflate('gzip', compressed).toString()).toBe(`${text}abc`);
