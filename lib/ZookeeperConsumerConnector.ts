@@ -6,6 +6,7 @@ import { closedError, ConnectorError } from './common/errors';
 import { logEvents } from './common/eventLog';
 import { Events, type ConnectorEvents } from './common/events';
 import type { GroupMetadata } from './common/GroupMetadata';
+import { keepNextTickFast } from './common/keepNextTickFast';
 import type { NextOffsetLike, PauseTarget, SeekTarget } from './common/positionTypes';
 import type { ConnectorState, KafkaStream, OwnedPartition, StreamOptions } from './common/types';
 import { wrongArguments } from './common/wrongArguments';
@@ -120,6 +121,7 @@ export class ZookeeperConsumerConnector implements AsyncDisposable {
    */
   constructor(config: ConnectorSettings, options: ConnectorOptions = {}) {
     const { config: resolved, logger, ...client } = setUpClient(config, options);
+    keepNextTickFast();
     const events = new Events(logger);
     this.#context = { config: resolved, logger, events, signal: this.#closing.signal };
     this.#client = client;

@@ -1,4 +1,3 @@
-import { executionAsyncResource } from 'node:async_hooks';
 import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
@@ -58,9 +57,6 @@ const READ: Readonly<Record<Job['delivery'], () => Promise<void>>> = {
     });
   },
   async pipeline() {
-    // On Node 20, `process.nextTick` stays slow once a full garbage collection has freed all its tick objects. That would
-    // halve the speed of random runs, so keep one alive.
-    process.nextTick(() => Object.assign(globalThis, { keptTick: executionAsyncResource() }));
     const stream = await openStream();
     await new Promise<void>((resolve, reject) => {
       const write = ({ value }: Message, _: unknown, done: () => void): void => {

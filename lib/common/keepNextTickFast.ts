@@ -1,0 +1,17 @@
+// eslint-disable-next-line n/no-unsupported-features/node-builtins -- Node has had it since 12.17
+import { executionAsyncResource } from 'node:async_hooks';
+import { Readable } from 'node:stream';
+
+const keptTicks: object[] = [];
+let hasRun = false;
+
+/**
+ * Keeps one tick object alive. On Node 20 and 22, `process.nextTick` stays slow for good once full garbage collections
+ * have freed all of them, as happens in an idle process. A pipeline needs a tick for each message.
+ */
+export function keepNextTickFast(): void {
+  if (hasRun) return;
+  hasRun = true;
+  // A stream emits 'close' in a tick. With jest's fake timers, a tick of our own would count as a pending timer.
+  new Readable().once('close', () => keptTicks.push(executionAsyncResource())).destroy();
+}
