@@ -85,8 +85,9 @@ A part fails if a figure is past its limit or could not be measured. A full run,
 section in bench/results/. Only --compare and --clients replace the figures of a comparison.
 
 "regression" compares the working tree with the previous release (${PREVIOUS_RELEASE}). It runs each loop in three shortened cells
-until the verdict is clear, and fails if a loop's speed, processor time or peak memory is more than ${TOLERANCE * 100}% worse in the
-geometric mean of the cells. With --against, it also takes --cells (at their full size) and --clients, and saves nothing.
+until the verdict is clear, and fails if a loop's speed, processor time or peak memory is more than ${TOLERANCE * 100}% worse with
+live traffic, or in the geometric mean of the backlogs.
+With --against, it also takes --cells (at their full size) and --clients, and saves nothing.
 `;
 
 /** Invalid arguments. The message is meant for the user. */

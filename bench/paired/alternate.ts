@@ -2,12 +2,12 @@ import type { Cell } from '../cells';
 import type { ClientName } from '../clientTable';
 import type { Run } from '../figures';
 import { isClear, pairedChecksOf, timeCheckOf, type PairedCheck } from './checks';
-import { LIVE_INTERVAL, ROUNDS } from './plan';
-import { redRunOf, SIDES, type Pair, type Side, type Sides } from './results';
+import { ROUNDS } from './plan';
+import { byTraffic, redRunOf, SIDES, type Pair, type Side, type Sides } from './results';
 
 /**
  * Runs both sides in each cell, round after round, and swaps their order each time. Unless `rounds` is given, it goes on
- * until the verdict is clear. A failed run ends it at once.
+ * until the verdict is clear, first for live traffic and then for backlogs. A failed run ends it at once.
  */
 export async function alternate(
   client: ClientName,
@@ -16,11 +16,12 @@ export async function alternate(
   run: (cell: Cell, side: Side, round: number) => Promise<Run>,
 ): Promise<Pair[]> {
   const pairs = cells.map((cell): Pair & Record<Side, Run[]> => ({ cell, client, before: [], now: [] }));
-  for (let round = 0; needsRound(round, rounds, pairedChecksOf(pairs)); round++) {
-    const hasLive = rounds !== null || round % LIVE_INTERVAL === 0;
-    for (const pair of pairs.filter(({ cell }) => hasLive || cell.kind !== 'live')) {
-      for (const side of orderIn(pair.now.length)) pair[side].push(await run(pair.cell, side, round));
-      if (redRunOf(pair) !== undefined) return pairs;
+  for (const [, judged] of byTraffic(pairs)) {
+    for (let round = 0; needsRound(round, rounds, pairedChecksOf(judged)); round++) {
+      for (const pair of judged) {
+        for (const side of orderIn(round)) pair[side].push(await run(pair.cell, side, round));
+        if (redRunOf(pair) !== undefined) return pairs;
+      }
     }
   }
   return pairs;

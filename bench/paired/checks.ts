@@ -2,7 +2,7 @@ import { failsRun, type Check } from '../limits';
 import { peakMib, processorTime, speed } from '../throughput/medians';
 import { CLEAR_ERRORS, ROUNDS, TOLERANCE } from './plan';
 import { meanRatioOf, pairedRatioOf, type Ratio } from './ratios';
-import { byClient, type Pair, type Sides } from './results';
+import { byClient, byTraffic, type Pair, type Sides } from './results';
 
 const GAIN = { bound: 'at least', limit: 1 - TOLERANCE } as const;
 const COST = { bound: 'at most', limit: 1 + TOLERANCE } as const;
@@ -17,12 +17,14 @@ export type PairedCheck = Check & Ratio;
 
 export function pairedChecksOf(pairs: readonly Pair[]): PairedCheck[] {
   return byClient(pairs).flatMap(([client, own]) =>
-    JUDGED.flatMap(({ name, figure, target }) => {
-      const ratio = meanRatioOf(own, figure);
-      return ratio === null
-        ? []
-        : { title: `${name} of ${client}, now / before`, target, ...ratio, digits: 3 };
-    }),
+    byTraffic(own).flatMap(([traffic, judged]) =>
+      JUDGED.flatMap(({ name, figure, target }) => {
+        const ratio = meanRatioOf(judged, figure);
+        return ratio === null
+          ? []
+          : { title: `${name} of ${client} with ${traffic}, now / before`, target, ...ratio, digits: 3 };
+      }),
+    ),
   );
 }
 

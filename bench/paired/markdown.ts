@@ -6,7 +6,7 @@ import type { Report } from '../results';
 import { peakMib, processorTime, speed, type Figure } from '../throughput/medians';
 import { isClear, JUDGED, pairedChecksOf } from './checks';
 import { meanRatioOf, valuesOf, type Ratio } from './ratios';
-import { byClient, redRunOf, SIDES, type Pair, type PairedResults } from './results';
+import { byClient, byTraffic, redRunOf, SIDES, type Pair, type PairedResults, type Traffic } from './results';
 
 const COLUMNS: readonly { heading: string; figure: Figure; text: (value: number) => string }[] = [
   { heading: 'msg/s', figure: speed, text: rate },
@@ -27,19 +27,29 @@ export function pairedReport({ against, pairs }: PairedResults): Report {
     ...byClient(pairs).flatMap(([client, own]) => [
       `### ${clientNamed(client).title}`,
       '',
-      ...table(HEADINGS, [...own.map(cellRow), meanRow(own)]),
+      ...table(
+        HEADINGS,
+        byTraffic(own).flatMap(([traffic, judged]) => [...judged.map(cellRow), meanRow(traffic, judged)]),
+      ),
       '',
     ]),
   ];
+  const changes = byTraffic(pairs).map(
+    ([traffic, judged]) => `With ${traffic}, they have ${changesText(judged)}.`,
+  );
+  return {
+    summary: [[`The loops are compared with commit ${against}.`, ...changes].join(' ')],
+    details,
+    checks: pairedChecksOf(pairs),
+  };
+}
+
+function changesText(pairs: readonly Pair[]): string {
   const changes = JUDGED.flatMap(({ name, figure }) => {
     const means = byClient(pairs).flatMap(([, own]) => meanRatioOf(own, figure)?.value ?? []);
     return means.length === 0 ? [] : `${roughRange(means)} times the ${name}`;
   });
-  return {
-    summary: [`Compared with commit ${against}, the loops have ${listText(changes)}.`],
-    details,
-    checks: pairedChecksOf(pairs),
-  };
+  return listText(changes);
 }
 
 function cellRow(pair: Pair): string[] {
@@ -52,11 +62,11 @@ function cellRow(pair: Pair): string[] {
   return [pair.cell.name, String(pair.now.length), ...figures, red === undefined ? '' : `RED: ${red.red}`];
 }
 
-function meanRow(pairs: readonly Pair[]): string[] {
+function meanRow(traffic: Traffic, pairs: readonly Pair[]): string[] {
   const ratios = COLUMNS.flatMap(({ figure }) => ['', ratioText(meanRatioOf(pairs, figure))]);
   const checks = pairedChecksOf(pairs);
   const verdict = checks.some(failsRun) ? 'FAILED' : 'passed';
-  return ['geometric mean', '', ...ratios, isClear(checks) ? verdict : `${verdict} (uncertain)`];
+  return [`${traffic}, geometric mean`, '', ...ratios, isClear(checks) ? verdict : `${verdict} (uncertain)`];
 }
 
 function ratioText(ratio: Ratio | null): string {

@@ -7,8 +7,6 @@ export const TOLERANCE = 0.1;
 export const CLEAR_ERRORS = 2.5;
 /** Fewer rounds say too little about the error. */
 export const ROUNDS = { min: 6, max: 30 } as const;
-/** Live runs take longer and vary less, so they take part in only one of this many rounds. */
-export const LIVE_INTERVAL = 4;
 
 /** The clients that read with this package's public API. */
 export const PAIRED_CLIENTS = CLIENT_NAMES.filter((name) => clientNamed(name).program === 'connector');

@@ -21,6 +21,17 @@ export interface PairedResults {
 
 export const redRunOf = ({ before, now }: Pair): RedRun | undefined => [...before, ...now].find(isRed);
 
+/** Each is judged by itself, so that a gain in one cannot hide a loss in the other. */
+const TRAFFICS = ['live traffic', 'backlogs'] as const;
+export type Traffic = (typeof TRAFFICS)[number];
+
+export function byTraffic<T extends Pair>(pairs: readonly T[]): [Traffic, T[]][] {
+  return TRAFFICS.flatMap((traffic): [Traffic, T[]][] => {
+    const own = pairs.filter(({ cell }) => (cell.kind === 'live') === (traffic === 'live traffic'));
+    return own.length === 0 ? [] : [[traffic, own]];
+  });
+}
+
 export function byClient(pairs: readonly Pair[]): [ClientName, Pair[]][] {
   const names = new Set(pairs.map(({ client }) => client));
   return [...names].map((name) => [name, pairs.filter(({ client }) => client === name)]);

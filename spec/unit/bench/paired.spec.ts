@@ -15,9 +15,9 @@ const BACKLOG: Cell = { ...TOPIC_KIND, messages: 1000 };
 const LIVE: Cell = { ...BACKLOG, kind: 'live' };
 const SUBJECT = { cell: BACKLOG, client: 'connector-await' } as const;
 const RED = { red: 'read 0 of 1000 messages' };
-const SLOWER = 'speed of connector-await, now / before';
-const COSTLIER = 'processor time of connector-await, now / before';
-const LARGER = 'peak memory of connector-await, now / before';
+const SLOWER = 'speed of connector-await with backlogs, now / before';
+const COSTLIER = 'processor time of connector-await with backlogs, now / before';
+const LARGER = 'peak memory of connector-await with backlogs, now / before';
 
 const run = (steadyCpuMicros = 1, messagesPerSecond = 100, memory = 1): Run => ({
   steadyCpuMicros,
@@ -71,6 +71,16 @@ describe('the regression check of a consumer loop', () => {
       [pair(run(1.2)), { ...pair(run(0.5)), client: 'connector-batches' }],
       [COSTLIER],
     ],
+    [
+      'fails for backlogs even if live traffic has improved',
+      [pair(run(1.2)), { ...pair(run(0.5)), cell: LIVE }],
+      [COSTLIER],
+    ],
+    [
+      'fails for live traffic even if backlogs have improved',
+      [pair(run(0.5)), { ...pair(run(1.2)), cell: LIVE }],
+      ['processor time of connector-await with live traffic, now / before'],
+    ],
     ['fails if a run has failed', [pair(run()), pair(run(), RED)], [SLOWER, COSTLIER, LARGER]],
     [
       'fails if a run of the baseline has failed',
@@ -99,14 +109,15 @@ describe('the benchmark rounds of a consumer loop', () => {
 
   const unclear = (round: number): number => (round % 2 === 0 ? 1 : 1.21);
   it.each<[string, number | null, (round: number) => Run, number[]]>([
-    ['are few if all means are clearly good', null, () => run(), [2, 6]],
-    ['are few if one mean is clearly bad', null, (round) => run(2, 100 / unclear(round)), [2, 6]],
+    ['are few if all means are clearly good', null, () => run(), [6, 6]],
+    ['are few if one mean is clearly bad', null, (round) => run(2, 100 / unclear(round)), [6, 6]],
     [
-      'go on to the maximum while one mean is unclear',
+      'go on to the maximum for backlogs while their speed is unclear',
       null,
       (round) => run(1, 100 / unclear(round)),
-      [8, 30],
+      [6, 30],
     ],
+    ['go on for unclear live traffic alone', null, (round) => run(unclear(round), 50), [30, 6]],
     ['are exactly as many as were asked for', 9, () => run(), [9, 9]],
   ])('%s', async (_, rounds, now, expected) => {
     const pairs = await alternate(SUBJECT.client, [LIVE, BACKLOG], rounds, (_cell, side, round) =>
