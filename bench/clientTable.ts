@@ -33,6 +33,8 @@ export interface Client extends Traits {
   readonly name: ClientName;
   /** Where its compiled program is. Default: beside the build of the working tree. */
   readonly folder?: string;
+  /** It sits out the rounds after this many. Default: no limit. */
+  readonly maxRounds?: number;
 }
 
 const BACKLOGS = ['backlog', 'tiny', 'headers', 'large'] as const;

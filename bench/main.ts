@@ -87,7 +87,8 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
     throw new UsageError('These options leave no cell that one of the clients can read');
   if (options.clients?.includes('franz-go') ?? options.isCompared) await buildGoClient();
   const cells: CellResult[] = [];
-  const measured = { peers: peerVersions(), rounds: options.rounds ?? MIN_ROUNDS, cells };
+  const rounds = Math.max(...planned.map((cell) => roundsIn(cell, options)));
+  const measured = { peers: peerVersions(), rounds, cells };
   const publish = async (isFinal: boolean): Promise<void> => {
     const results = await frame.keep(measured);
     const report = options.isCompared

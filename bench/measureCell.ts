@@ -83,6 +83,7 @@ async function runRounds(
   if (first !== undefined) await warmUpBroker(surroundings, cell, first.client, first.loaded);
   for (let round = 0; round < rounds; round++) {
     for (const { client, loaded, runs } of rotated(turns, round)) {
+      if (round >= (client.maxRounds ?? rounds)) continue;
       const run = await measure(surroundings, cell, client, loaded);
       runs.push(run);
       log(`  round ${round + 1}, ${client.name}: ${runText(run)}`);

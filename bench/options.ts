@@ -4,6 +4,7 @@ import { PREVIOUS_RELEASE } from '../spec/support/previousRelease';
 import { CELLS, isMainCell, isNamed, scaled, type Cell } from './cells';
 import { CLIENT_NAMES, type ClientName } from './clientTable';
 import { PAIRED_CLIENTS, SHORT_CELLS, TOLERANCE } from './paired/plan';
+import { FRANZ_GO_ROUNDS } from './throughput/checks';
 import { clientsIn } from './throughput/plan';
 
 const CELL_PARTS = ['throughput', 'workloads', 'brokers'] as const;
@@ -127,13 +128,20 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
     throw new UsageError(`--${filter} does not apply to the part "${fixed}"`);
   const isWhole = !isQuick && !isPaired && (filter ?? values.rounds ?? values.percent) === undefined;
   const percent = wholeNumber('--percent', values.percent) ?? (isQuick ? QUICK.percent : 100);
+  const rounds = wholeNumber('--rounds', values.rounds) ?? (isQuick ? QUICK.rounds : null);
+  const hasFranzGo = (cell: Cell): boolean =>
+    parts.includes(partOf(cell)) &&
+    clientsIn(cell, { clients, isCompared }).some(({ name }) => name === 'franz-go');
+  const isTooShort = rounds !== null && rounds < FRANZ_GO_ROUNDS;
+  if (values.save && isTooShort && (parts.includes('peers') || cells.some(hasFranzGo)))
+    throw new UsageError(`--save needs at least ${FRANZ_GO_ROUNDS} rounds for a comparison with franz-go`);
   return {
     parts: isPaired ? ['regression'] : parts,
     cells: cells.map((cell) => scaled(cell, percent)),
     pairedCells: (values.cells === undefined ? SHORT_CELLS : cells).map((cell) => scaled(cell, percent)),
     percent,
     isCompared,
-    rounds: wholeNumber('--rounds', values.rounds) ?? (isQuick ? QUICK.rounds : null),
+    rounds,
     clients,
     isQuick,
     isSaved: values.save || isWhole,

@@ -7,7 +7,7 @@ import type { BenchOptions } from '../options';
 import { buildGoClient, peerVersions } from '../peers';
 import type { BenchResults, CellResult } from '../results';
 import { withCluster, type Surroundings } from '../surroundings';
-import { MIN_ROUNDS } from '../throughput/checks';
+import { FRANZ_GO_ROUNDS, MIN_ROUNDS } from '../throughput/checks';
 import { LABELS, NODE_PEERS, OURS, PEER_CELLS, SWEEP_PERCENT } from './plan';
 
 export interface PeerFigures extends Pick<BenchResults, 'peers' | 'cells'> {
@@ -33,9 +33,16 @@ export async function measurePeers(
       // Our run warms up the broker for the first candidate.
       const tried = [clientNamed(OURS), ...candidates].filter(isInstalled);
       const sweep = await measureCell(surroundings, scaled(cell, SWEEP_PERCENT), tried, 1);
-      const clients = LABELS.map(([name]) => ({ ...clientNamed(name), settings: fastestIn(sweep, name) }));
+      const clients = LABELS.map(([name]) => ({
+        ...clientNamed(name),
+        settings: fastestIn(sweep, name),
+        // Some of the others need minutes for a round.
+        maxRounds: rounds ?? (name === OURS || name === 'franz-go' ? FRANZ_GO_ROUNDS : MIN_ROUNDS),
+      }));
       sweeps.push(sweep);
-      cells.push(await measureCell(surroundings, cell, clients.filter(isInstalled), rounds ?? MIN_ROUNDS));
+      cells.push(
+        await measureCell(surroundings, cell, clients.filter(isInstalled), rounds ?? FRANZ_GO_ROUNDS),
+      );
     }
   });
   return { peers: peerVersions(), sweeps, cells };

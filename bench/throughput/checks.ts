@@ -6,6 +6,8 @@ import { processorTime, ratioIn, speed, type Figure } from './medians';
 
 /** Of both sides, for a verdict. */
 export const MIN_ROUNDS = 3;
+/** For a published ratio to franz-go. The two clients are so close that fewer rounds cannot tell which is ahead. */
+export const FRANZ_GO_ROUNDS = 9;
 
 const FIGURES = {
   speed,
@@ -68,12 +70,13 @@ export const clientsWithLimitIn = (cell: Cell): ClientName[] =>
 export const clientsWithRatioIn = (cell: Cell): ClientName[] =>
   PEER_RATIOS.flatMap((one) => (appliesTo(one, cell) ? one.pair : []));
 
-/** Null if the run has none of its cells or clients. */
+/** Null if the run lacks one of its cells or clients. */
 function valueOf(one: Comparison, cells: readonly CellResult[]): number | null {
   const ratios = cells
     .filter((cell) => appliesTo(one, cell))
     .flatMap((cell) => ratioIn(cell, ...one.pair, FIGURES[one.figure]) ?? []);
-  return ratios.length === 0 ? null : ratios.reduce((a, b) => a * b) ** (1 / ratios.length);
+  const wanted = CELLS.filter((cell) => appliesTo(one, cell));
+  return ratios.length < wanted.length ? null : ratios.reduce((a, b) => a * b) ** (1 / ratios.length);
 }
 
 export function peerRatiosOf(cells: readonly CellResult[]): Pick<Check, 'title' | 'value'>[] {

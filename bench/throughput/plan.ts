@@ -1,7 +1,7 @@
 import { TOPIC_KIND, type Cell } from '../cells';
 import { canRead, CLIENT_NAMES, clientNamed, type Client, type ClientName } from '../clientTable';
 import type { BenchOptions } from '../options';
-import { clientsWithLimitIn, clientsWithRatioIn, MIN_ROUNDS } from './checks';
+import { clientsWithLimitIn, clientsWithRatioIn, FRANZ_GO_ROUNDS, MIN_ROUNDS } from './checks';
 
 function gateClientsIn(cell: Cell): ClientName[] {
   const limited = clientsWithLimitIn(cell);
@@ -19,9 +19,11 @@ function comparedClientsIn(cell: Cell): ClientName[] {
 
 export function roundsIn(
   cell: Cell,
-  { rounds, isCompared }: Pick<BenchOptions, 'rounds' | 'isCompared'>,
+  options: Pick<BenchOptions, 'clients' | 'rounds' | 'isCompared'>,
 ): number {
-  return rounds ?? (isCompared || clientsWithLimitIn(cell).length > 0 ? MIN_ROUNDS : 1);
+  if (options.rounds !== null) return options.rounds;
+  if (clientsIn(cell, options).some(({ name }) => name === 'franz-go')) return FRANZ_GO_ROUNDS;
+  return options.isCompared || clientsWithLimitIn(cell).length > 0 ? MIN_ROUNDS : 1;
 }
 
 export function clientsIn(

@@ -89,7 +89,31 @@ describe('the comparison with other clients', () => {
     expect(throughputChecksOf(cells)).toEqual([]);
   });
 
+  it('reports no mean over cells that were left out', () => {
+    const ratios = peerRatiosOf(cells.filter(({ codec }) => codec !== 'gzip'));
+    expect(ratios.map(({ title }) => title)).toEqual([expect.stringContaining('without gzip')]);
+  });
+
   const cell = { ...TOPIC_KIND, messages: 1 };
+
+  it.each([
+    ['--compare', 9],
+    ['--clients=connector-batches,franz-go', 9],
+    ['--clients=connector-batches,java', 3],
+    ['--compare --rounds=2', 2],
+    ['--compare --rounds=9 --save', 9],
+    ['--compare --part=threads --rounds=2 --save', 2],
+  ])('with %s has %d rounds', (args, rounds) => {
+    const options = readOptions(args.split(' '));
+    expect(options !== 'help' && roundsIn(cell, options)).toBe(rounds);
+  });
+
+  it.each(['--clients=franz-go --rounds=8', '--compare --part=peers --quick'])(
+    'is not saved with %s',
+    (args) => {
+      expect(() => readOptions([...args.split(' '), '--save'])).toThrow('at least 9 rounds');
+    },
+  );
 
   it('tunes a Node client with the fastest of its own candidates', () => {
     const tried = [2, 3, 1].map((size) => ({ ...resultOf(cell, 'kafkajs-tuned', size), settings: { size } }));
