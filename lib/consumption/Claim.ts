@@ -10,6 +10,8 @@ import type { StartEvidence } from '../stream/partition/startOf';
  */
 export interface Claim {
   readonly partitions: readonly (TopicPartition & { readonly threadId: string })[];
+  /** The rest of the assignment: partitions that their previous owners have not released yet. */
+  readonly awaited?: readonly TopicPartition[];
   /**
    * A token for each partition, by {@link keyOf}. It shows whether another member has owned the partition since this
    * member last did.

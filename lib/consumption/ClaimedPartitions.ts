@@ -19,7 +19,7 @@ interface Entry {
   readonly wasRecreated: boolean;
   /** If set, the reason why the remembered offsets must not be reused when the partition is assigned again. */
   outdatedBy?: 'replaced cluster' | 'removed topic';
-  /** The lowest offset to which the application has tried to seek since the partition was given up. */
+  /** Where reading continues if the partition comes back, because a seek back was refused after it was given up. */
   refusedSeek?: number;
 }
 
@@ -73,6 +73,11 @@ export class ClaimedPartitions {
   add(claim: Claim, queueOf: (at: Assigned) => BlockingQueue): void {
     this.releaseLost();
     const entries = new Map([...this.#entries].filter(([, { partition }]) => partition.isOwned));
+    for (const key of (claim.awaited ?? []).map(keyOf)) {
+      // Its position no longer counts, because it has another owner. The leader epoch of our last commit still does.
+      const entry = this.#entries.get(key);
+      if (entry?.partition.isOwned === false) entries.set(key, { ...entry, token: undefined });
+    }
     for (const at of claim.partitions) entries.set(keyOf(at), this.#entryFor(at, queueOf(at), claim));
     this.#entries = entries;
     this.#claim = claim;
@@ -111,9 +116,12 @@ export class ClaimedPartitions {
    * now counts on the next owner for that. If the next owner is this member, it must not continue after that message.
    */
   seekRefused(at: TopicPartition, nextOffset: number): void {
-    const entry = this.#entries.get(keyOf(at));
-    if (entry !== undefined) entry.refusedSeek = Math.min(nextOffset, entry.refusedSeek ?? Infinity);
     this.#claim?.store.seekRefused?.(at, nextOffset);
+    const entry = this.#entries.get(keyOf(at));
+    if (entry === undefined) return;
+    const { commits, reader } = entry.partition;
+    const to = Math.max(nextOffset, commits.restartOffset);
+    if (to <= (entry.refusedSeek ?? reader.deliveredOffset ?? -1)) entry.refusedSeek = to;
   }
 
   topicRecreated(topic: string): void {
@@ -143,9 +151,11 @@ export class ClaimedPartitions {
       found === null && last !== undefined && isSameTopic(last, topic, evidence.get(key)?.isAdded === true);
     const stored = isRemembered ? storedBy(last.partition) : found;
     const isOwn = isPosition(stored) && last?.partition.commits.mayHaveStored(stored.nextOffset) === true;
-    const before = isUnbroken(last?.token, token) ? last?.partition : undefined;
+    // With nothing committed, a refused seek counts even after another owner, because `auto.offset.reset` could skip its message.
+    const hasOnlySeek = isRemembered && stored === null && last.refusedSeek !== undefined;
+    const before = isUnbroken(last?.token, token) || hasOnlySeek ? last?.partition : undefined;
+    if (last?.refusedSeek !== undefined) before?.moveBackTo(last.refusedSeek);
     const partition = this.#partitionFor(at, queue, isOwn ? inLogOf(last.partition, stored) : stored, before);
-    if (last?.refusedSeek !== undefined) partition.moveBackTo(last.refusedSeek);
     if (partition.reader.history.topic === null) partition.bind(topic.identity);
     if (entry?.outdatedBy === 'replaced cluster') partition.commits.replaces(entry.partition.commits);
     // The store may have no offset although this member remembers one. Schedule a commit that restores the offset.
@@ -171,8 +181,7 @@ export class ClaimedPartitions {
    *   after the last processed message, because the application may not have finished every delivered message.
    *
    * @param stored - the committed offset, null if there is none, or the error if it could not be read
-   * @param before - the state object from this member's previous ownership; undefined if other members may have owned
-   *   the partition since
+   * @param before - the state object from this member's previous ownership; undefined if its position no longer counts
    */
   #partitionFor(
     at: Assigned,

@@ -248,6 +248,7 @@ export class ZKRebalanceListener implements Driver {
     const hasStarted = await handover
       .assign({
         partitions,
+        awaited: without(plan.mine, [...handover.owned, ...partitions]),
         ...(!this.isCooperative && { owners: plan.assignment }),
         tokens,
         store,

@@ -373,12 +373,11 @@ export class PartitionTopicInfo implements TopicPartition {
   }
 
   /**
-   * Moves the position back towards `nextOffset`, at most to `commits.restartOffset`, and never forward. Unlike a seek,
-   * this keeps the leader epochs, and does not allow the committed offset to decrease.
+   * Moves the position back to this offset, but never forward. Unlike a seek, this keeps the leader epochs, and
+   * does not allow the committed offset to decrease.
    */
-  moveBackTo(nextOffset: number): void {
+  moveBackTo(to: number): void {
     const { deliveredOffset, processedOffset, history } = this.reader;
-    const to = Math.max(nextOffset, this.commits.restartOffset);
     if (deliveredOffset === null || to >= deliveredOffset) return;
     // `to` may lie inside an unfinished batch, whose earlier messages must not count as processed yet.
     this.reader.moveTo(Math.min(to, processedOffset ?? to), history);

@@ -15,7 +15,7 @@ useClocksWithoutStalls();
 describe('a lone member whose seek is refused during an outage', () => {
   it.concurrent.each<[string, object, SeekTarget['nextOffset'], number[]]>([
     ['gets the message again that it wanted to retry', {}, 4, [4, 5]],
-    ['goes no further back than the commit through its lost session', {}, 2, [4, 5]],
+    ['goes no further back than its last commit before the seek', {}, 0, [2, 3, 4, 5]],
     ['gets the message again if nothing is committed yet', MANUAL, 4, [4, 5]],
     ['goes no further back than its start if nothing is committed yet', MANUAL, 'earliest', [2, 3, 4, 5]],
     ['takes a time for a way back', MANUAL, new Date(0), [2, 3, 4, 5]],
@@ -48,6 +48,35 @@ describe('a lone member whose seek is refused during an outage', () => {
     expect(member.eventsOf('offset:reset')).toHaveLength(1);
   });
 });
+
+it.concurrent(
+  'a member of a coordinator group gets the message of its refused seek, although nothing is committed',
+  async () => {
+    await using cluster = await startCluster();
+    await using group = await TestGroup.on(cluster, { partitions: 1, membership: 'coordinator' });
+    using work = gate();
+    const { topic } = group;
+    const member = await group.join({
+      properties: { ...MANUAL, 'auto.offset.reset': 'largest' },
+      handle: ({ offset }) => offset === 1 && work.opened,
+    });
+    await group.until('the start position', () => member.eventsOf('offset:reset').length > 0);
+    cluster.produce(topic, ['0', '1', '2']);
+    await member.untilReceived(2);
+
+    cluster.network.refuse({ server: 'broker' });
+    cluster.network.drop({ server: 'broker' });
+    await group.until('the loss', () => member.eventsOf('partitions:lost').length > 0);
+    await expect(member.connector.seek({ topic, partition: 0, nextOffset: 1 })).rejects.toMatchObject({
+      code: 'NOT_OWNED',
+    });
+    work.open();
+    cluster.network.heal();
+
+    await group.until('the end of the log', () => member.connector.ownedPartitions()[0]?.nextOffset === 3);
+    expect(member.messages.map(({ offset }) => offset)).toEqual([0, 1, 1, 2]);
+  },
+);
 
 describe('a connector without a group.id whose seek is refused while its topic seems deleted', () => {
   it.concurrent.each([

@@ -229,6 +229,32 @@ describe('a ZooKeeper session that outlives its lease', () => {
     expect(member.eventsOf('partition:truncated')).toHaveLength(1);
   });
 
+  it.concurrent(
+    'leaves a cooperative member its leader epoch while it waits for the previous owner',
+    async () => {
+      await using scene = await Scene.start({ kafka: '3.9' });
+      const { cluster, group, tap } = scene;
+      const member = await scene.join({ properties: { 'rebalance.protocol': 'cooperative' } });
+      await scene.deliver('before');
+      await member.connector.commitOffsets();
+      await scene.interrupt();
+      await using admin = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
+      await admin.remove(group.owner(0));
+      await admin.create(group.owner(0), 'another', { ephemeral: true });
+      cluster.electUncleanLeader(group.topic, 0, 1, 0);
+      const values = ['new 0', 'new 1', 'new 2', 'new 3'];
+      cluster.produce(
+        group.topic,
+        values.map((value) => ({ partition: 0, value })),
+      );
+      await tap.proxy.accept();
+      await group.untilOwned(member, [1]);
+      await admin.remove(group.owner(0));
+      await group.until('the last message', () => scene.received.includes('new 3'));
+      expect(scene.received.slice(2 * EACH)).toEqual(values);
+    },
+  );
+
   it.concurrent('stores nothing for a partition whose owner node was deleted', async () => {
     await using scene = await afterLoss();
     await using admin = await ZookeeperAdmin.connect(scene.cluster.zookeeperConnect);

@@ -124,17 +124,23 @@ describe('a partition that comes back after refused seeks', () => {
     expect([reader.history.epochBefore(5), commits.needs(4)]).toEqual([3, false]);
   });
 
-  it('does not go below a commit that was stored after the seek, without a response', () => {
+  it('goes back even if an earlier commit arrives after the seek', () => {
     const { partitions, claim } = released();
     partitions.seekRefused(AT, 6);
     partitions.get(AT)?.commits.notStored(7);
-    expect(claim(7, UNBROKEN).fetch.offset).toBe(7);
+    expect(claim(7, UNBROKEN).fetch.offset).toBe(6);
   });
 
   it.each([5, 20])('starts at the stored offset (%i) if it has had another owner', (stored) => {
     const { partitions, claim } = released();
     partitions.seekRefused(AT, 6);
     expect(claim(stored, BROKEN).fetch.offset).toBe(stored);
+  });
+
+  it('starts at an offset that a tool has stored', () => {
+    const { partitions, claim } = released();
+    partitions.seekRefused(AT, 6);
+    expect(claim(20, UNBROKEN).fetch.offset).toBe(20);
   });
 
   it('counts no message of an unfinished batch as processed', () => {
