@@ -1,43 +1,54 @@
 import type { Message } from '../../common/types';
-import type { CurrentMessage } from '../../kafka/records/MessageFields';
+import type { CurrentMessage, MessageFields } from '../../kafka/records/MessageFields';
 import type { Receiver } from '../../kafka/records/RecordReader';
 import type { MessageDecoder } from '../decoders';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
+import { PlainMessage, type Origin } from '../PlainMessage';
 
-/** Collects the messages that a loop takes from a partition at once, up to a number and a size. */
-export class GrowingBatch<K, V> implements Receiver {
+/**
+ * Collects the messages that a loop takes from a partition at once, up to a number and a size. What `receiveBytes` needs
+ * is kept in plain fields, which are faster to read than `#private` ones and the partition's getters.
+ */
+export class GrowingBatch<K, V> implements Receiver, Origin {
   readonly messages: Message<K, V>[] = [];
-  readonly #decoder: MessageDecoder<K, V>;
-  readonly #partition: PartitionTopicInfo;
-  readonly #maxMessages: number;
-  readonly #maxBytes: number;
-  #bytes = 0;
-
-  constructor(partition: PartitionTopicInfo, decoder: MessageDecoder<K, V>, maxMessages: number, maxBytes: number) {
-    this.#partition = partition;
-    this.#decoder = decoder;
-    this.#maxMessages = maxMessages;
-    this.#maxBytes = maxBytes;
-  }
-
   /** The size of the keys and values before decoding. */
-  get bytes(): number {
-    return this.#bytes;
+  bytes = 0;
+  readonly maxMessages: number;
+  readonly maxBytes: number;
+  readonly topic: string;
+  readonly partition: number;
+  readonly highWatermark: number;
+  readonly wantsBytes: boolean;
+  readonly #from: PartitionTopicInfo;
+  readonly #decoder: MessageDecoder<K, V>;
+
+  constructor(from: PartitionTopicInfo, decoder: MessageDecoder<K, V>, maxMessages: number, maxBytes: number) {
+    this.maxMessages = maxMessages;
+    this.maxBytes = maxBytes;
+    this.topic = from.topic;
+    this.partition = from.partition;
+    this.highWatermark = from.highWatermark;
+    this.wantsBytes = !decoder.hasDecoders;
+    this.#from = from;
+    this.#decoder = decoder;
   }
 
   hasRoom(): boolean {
-    return this.messages.length < this.#maxMessages && this.#bytes < this.#maxBytes;
+    return this.messages.length < this.maxMessages && this.bytes < this.maxBytes;
   }
 
-  add(message: Message<K, V>, bytes: number): void {
+  add(message: Message<K, V>, sizeBytes: number): void {
     this.messages.push(message);
-    this.#bytes += bytes;
+    this.bytes += sizeBytes;
   }
 
-  receive(cursor: CurrentMessage): boolean {
-    const partition = this.#partition;
-    const { sizeBytes } = cursor;
-    this.add(this.#decoder.read(partition, cursor), sizeBytes);
-    return this.hasRoom() && partition.reader.isReading(cursor);
+  receiveBytes(fields: MessageFields, key: Buffer | null, value: Buffer | null, sizeBytes: number): boolean {
+    this.add(new PlainMessage(this, fields, key as K | null, value as V | null), sizeBytes);
+    return this.hasRoom();
+  }
+
+  receive(cursor: CurrentMessage, sizeBytes: number): boolean {
+    this.add(this.#decoder.read(this.#from, cursor), sizeBytes);
+    return this.hasRoom() && this.#from.reader.isReading(cursor);
   }
 }

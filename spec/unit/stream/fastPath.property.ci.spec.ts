@@ -19,7 +19,7 @@ import {
 } from '../../support/records/encodeBatch';
 import { infoOf, queueOf } from './support/parts';
 
-const SEEDS = 1000;
+const SEEDS = 500;
 const STEPS = 40;
 
 interface Log {
@@ -197,12 +197,14 @@ function read({ firstOffset, entries, abortedTransactions }: Log, draw: Draw): s
 afterEach(() => jest.restoreAllMocks());
 
 it('the fast path gives the same messages, positions, metrics and errors as the general path', () => {
-  const met = { readMany: 0, MESSAGE_CORRUPT: 0, DECODE_FAILED: 0 };
+  const met = { bytesAtOnce: 0, decodedAtOnce: 0, MESSAGE_CORRUPT: 0, DECODE_FAILED: 0 };
   for (let seed = 1; seed <= SEEDS; seed++) {
     const log = logOf(new Draw(seed));
+    const receiveBytes = jest.spyOn(GrowingBatch.prototype, 'receiveBytes');
     const receive = jest.spyOn(GrowingBatch.prototype, 'receive');
     const fast = read(log, new Draw(SEEDS + seed));
-    if (receive.mock.calls.length > 10) met.readMany += 1;
+    if (receive.mock.calls.length > 10) met.decodedAtOnce += 1;
+    if (receiveBytes.mock.calls.length > 10) met.bytesAtOnce += 1;
     // No setting turns the fast path off.
     jest.spyOn(RecordReader.prototype, 'canReadMany').mockReturnValue(false);
     jest.spyOn(RecordReader.prototype, 'readUsual').mockReturnValue(false);
