@@ -22,7 +22,12 @@ export class GrowingBatch<K, V> implements Receiver, Origin {
   readonly #from: PartitionTopicInfo;
   readonly #decoder: MessageDecoder<K, V>;
 
-  constructor(from: PartitionTopicInfo, decoder: MessageDecoder<K, V>, maxMessages: number, maxBytes: number) {
+  constructor(
+    from: PartitionTopicInfo,
+    decoder: MessageDecoder<K, V>,
+    maxMessages: number,
+    maxBytes: number,
+  ) {
     this.maxMessages = maxMessages;
     this.maxBytes = maxBytes;
     this.topic = from.topic;

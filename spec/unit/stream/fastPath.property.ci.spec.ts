@@ -93,7 +93,10 @@ function logOf(draw: Draw): Log {
     const batch = batchOf(draw, offset, marker !== null);
     log.entries.push(batch);
     if (marker === null) continue;
-    log.entries.push({ bytes: controlBatch(batch.nextOffset, offset, marker), nextOffset: batch.nextOffset + 1 });
+    log.entries.push({
+      bytes: controlBatch(batch.nextOffset, offset, marker),
+      nextOffset: batch.nextOffset + 1,
+    });
     if (marker === 'abort') log.abortedTransactions.push({ producerId: offset, firstOffset: offset });
   }
   return log;
@@ -132,7 +135,11 @@ function read({ firstOffset, entries, abortedTransactions }: Log, draw: Draw): s
     const bytes = Buffer.concat(some.map((entry) => entry.bytes));
     const allowedBytes = draw.one([1e6, 1e6, 1e6, 50]);
     const memory = { ...partition.memory.hold(bytes.length), allowedBytes: () => allowedBytes };
-    const cursor = new MessageCursor(bytes, from, 'orders', 0, { abortedTransactions, memory, isBorrowed: true });
+    const cursor = new MessageCursor(bytes, from, 'orders', 0, {
+      abortedTransactions,
+      memory,
+      isBorrowed: true,
+    });
     fetched.push({ cursor, bytes });
     partition.fetch.advance(nextOffset, { epochs: [], damaged: false });
     partition.fetch.foundEnds(nextOffset, nextOffset);
@@ -148,7 +155,8 @@ function read({ firstOffset, entries, abortedTransactions }: Log, draw: Draw): s
 
   function take<K, V>(using: MessageDecoder<K, V>, isDue?: () => boolean): Message<K, V>[] {
     const maxBytes = draw.one([1e6, draw.between(1, 60)]);
-    const messages = reader.take(using, draw.one([1, 2, 3, 7, 1000]), maxBytes, isDue, draw.one([0, 1e6])) ?? [];
+    const messages =
+      reader.take(using, draw.one([1, 2, 3, 7, 1000]), maxBytes, isDue, draw.one([0, 1e6])) ?? [];
     seen.push(...messages);
     return messages;
   }
@@ -187,7 +195,10 @@ function read({ firstOffset, entries, abortedTransactions }: Log, draw: Draw): s
     const { processedOffset, hasReserve, isEmpty, chunkCount, buffered } = reader;
     const { fetchedBytes, inflatedBytes } = queue.budget;
     const pastGap = reader.pastGap(processedOffset ?? 0);
-    seen.push({ processedOffset, pastGap, hasReserve, isEmpty, chunkCount, buffered }, { ...queue.totals, fetchedBytes, inflatedBytes });
+    seen.push(
+      { processedOffset, pastGap, hasReserve, isEmpty, chunkCount, buffered },
+      { ...queue.totals, fetchedBytes, inflatedBytes },
+    );
   }
   // The messages are only compared now, so they must have stayed valid.
   reuseBuffers();
@@ -212,7 +223,11 @@ it('the fast path gives the same messages, positions, metrics and errors as the 
     jest.restoreAllMocks();
 
     const at = fast.findIndex((line, index) => line !== general[index]);
-    expect({ seed, line: fast[at], lines: fast.length }).toEqual({ seed, line: general[at], lines: general.length });
+    expect({ seed, line: fast[at], lines: fast.length }).toEqual({
+      seed,
+      line: general[at],
+      lines: general.length,
+    });
     for (const code of ['MESSAGE_CORRUPT', 'DECODE_FAILED'] as const)
       if (fast.some((line) => line.includes(code))) met[code] += 1;
   }
