@@ -111,7 +111,7 @@ function read({ firstOffset, entries, abortedTransactions }: Log, draw: Draw): s
   const nearOffset = (): number => Math.max(0, (reader.deliveredOffset ?? 0) + draw.between(-10, 30));
   const decode = (bytes: Buffer, at: DecodedField): string => {
     seen.push(at.offset);
-    const mood = draw.chance(0.03) ? draw.one(['throws', 'seeks', 'seeks and throws', 'stops']) : '';
+    const mood = draw.chance(0.08) ? draw.one(['throws', 'seeks', 'seeks and throws', 'stops']) : '';
     if (mood.includes('seeks')) partition.seek(nearOffset());
     if (mood.includes('throws')) throw new Error('refused');
     if (mood === 'stops') restart();
