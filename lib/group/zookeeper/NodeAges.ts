@@ -9,7 +9,7 @@ import { GroupPaths } from '../../zookeeper/paths';
 import type { Creation } from '../../zookeeper/sessionTypes';
 import { oncePerList, type TopicToAssign } from '../Assignor';
 import { consumerOfThread } from '../consumerId';
-import type { GroupMember, Plan } from './GroupMember';
+import type { ZookeeperMember, Plan } from './ZookeeperMember';
 
 /** How far the clocks of producers are allowed to lag behind ZooKeeper's clock. */
 const CLOCK_MARGIN_MS = 300_000;
@@ -52,7 +52,7 @@ export class NodeAges {
   async evidenceFor(
     partitions: readonly TopicPartition[],
     plan: Plan,
-    member: GroupMember,
+    member: ZookeeperMember,
   ): Promise<ReadonlyMap<string, StartEvidence>> {
     this.#noteReaders(plan);
     const evidence = new Map<string, StartEvidence>();
@@ -122,7 +122,7 @@ export class NodeAges {
   async #firstCommit(
     { topic, partitions }: TopicToAssign,
     firstReader: Creation,
-    { session, offsets }: GroupMember,
+    { session, offsets }: ZookeeperMember,
   ): Promise<Creation | null> {
     const { config, signal } = this.#context;
     const folder = await session.exists(this.#paths.offsetsOf(topic));

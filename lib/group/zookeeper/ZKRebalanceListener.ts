@@ -15,8 +15,8 @@ import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { AttemptResult, Driver, DriverParts } from '../Driver';
 import type { StoppedPartitions } from '../Handover';
 import { NodeAges } from './NodeAges';
-import type { GroupMember, Plan } from './GroupMember';
-import { MemberSessions } from './MemberSessions';
+import type { ZookeeperMember, Plan } from './ZookeeperMember';
+import { ZookeeperMemberSessions } from './ZookeeperMemberSessions';
 import type { ClaimResult } from './PartitionOwnership';
 
 /** The backoff after a failed claim if a conflicting owner znode has already been deleted. */
@@ -34,7 +34,7 @@ export interface ZookeeperHooks {
 
 /** The state that the steps of one rebalance attempt share. */
 interface Attempt {
-  readonly member: GroupMember;
+  readonly member: ZookeeperMember;
   /**
    * The new assignment of a cooperative member. Partitions in this assignment keep running during the rebalance. Null
    * if all partitions must stop, as they do for an eager member.
@@ -57,7 +57,7 @@ export class ZKRebalanceListener implements Driver {
   readonly #context: Context;
   readonly #parts: DriverParts;
   /** The member's ZooKeeper sessions. */
-  readonly #sessions: MemberSessions;
+  readonly #sessions: ZookeeperMemberSessions;
   readonly #ages: NodeAges;
   readonly #move: PostponedMove;
   readonly #hooks: ZookeeperHooks;
@@ -77,7 +77,7 @@ export class ZKRebalanceListener implements Driver {
     this.#context = runs.context;
     this.#parts = parts;
     this.#hooks = hooks;
-    this.#sessions = new MemberSessions(this.#context, {
+    this.#sessions = new ZookeeperMemberSessions(this.#context, {
       consumerId,
       subscription,
       cluster,
@@ -273,7 +273,7 @@ export class ZKRebalanceListener implements Driver {
   }
 
   /** Returns true if nothing has changed for this member's topics, and its owner znodes still exist. */
-  async #isUpToDate(member: GroupMember, plan: Plan): Promise<boolean> {
+  async #isUpToDate(member: ZookeeperMember, plan: Plan): Promise<boolean> {
     const held = this.#parts.handover.owned;
     return (
       !plan.wasMissing &&
@@ -293,7 +293,7 @@ export class ZKRebalanceListener implements Driver {
    * - A registration is so malformed that no member can compute an assignment. The method then throws, and this member
    *   keeps its partitions.
    */
-  async #planOrNull(member: GroupMember): Promise<Plan | null> {
+  async #planOrNull(member: ZookeeperMember): Promise<Plan | null> {
     try {
       return await member.plan();
     } catch (error) {
@@ -307,14 +307,14 @@ export class ZKRebalanceListener implements Driver {
    * partitions. If `plan` assigns it different ones, it may put off the change for a short time (see `PostponedMove`).
    * That is allowed only while every partition of its topics has an owner, so that no partition is left unread.
    */
-  async #mayKeep(member: GroupMember, plan: Plan): Promise<boolean> {
+  async #mayKeep(member: ZookeeperMember, plan: Plan): Promise<boolean> {
     if (!this.#parts.handover.isReading(plan.mine)) return this.#move.postpone() && member.areAllOwned(plan);
     this.#move.cancel();
     return true;
   }
 
   /** Returns the current member. If its session has ended, opens a new session and registers again. */
-  async #currentMember(): Promise<GroupMember> {
+  async #currentMember(): Promise<ZookeeperMember> {
     const { current } = this.#sessions;
     if (current !== null) return current;
     // Drop any partitions that were started after their session had been lost.

@@ -19,7 +19,11 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'a reader of another topic interrupts this member',
     edits: [
-      { file: 'lib/group/zookeeper/GroupMember.ts', find: 'comparable(own)', replace: 'comparable(topics)' },
+      {
+        file: 'lib/group/zookeeper/ZookeeperMember.ts',
+        find: 'comparable(own)',
+        replace: 'comparable(topics)',
+      },
     ],
     spec: {
       file: 'integration/zookeeperGroup/restartingMember.ci.spec.ts',
@@ -52,7 +56,7 @@ export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
     fault: 'roundrobin considers only the topics of the member itself',
     edits: [
       {
-        file: 'lib/group/zookeeper/GroupMember.ts',
+        file: 'lib/group/zookeeper/ZookeeperMember.ts',
         find: "assignorOf(config).name === 'range'",
         replace: 'true',
       },

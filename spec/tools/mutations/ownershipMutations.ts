@@ -83,7 +83,7 @@ export const OWNERSHIP_MUTATIONS: readonly Mutation[] = [
     fault: 'the watch on an owner node that blocks a claim does not end the pause',
     edits: [
       {
-        file: 'lib/group/zookeeper/GroupMember.ts',
+        file: 'lib/group/zookeeper/ZookeeperMember.ts',
         find: '&& member.ownership.watchFired(path))\n        onChange.conflictGone();',
         replace: '&& member.ownership.watchFired(path)) return;',
       },

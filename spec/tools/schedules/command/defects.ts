@@ -265,7 +265,7 @@ export const DEFECTS: readonly Defect[] = [
     rule: 'settles',
     edits: [
       {
-        file: 'lib/group/zookeeper/GroupMember.ts',
+        file: 'lib/group/zookeeper/ZookeeperMember.ts',
         find: 'await this.#registry.update(subscription);',
         replace: '',
       },

@@ -1,5 +1,5 @@
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
-import type { GroupMember, Plan } from '../../../../lib/group/zookeeper/GroupMember';
+import type { ZookeeperMember, Plan } from '../../../../lib/group/zookeeper/ZookeeperMember';
 import { NodeAges } from '../../../../lib/group/zookeeper/NodeAges';
 import { GroupPaths } from '../../../../lib/zookeeper/paths';
 import { configOf, contextOf } from '../../fetch/support/parts';
@@ -39,7 +39,7 @@ async function evidenceIn({ partition, members, nodes = {}, isInKafka }: Scene, 
       exists: (path: string) => Promise.resolve(nodes[path] === undefined ? null : creation(nodes[path])),
     },
     offsets: { store },
-  } as unknown as GroupMember;
+  } as unknown as ZookeeperMember;
   return (await ages.evidenceFor([{ topic: 't', partition: 1 }], plan, member)).get('t/1');
 }
 

@@ -1,10 +1,10 @@
 import type { SessionState } from '../../common/lease';
 import type { Context } from '../../config/Context';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
-import { GroupMember, type GroupMemberEvents, type GroupMemberOptions } from './GroupMember';
+import { ZookeeperMember, type ZookeeperMemberEvents, type ZookeeperMemberOptions } from './ZookeeperMember';
 
-export interface MemberSessionsOptions extends Omit<GroupMemberOptions, 'onChange'> {
-  readonly onChange: Omit<GroupMemberEvents, 'stateChanged'> & {
+export interface ZookeeperMemberSessionsOptions extends Omit<ZookeeperMemberOptions, 'onChange'> {
+  readonly onChange: Omit<ZookeeperMemberEvents, 'stateChanged'> & {
     /** Called when the session is lost, so other members may own our partitions by now. */
     sessionLost(session: ZookeeperSession): void;
   };
@@ -14,11 +14,11 @@ export interface MemberSessionsOptions extends Omit<GroupMemberOptions, 'onChang
  * Manages this member's successive ZooKeeper sessions. There is one session at a time, and `renew` replaces it after it
  * ends.
  */
-export class MemberSessions {
+export class ZookeeperMemberSessions {
   readonly #context: Context;
-  readonly #options: MemberSessionsOptions;
+  readonly #options: ZookeeperMemberSessionsOptions;
   /** The member in the current session. Null until it has registered, and again while a new session is being opened. */
-  #member: GroupMember | null = null;
+  #member: ZookeeperMember | null = null;
   /**
    * The most recently opened session. It is kept even while `#member` is null, so that `renew` or `close` can end it.
    */
@@ -26,7 +26,7 @@ export class MemberSessions {
   /** The last session for which `session:lost` was emitted, so that the event is not emitted twice. */
   #lostSession: ZookeeperSession | null = null;
 
-  constructor(context: Context, options: MemberSessionsOptions) {
+  constructor(context: Context, options: ZookeeperMemberSessionsOptions) {
     this.#context = context;
     this.#options = options;
   }
@@ -40,7 +40,7 @@ export class MemberSessions {
   }
 
   /** The member in the current session, or null if there is no session or it has ended. */
-  get current(): GroupMember | null {
+  get current(): ZookeeperMember | null {
     const state = this.sessionState;
     return state === 'connected' || state === 'suspended' ? this.#member : null;
   }
@@ -49,10 +49,10 @@ export class MemberSessions {
    * Replaces the previous ZooKeeper session, if any, with a new one, and registers this member in the group. If this
    * method rejects, `current` is null.
    */
-  async renew(): Promise<GroupMember> {
+  async renew(): Promise<ZookeeperMember> {
     this.#giveUpMember();
     const { events } = this.#context;
-    const stateChanged: GroupMemberEvents['stateChanged'] = (state, session) => {
+    const stateChanged: ZookeeperMemberEvents['stateChanged'] = (state, session) => {
       const { id: sessionId, timeoutMs } = session;
       if (state === 'connected') {
         this.#session = session;
@@ -62,7 +62,7 @@ export class MemberSessions {
       if (state === 'lost') this.#lost(session);
     };
     const options = { ...this.#options, onChange: { ...this.#options.onChange, stateChanged } };
-    return (this.#member = await GroupMember.join(this.#context, options, this.#session));
+    return (this.#member = await ZookeeperMember.join(this.#context, options, this.#session));
   }
 
   /** Closes the session. Never rejects. */

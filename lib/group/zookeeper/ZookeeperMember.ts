@@ -22,8 +22,8 @@ import { ConsumerRegistry, type RegisteredMember } from './ConsumerRegistry';
 import { PartitionOwnership, type AssignedPartition } from './PartitionOwnership';
 import { tooManyOwnerNodes } from './tooManyOwnerNodes';
 
-/** The callbacks through which a `GroupMember` reports changes in ZooKeeper. */
-export interface GroupMemberEvents {
+/** The callbacks through which a `ZookeeperMember` reports changes in ZooKeeper. */
+export interface ZookeeperMemberEvents {
   membersChanged(): void;
   topicChanged(): void;
   /** Called when another member's owner znode, which blocked our claim, has been deleted. */
@@ -37,7 +37,7 @@ export interface GroupMemberEvents {
   stateChanged(state: SessionState, session: ZookeeperSession): void;
 }
 
-export interface GroupMemberOptions {
+export interface ZookeeperMemberOptions {
   readonly consumerId: string;
   readonly subscription: OwnSubscription;
   readonly cluster: Cluster;
@@ -45,7 +45,7 @@ export interface GroupMemberOptions {
   readonly openSession: OpenSession;
   /** How many owner nodes this member has created in all its sessions, by topic. */
   readonly ownerNodesCreated: Map<string, number>;
-  readonly onChange: GroupMemberEvents;
+  readonly onChange: ZookeeperMemberEvents;
   /** Called in each new session before the member registers. If it rejects, the member does not register. */
   readonly beforeRegistering: (session: ZookeeperSession) => Promise<void>;
 }
@@ -87,7 +87,7 @@ export interface Plan {
  * This member of a ZooKeeper group during one session. It registers, computes assignments, and holds the owner znodes.
  * Each new session needs a new instance.
  */
-export class GroupMember {
+export class ZookeeperMember {
   readonly session: ZookeeperSession;
   readonly cluster: Cluster;
   readonly ownership: PartitionOwnership;
@@ -97,7 +97,7 @@ export class GroupMember {
    */
   absentTopics: readonly string[] = [];
   readonly #context: Context;
-  readonly #options: GroupMemberOptions;
+  readonly #options: ZookeeperMemberOptions;
   readonly #paths: GroupPaths;
   readonly #registry: ConsumerRegistry;
   /** The internal topics that filters never select. */
@@ -107,7 +107,7 @@ export class GroupMember {
 
   private constructor(
     context: Context,
-    options: GroupMemberOptions,
+    options: ZookeeperMemberOptions,
     session: ZookeeperSession,
     paths: GroupPaths,
   ) {
@@ -133,9 +133,9 @@ export class GroupMember {
    */
   static async join(
     context: Context,
-    options: GroupMemberOptions,
+    options: ZookeeperMemberOptions,
     last: ZookeeperSession | null,
-  ): Promise<GroupMember> {
+  ): Promise<ZookeeperMember> {
     const { config, logger, signal } = context;
     const { onChange } = options;
     const paths = new GroupPaths(config['group.id']);
@@ -149,7 +149,7 @@ export class GroupMember {
     const onState = (state: SessionState): void => onChange.stateChanged(state, session);
     const session = await options.openSession({ logger, signal, onWatch, onState }, last);
     onChange.stateChanged('connected', session);
-    const member = new GroupMember(context, options, session, paths);
+    const member = new ZookeeperMember(context, options, session, paths);
     try {
       await member.cluster.useSession(session, signal);
       await member.cluster.watchForKraft();
