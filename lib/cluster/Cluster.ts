@@ -24,10 +24,11 @@ import { MetadataCache, type Leader, type RefreshOptions } from './MetadataCache
 import { ReachableListeners } from './ReachableListeners';
 import { SetUpWarnings } from './SetUpWarnings';
 import type { TopicIdentity } from './TopicIdentity';
+import { TopicRecreations } from './TopicRecreations';
 import { unchangedTopics } from './unchangedTopics';
 import { withAddressHints } from './withAddressHints';
 import { withinLoginLimit } from './withinLoginLimit';
-import { ZookeeperRegistry, type ExistingTopic, type TopicNode } from './ZookeeperRegistry';
+import { ZookeeperRegistry, type ExistingTopic } from './ZookeeperRegistry';
 
 export type { Leader } from './MetadataCache';
 
@@ -40,8 +41,6 @@ const STARTING_MS = 2_000;
  * The timeout for checking that the brokers registered in ZooKeeper belong to our cluster. It includes the DNS look-up.
  */
 const PROOF_LIMIT_MS = 10_000;
-/** How long a commit waits for the check that its topics have not been deleted and recreated. */
-const CONFIRM_LIMIT_MS = 1_000;
 /**
  * How long an unused fetcher or coordinator connection stays open. This is long enough to outlast a leader election.
  */
@@ -101,6 +100,7 @@ export class Cluster {
   readonly #context: Omit<Context, 'signal'>;
   readonly #options: ClusterOptions;
   readonly #identity = new ClusterIdentity();
+  readonly #recreations: TopicRecreations;
   readonly #warnings = new Set<string>();
   #tiedTo: NamedCluster | null = null;
   #current: { readonly session: ZookeeperSession; readonly registry: ZookeeperRegistry } | null = null;
@@ -142,6 +142,10 @@ export class Cluster {
       hasOffsetsTopic: () => !usesZookeeper(config) || !this.readsZookeeper(this.#current?.session),
       startingMs: serverTimeoutMs ?? STARTING_MS,
       headStartMs: serverTimeoutMs === undefined ? HEAD_START_MS : SHORT_HEAD_START_MS,
+    });
+    this.#recreations = new TopicRecreations(this.metadata, context.events, {
+      registry: () => this.#currentRegistry(),
+      refresh: (topics, signal) => this.refresh(assumed(topics), { signal }),
     });
   }
 
@@ -260,7 +264,10 @@ export class Cluster {
     const found = new Map<string, readonly number[] | ConnectorError>(Array.from(topics, (one) => [one, []]));
     const registry = found.size === 0 ? null : await this.#currentRegistry();
     if (registry === null) return this.partitionsAtBrokers([...found.keys()], signal);
-    for (const { name, partitions } of await this.#compared(registry, registry.partitionsOf(found.keys()))) {
+    for (const { name, partitions } of await this.#recreations.compared(
+      registry,
+      registry.partitionsOf(found.keys()),
+    )) {
       if (partitions === null) found.delete(name);
       else found.set(name, partitions);
     }
@@ -296,7 +303,9 @@ export class Cluster {
    */
   async existingTopics(topics: Iterable<string>): Promise<readonly ExistingTopic[]> {
     const registry = await this.#currentRegistry();
-    return registry === null ? assumed(topics) : this.#compared(registry, registry.existingTopics(topics));
+    return registry === null
+      ? assumed(topics)
+      : this.#recreations.compared(registry, registry.existingTopics(topics));
   }
 
   /** Refreshes the metadata of these topics. If that fails, checks whether a different cluster has replaced ours. */
@@ -360,33 +369,9 @@ export class Cluster {
     return lookUpOffsets(this, partitions, lookUp);
   }
 
-  /**
-   * Checks whether these topics were deleted and recreated, and if so, sets `isGone` on their identities. Skips a topic
-   * if a broker has just confirmed that it exists.
-   *
-   * The check runs before offset commits, which must work even while brokers are down. It therefore never rejects, and
-   * normally gives up after `CONFIRM_LIMIT_MS`. There is one exception: if a topic already seems to be deleted, the
-   * check waits until ZooKeeper has responded or the request has failed.
-   */
-  async confirmTopics(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
-    const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);
-    const withId = unconfirmed.filter(([, { id }]) => id !== null).map(([name]) => name);
-    if (unconfirmed.length === 0) return;
-    const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
-    const suspects = unconfirmed.flatMap(([, identity]) => (identity.mayBeDeleted ? identity : []));
-    // If some topics seem to be deleted, wait for the check in ZooKeeper. That request can fail even in a live session,
-    // if the connection keeps breaking. Record the outcome, because after a failure no offsets may be committed for
-    // those topics.
-    if (suspects.length > 0) {
-      const [{ status }] = await Promise.allSettled([ofZookeeper]);
-      for (const suspect of suspects)
-        suspect.report(status === 'fulfilled' ? 'ZooKeeper responded' : 'ZooKeeper failed');
-    }
-    await new Deadline(CONFIRM_LIMIT_MS)
-      .run(async (signal) => {
-        if (!(await ofZookeeper) && withId.length > 0) await this.refresh(assumed(withId), { signal });
-      })
-      .catch(() => undefined);
+  /** See {@link TopicRecreations.confirm}. */
+  confirmTopics(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
+    return this.#recreations.confirm(topics);
   }
 
   /** See {@link unchangedTopics}. */
@@ -408,14 +393,9 @@ export class Cluster {
     return identities();
   }
 
-  /**
-   * Marks a topic as recreated and emits the event. Called when the stored offsets turn out to be older than the topic.
-   */
+  /** See {@link TopicRecreations.found}. */
   foundRecreated(topic: string): void {
-    const { identity } = this.metadata.topic(topic);
-    if (identity.isRecreated) return;
-    identity.markRecreated();
-    this.#context.events.emit('topic:recreated', { topic });
+    this.#recreations.found(topic);
   }
 
   /**
@@ -476,53 +456,6 @@ export class Cluster {
   async #currentRegistry(registry = this.#registry): Promise<ZookeeperRegistry | null> {
     if (registry === null || this.#context.config['bootstrap.servers'] === undefined) return registry;
     return (await registry.hasBrokers()) ? registry : null;
-  }
-
-  /**
-   * Checks in ZooKeeper whether these topics were recreated, and marks those that were. Resolves with true if the check
-   * was made. Resolves with false if there is no ZooKeeper session, or the brokers no longer register in ZooKeeper.
-   */
-  async #confirmInZookeeper(topics: Iterable<string>): Promise<boolean> {
-    const registry = await this.#currentRegistry();
-    if (registry !== null) await this.#compared(registry, registry.existingTopics(topics));
-    return registry !== null;
-  }
-
-  /**
-   * Waits for `reading`, a pending read of topic znodes, and returns its result. Also compares each znode with the one
-   * that was seen before, to detect recreated topics. A topic counts as recreated if its znode is newer, unless that
-   * znode still holds the same topic id.
-   */
-  async #compared<N extends TopicNode>(registry: ZookeeperRegistry, reading: Promise<N[]>): Promise<N[]> {
-    const nodes = await reading;
-    for (const { name, createdBy, id: idInNode } of nodes) {
-      const topic = this.metadata.topic(name);
-      const { identity } = topic;
-      const recreate = (id: string | null): void => {
-        topic.recreate(id);
-        this.metadata.report(name, 'recreated');
-      };
-      const isNewer = (): boolean => createdBy > (topic.createdBy ?? createdBy);
-      if (isNewer()) {
-        const id = await registry.topicId(name);
-        // A concurrent look-up may have handled the new znode during the wait.
-        if (!isNewer()) continue;
-        const hasSameId = id === topic.identity.id && id === (topic.idInNode ?? id) && !topic.hasNewId;
-        if (id === null || !hasSameId) recreate(id);
-        topic.createdBy = createdBy;
-      } else if (topic.createdBy === null && topic.isRead && identity.id !== null) {
-        // This client has been consuming the topic, but has no earlier znode to compare this one with. That happens
-        // while a group migrates between ZooKeeper and the coordinator. The topic may have been recreated in the
-        // meantime, so compare the id in the znode with the id of the topic that was consumed.
-        const id = await registry.topicId(name);
-        if (topic.identity === identity && id !== null && id !== identity.id) recreate(id);
-      }
-      topic.createdBy ??= createdBy;
-      if (idInNode !== undefined && createdBy === topic.createdBy) topic.idInNode = idInNode;
-      topic.hasNewId = false;
-      topic.identity.report('same topic');
-    }
-    return nodes;
   }
 
   /** Returns true if at least one broker in this registry belongs to our cluster. */
