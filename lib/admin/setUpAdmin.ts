@@ -87,5 +87,7 @@ function storageIn(given: ReadonlyMap<string, unknown>, usesZookeeper: boolean):
   if ('problem' in read) throw wrongArguments([`offsets.storage: ${read.problem}`]);
   if (read.value === 'kafka') return 'kafka';
   if (usesZookeeper) return 'zookeeper';
-  throw wrongArguments(['offsets.storage: is zookeeper, but zookeeper.connect (--zookeeper) is missing']);
+  throw wrongArguments([
+    'offsets.storage=zookeeper needs the address of ZooKeeper, but zookeeper.connect (--zookeeper) is missing',
+  ]);
 }

@@ -149,7 +149,7 @@ async function fetchFor(leader: LeaderAccess, searches: readonly Search[], maxBy
     if (fetched?.errorCode === NONE) continueSearch(search, fetched, leader);
     else if (fetched !== undefined) search.time = refusal(fetched, broker);
     else if (maxBytes === FETCH_SIZES.at(-1)) {
-      const text = `broker ${broker} responds to fetches without their partitions, perhaps because of a quota`;
+      const text = `broker ${broker} leaves requested partitions out of its fetch responses, perhaps because of a quota`;
       search.time = new ConnectorError('BROKER_UNREACHABLE', text, { broker });
     }
   }

@@ -12,9 +12,8 @@ import type { GroupRecord } from './readGroups';
  */
 export function phaseOf({ zookeeper, kafka, hasNodes }: GroupRecord): MigrationPhase | null {
   if (zookeeper?.migration != null) return zookeeper.migration.state.phase;
-  // The group has no migration znode. It may have finished a migration, which deletes all its znodes and leaves the
-  // phase in Kafka's offset metadata. But if the group has znodes again, members have returned to ZooKeeper since then,
-  // and the phase in Kafka is outdated.
+  // `migrate finish` deletes all znodes of the group, so afterwards only Kafka knows the phase. If the group has any
+  // znodes now, members have joined through ZooKeeper again, and the phase in Kafka no longer applies.
   return hasNodes === true ? null : (kafka?.mark ?? null);
 }
 

@@ -22,7 +22,7 @@ export function selectedPartitions(
   const membership = config['group.membership'];
   if (membership !== 'none') {
     throw wrongArguments([
-      `the option partitions needs group.membership=none, but that is ${membership}: a group assigns the partitions itself`,
+      `the option partitions needs group.membership=none. With group.membership=${membership}, the group assigns the partitions`,
     ]);
   }
   const listed = partitionsGiven(given, 'the option partitions takes a list of { topic, partition }');

@@ -15,8 +15,9 @@ interface ThreadScript {
 }
 
 /**
- * Returns what a worker thread is started with. Its entry is a file, as that of a plain Worker is. With `eval`, Node
- * would skip the `--import` preloads, and some module hooks, such as OpenTelemetry's, cannot load a `data:` URL.
+ * Returns the entry point and the options for a new worker thread. The entry point is a file wherever Node allows one,
+ * because both alternatives have drawbacks. With `eval`, Node skips the `--import` preloads. With a `data:` URL, some
+ * module hooks fail, such as OpenTelemetry's.
  */
 export function threadScript(): ThreadScript {
   const main = mainFile();
