@@ -49,7 +49,7 @@ export async function withDeadLetters({ stream, store, producer }: Application):
     async onFailure({ topic, partition, offset }, error, { raw }) {
       const own = Object.fromEntries(raw.headers.map(({ key, value }) => [key, value ?? '']));
       const source = `${topic}/${partition}@${offset}`;
-      const headers = { ...own, 'dead.source': source, 'dead.error': String(error) };
+      const headers = { ...own, 'dead.source': source, 'dead.error': String(error).slice(0, 1_000) };
       await producer.send({ topic: 'orders.dead', messages: [{ key: raw.key, value: raw.value, headers }] });
     },
   });

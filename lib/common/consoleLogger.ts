@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 
 import { ConnectorError } from './errors';
-import { errorText } from './errorText';
+import { errorText, shortened } from './errorText';
 import { silentLogger, type Logger } from './logger';
 import { printable } from './printable';
 
@@ -32,7 +32,8 @@ export function messageLine(message: string, fields: object = {}): string {
   const code = ConnectorError.is(error) ? ` [${error.code}]` : '';
   // Append the error's text only if the message does not contain it yet. Some messages include that text, so that it is
   // visible even with a logger that ignores the fields.
-  const text = why === '' || message.includes(why) ? '' : `: ${why}`;
+  const text =
+    why === '' || message.includes(why) ? '' : `: ${ConnectorError.is(error) ? why : shortened(why)}`;
   const line = `${message}${more}${text}${code}`;
   return line.replace(/\s*\n\s*/g, ' ');
 }

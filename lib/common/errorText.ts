@@ -3,6 +3,7 @@
  * `thread:error:code:library:function:reason:file:line:more`.
  */
 const OPENSSL_REASON = /:error:[\dA-F]{8}:[^:]*:[^:]*:([^:]+):/;
+const MAX_CHARS = 1_000;
 
 /**
  * Returns a readable text for any thrown value. It checks properties instead of using `instanceof`, because Node's own
@@ -17,6 +18,14 @@ export function errorText(error: unknown): string {
   if (!('message' in error)) return 'unknown error';
   const message = String(error.message);
   return OPENSSL_REASON.exec(message)?.[1] ?? message;
+}
+
+/**
+ * Shortens the text of an application's error for a message of ours. A validator's text can be larger than the record
+ * that it rejects, and would flood the log, or make a dead letter too large to send.
+ */
+export function shortened(text: string): string {
+  return text.length <= MAX_CHARS ? text : `${text.slice(0, MAX_CHARS)}... (${text.length} characters)`;
 }
 
 /** Returns true if a socket error means that the peer has closed the connection. */

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Socket } from 'node:net';
 
-import { errorText } from './errorText';
+import { errorText, shortened } from './errorText';
 import type { HostAddresses } from './HostAddresses';
 
 /**
@@ -52,6 +52,6 @@ export async function socketFrom(
     // be lost, because Kafka and ZooKeeper servers send nothing before the client does.
     return socket.setNoDelay().resume();
   } catch (cause) {
-    throw new Error(`socketFactory failed: ${errorText(cause)}`, { cause });
+    throw new Error(`socketFactory failed: ${shortened(errorText(cause))}`, { cause });
   }
 }

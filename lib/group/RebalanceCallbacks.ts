@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ConsumerRebalanceListener, PartitionOwner } from '../common/ConsumerRebalanceListener';
 import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
-import { errorText } from '../common/errorText';
+import { errorText, shortened } from '../common/errorText';
 import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/signals';
@@ -161,7 +161,7 @@ export class RebalanceCallbacks {
       const over = untilAnyAborted([finished.signal, ...signals], (signal) => delay(this.#limitMs, signal));
       if (await Promise.race([call.then(() => true), over.then(() => false)])) return null;
     } catch (cause) {
-      const text = `${name} of the rebalance listener threw an error: ${errorText(cause)}`;
+      const text = `${name} of the rebalance listener threw an error: ${shortened(errorText(cause))}`;
       throw new ConnectorError('REBALANCE_FAILED', text, { cause });
     } finally {
       this.#isWaiting = false;

@@ -1,6 +1,6 @@
 import { isUint8Array } from 'node:util/types';
 
-import { errorText } from '../../common/errorText';
+import { errorText, shortened } from '../../common/errorText';
 import { shownValue } from '../../common/shownValue';
 import type { CodecName, Decompressor, Inflate } from './codecs';
 import { isTooLarge, TooLargeError } from './damage';
@@ -33,7 +33,7 @@ function callCodec(name: CodecName, codec: Decompressor, compressed: Buffer, max
     return codec(compressed, maxBytes);
   } catch (error) {
     if (isTooLarge(error)) throw error;
-    throw new CustomCodecError(`the application's ${name} codec threw: ${errorText(error)}`, {
+    throw new CustomCodecError(`the application's ${name} codec threw: ${shortened(errorText(error))}`, {
       cause: error,
     });
   }

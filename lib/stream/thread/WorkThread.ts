@@ -1,7 +1,7 @@
 import { setEnvironmentData, type Worker } from 'node:worker_threads';
 
 import { ConnectorError } from '../../common/errors';
-import { errorText } from '../../common/errorText';
+import { errorText, shortened } from '../../common/errorText';
 import type { Logger } from '../../common/logger';
 import { packError, unpackError } from './packedError';
 import type { PackedMessages } from './packedMessages';
@@ -185,6 +185,6 @@ export class WorkThread {
 }
 
 function loadError(url: string, cause: unknown): ConnectorError {
-  const text = `forEachInThread cannot load ${url}: ${errorText(cause)}`;
+  const text = `forEachInThread cannot load ${url}: ${shortened(errorText(cause))}`;
   return new ConnectorError('CONFIG_INVALID', text, { cause, faults: [text] });
 }

@@ -39,3 +39,15 @@ it('consoleLogger writes the message and code of an error on one line, without i
     [`${PREFIX} it fails, because why not`],
   ]);
 });
+
+it("consoleLogger shortens a long error of the application, but not the connector's own", () => {
+  const text = 'x'.repeat(5_000);
+  const { warn } = written(() => {
+    for (const error of [new Error(text), new ConnectorError('CONFIG_INVALID', text)])
+      consoleLogger('billing').warn('failed', { error });
+  });
+  expect(warn).toEqual([
+    [`${PREFIX} failed: ${'x'.repeat(1_000)}... (5000 characters)`],
+    [`${PREFIX} failed: ${text} [CONFIG_INVALID]`],
+  ]);
+});
