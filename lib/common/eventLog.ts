@@ -41,8 +41,10 @@ export function logEvents(events: Events, logger: Logger, membership: () => keyo
   events.on('partitions:lost', (fields) => logger.info('partitions lost', fields));
   events.on('partition:failed', (fields) => logger.error('a partition has stopped', fields));
   events.on('offset:reset', (fields) => {
-    if (fields.why === 'none') logger.info('no offset was stored: the position has been looked up', fields);
-    else logger.warn('the stored offset is no longer in the log: using auto.offset.reset', fields);
+    const { topic, partition, from, to, why } = fields;
+    const move = `moves ${topic}/${partition} from offset ${from} to ${to}`;
+    if (why === 'none') logger.info('no offset was stored: the position has been looked up', fields);
+    else logger.warn(`the stored offset is no longer in the log: auto.offset.reset ${move}`, fields);
   });
   events.on('partition:truncated', (fields) => {
     const { topic, partition, from, to } = fields;

@@ -1,6 +1,6 @@
 import { ConnectorError } from '../common/errors';
-import { barePartition, namesOf } from '../common/partitionNames';
-import type { TopicPartition } from '../common/types';
+import { barePartition, namesOf, shortList } from '../common/partitionNames';
+import type { NextOffset, TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import { NONE } from '../kafka/protocol/errorCodes';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
@@ -82,7 +82,7 @@ export class FetchPositions {
       revision: assigned.partition.fetch.revision,
     }));
     const resets = await lookUpResets(this.#context, partitions, link);
-    const skipping: TopicPartition[] = [];
+    const skipping: NextOffset[] = [];
     const inDoubt: TopicPartition[] = [];
     for (const [index, { assigned, revision }] of requested.entries()) {
       const reset = resets[index];
@@ -99,7 +99,8 @@ export class FetchPositions {
       const why = from === null ? 'none' : 'out-of-range';
       this.#context.events.emit('offset:reset', { ...barePartition(partition), from, to, why });
       this.#context.logger.debug(`${assigned.key} starts at offset ${to}`, { reason });
-      if (reason === 'old partition' && to > 0) skipping.push(partition);
+      if (reason === 'old partition' && to > 0)
+        skipping.push({ ...barePartition(partition), nextOffset: to });
       if (reason === 'in doubt' || (reason === 'recreated' && leader.topic.isRecreationAssumed))
         inDoubt.push(partition);
     }
@@ -110,9 +111,10 @@ export class FetchPositions {
       );
     }
     if (skipping.length === 0) return;
+    const starts = shortList(skipping.map(({ nextOffset }) => nextOffset));
     this.#context.logger.warn(
       `the group has committed before, but has no offset for ${namesOf(skipping)}, so auto.offset.reset skips the older messages ` +
-        'there. If its settings have changed, see "Changed settings" in docs/reference/delivery.md. Otherwise, to read them, ' +
+        `there (up to offset ${starts}). If its settings have changed, see "Changed settings" in docs/reference/delivery.md. Otherwise, to read them, ` +
         'seek, or stop the group and run zkconsumer reset-offsets',
     );
   }

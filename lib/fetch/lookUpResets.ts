@@ -66,7 +66,7 @@ async function reportSkipping(
   if (onSkipping === undefined || offset === 0) return;
   // A failure must not discard the position that was found, because a second look-up could find a later one.
   const first = await list(partition, 'smallest').then(orNull, () => null);
-  if (first !== null && first.offset < offset) onSkipping(partition.topic);
+  if (first !== null && first.offset < offset) onSkipping(keyOf(partition), first.offset, offset);
 }
 
 /**

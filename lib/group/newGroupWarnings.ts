@@ -42,11 +42,11 @@ export function skippedBacklogWarning(
   const group = config['group.id'];
   if (group === '' || config.given.has('auto.offset.reset') || !setUpWarnings.isDue('auto.offset.reset'))
     return undefined;
-  return (topic) =>
+  return (partition, from, to) =>
     setUpWarnings.warn(
       'auto.offset.reset',
-      `auto.offset.reset is not set, so group ${excerpt(group)} skips the existing messages in topic ` +
-        `"${topic}" and wherever else it has no offset, unless you seek. If that is intended, set ` +
+      `auto.offset.reset is not set, so group ${excerpt(group)} skips the existing messages in ${partition} ` +
+        `(from offset ${from} to ${to}) and wherever else it has no offset, unless you seek. If that is intended, set ` +
         'auto.offset.reset=latest. If the group has read the topic before, see "Changed settings" in ' +
         'docs/reference/delivery.md. Otherwise, to read those messages, stop the group and run "zkconsumer ' +
         `reset-offsets --to-earliest --execute" with your cluster's address, --group, and a --topic for each new ` +

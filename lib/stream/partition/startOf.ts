@@ -27,7 +27,7 @@ export interface StartEvidence {
   /** True if the group is known to have committed an offset for any partition. */
   readonly hasCommitted: boolean;
   /** Called if the group is new, and the partition starts after existing messages. */
-  readonly onSkipping?: ((topic: string) => void) | undefined;
+  readonly onSkipping?: ((partition: string, from: number, to: number) => void) | undefined;
 }
 
 export const NO_EVIDENCE: StartEvidence = { isAdded: false, hasCommitted: false };

@@ -26,7 +26,7 @@ const COPY_TO_KAFKA = /If this was a ZooKeeper group/;
 const SET_STORAGE = /restart with offsets\.storage=kafka and dual\.commit\.enabled=false/;
 const SET_MEMBERSHIP = /set group\.membership=coordinator/;
 const NEW_GROUP =
-  /skips the existing messages.*intended, set auto\.offset\.reset=latest.*read the topic before.*reset-offsets.*--group, and a --topic for each/;
+  /skips the existing messages in \S+\/\d+ \(from offset \d+ to [1-9]\d*\).*intended, set auto\.offset\.reset=latest.*read the topic before.*reset-offsets.*--group, and a --topic for each/;
 const COPY_ADVICE = /only in ZooKeeper.*stop the group, and copy the offsets/;
 const CONTINUES = { values: ['backlog'], log: [] };
 

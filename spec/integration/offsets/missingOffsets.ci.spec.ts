@@ -40,7 +40,10 @@ async function commitOnly(
 }
 
 const skipWarningsOf = (members: readonly LocalMember[]): number[] =>
-  members.map(({ logged }) => logged.warnings.filter((text) => text.includes('has no offset for t/')).length);
+  members.map(
+    ({ logged }) =>
+      logged.warnings.filter((text) => /has no offset for t\/.*up to offset [1-9]/.test(text)).length,
+  );
 
 describe.each(['3.9', '4'] as const)(
   'with auto.offset.reset=largest on Kafka %s, all kinds of member',
