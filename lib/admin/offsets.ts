@@ -152,8 +152,8 @@ async function change(
 function warnOfExpiry({ logger, metadata }: ClusterAccess, record: GroupRecord): void {
   if (!isExpiring(coordinatedGroupOf(record), orNull(metadata)?.versions)) return;
   logger.warn(
-    "Kafka will delete the group's offsets, including the new ones, when offsets.retention.minutes " +
-      'have passed since its last member left the coordinator. Start a member that joins the ' +
+    'if the group stays stopped until offsets.retention.minutes after its last member left the coordinator, ' +
+      "Kafka will delete the group's offsets, including the new ones. Start a member that joins the " +
       'coordinator before then, or export the offsets, delete the group and import them again',
   );
 }

@@ -133,7 +133,7 @@ it('an import warns that Kafka will delete the offsets, unless the group returns
   const importTo = async (store: string): Promise<string> =>
     (await trial.command(`import-offsets --offsets-storage ${store} --from-file -`, undefined, stdout))
       .stderr;
-  expect(await importTo('kafka')).toContain('Kafka will delete');
+  expect(await importTo('kafka')).toMatch(/if the group stays stopped.*Kafka will delete/);
   expect(await importTo('zookeeper')).not.toContain('Kafka will delete');
   expect(await trial.read({})).toEqual({ values: ['backlog'], log: [] });
 });

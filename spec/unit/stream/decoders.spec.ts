@@ -33,6 +33,11 @@ describe('decoders.json', () => {
   /** Infers the type as `createMessageStreams` does. */
   const decoded = <V = Buffer>(decoder: Decoder<V>, text = '{"id":7}'): V => decoder(Buffer.from(text), AT);
 
+  it('refuses a byte order mark by name', () => {
+    for (const decoder of [decoders.json, decoders.json(isOrder)])
+      expect(() => decoded<unknown>(decoder, '\uFEFF{"id":7}')).toThrow('begins with a byte order mark');
+  });
+
   it('returns the type that is stated or checked, and otherwise unknown', () => {
     expect(decoded(decoders.json<Order>).id).toBe(7);
     expect(decoded(decoders.json<Order>()).id).toBe(7);
