@@ -41,7 +41,7 @@ afterAll(() => rm(folder, { recursive: true }));
 
 it('accepts the rules', async () => {
   expect((await runCommand('promtool', ['check', 'rules', rules])).stdout).toContain(
-    'SUCCESS: 6 rules found',
+    'SUCCESS: 7 rules found',
   );
 });
 
@@ -61,6 +61,22 @@ it.each<[string[], Survey | null]>([
   }));
   expect(await testAlerts(rules, series, alerts)).toContain('SUCCESS');
 });
+
+it.each([
+  [['GroupWithoutMembers'], 5, 1],
+  [[], 0, 1],
+  [[], 5, 0],
+])(
+  'fires %j for a stopped group with a lag of %i that had %i members before the monitor restarted',
+  async (alerts, lag, members) => {
+    const metrics = metricsOf(survey([report({ verdict: 'stopped', lag })]));
+    const series = Array.from(metrics.matchAll(/^([^#\s]+) (\S+)$/gm), ([, name = '', value]) => ({
+      series: name,
+      values: `${name.startsWith('kafka_consumergroup_members') ? members : 0}+0x9 _x10 ${value}+0x50`,
+    }));
+    expect(await testAlerts(rules, series, alerts)).toContain('SUCCESS');
+  },
+);
 
 it.each([
   [[], 1],

@@ -2,10 +2,13 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
 /** The code blocks between this heading of a page in docs/ and the next one. */
-export function blocksOf(page: string, heading: string): string[] {
+export function blocksOf(page: string, heading: string, language = '[jt]s'): string[] {
   const text = readFileSync(path.join(__dirname, '../../docs', page), 'utf8');
   const section = text.split(/^#+ /m).find((one) => one.startsWith(`${heading}\n`)) ?? '';
-  return Array.from(section.matchAll(/^```[jt]s\n(.*?)^```$/gms), ([, code = '']) => code);
+  return Array.from(
+    section.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms')),
+    ([, code = '']) => code,
+  );
 }
 
 export function run(code: string, variables: Readonly<Record<string, unknown>>): Promise<unknown> {
