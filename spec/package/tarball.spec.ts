@@ -44,7 +44,7 @@ describe('the tarball', () => {
       .map((name) => name.slice(0, -3));
     const page = ['icon.svg', 'index.html', 'page.css', 'page.js'].map((name) => `dist/${PAGE}${name}`);
     const built = modules.flatMap((name) => [`dist/${name}.d.ts`, `dist/${name}.js`]);
-    const top = ['CHANGELOG.md', 'LICENSE', 'README.md', 'package.json'];
+    const top = ['CHANGELOG.md', 'LICENSE', 'README.md', 'SECURITY.md', 'package.json'];
     const pages = await readdir(path.join(ROOT, 'docs'), { recursive: true });
     const docs = pages
       .filter((name) => path.extname(name) !== '' && !name.startsWith('internals/'))

@@ -7,6 +7,13 @@ const HEAD = `# Compatibility
 The package works with Kafka 0.8.1 to 4.4, including [KRaft clusters](#kraft-clusters). It reads all message formats and
 compression codecs. Coordinator groups, whose membership the brokers manage, need Kafka 0.9 or later.
 
+## Versions of this package
+
+- A program keeps working with later versions, apart from the corrections under "Check before you upgrade" in the [changelog](../../CHANGELOG.md).
+- Every version reads all data that earlier ones have stored in ZooKeeper, Kafka or offsets files, and shares a group with their members.
+- The public entry points are \`zookeeper-consumer-connector\`, its paths \`/admin\` and \`/testing\`, and the command \`zkconsumer\`.
+- The texts of errors and log messages may change. Match error codes, events and fields instead.
+
 ## ZooKeeper groups
 
 ZooKeeper groups are tested with each Kafka release in the table below, on two real brokers with a ZooKeeper chroot. The
