@@ -12,10 +12,11 @@ export function sectionOf(part: string, facts: RunFacts, { summary, details, che
   return `${[...blocks, ...limitBlocks(checks)].filter(Boolean).join('\n\n')}\n`;
 }
 
-/** For a part that has run without the clients with which --compare compares it. */
+/** For a part that has run without the clients with which --compare compares it. Only a failure shows all figures. */
 export function gateReport(checks: readonly Check[], cells: readonly CellResult[]): Report {
   const hasFailed = checks.some(failsRun) || cells.some(hasRedRun);
-  const details = cells.length === 0 ? [] : [othersText(cells), '', ...cellSections(cells)];
+  const details =
+    cells.length === 0 ? [] : [othersText(cells), '', ...(hasFailed ? cellSections(cells) : [])];
   return { summary: [hasFailed ? '**FAILED.**' : 'Passed.'], details, checks };
 }
 
