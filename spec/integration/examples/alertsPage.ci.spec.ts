@@ -60,7 +60,8 @@ it.each(['zookeeper', 'coordinator'] as const)(
     send(0, 'deleted', 'left');
     cluster.deleteRecords('orders', 0, 1);
 
-    expect((await runSection('Skip a stuck message', group))[0]).toBe('stuck\n');
+    const [printed = ''] = await runSection('Skip a stuck message', group);
+    expect(JSON.parse(printed)).toMatchObject({ offset: 204, payload: 'stuck' });
     await runSection('Save what retention has left', group);
 
     const second = await group.join();
