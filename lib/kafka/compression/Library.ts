@@ -9,16 +9,24 @@ const failures: string[] = [];
 export const libraryFailures: readonly string[] = failures;
 
 /**
+ * Returns a `require` that bundlers do not follow. They would fail on a native module, or omit a WebAssembly file. Call it
+ * only while a `Library` loads, because it throws in an ES module bundle, which has no `__filename`.
+ */
+export function unbundledRequire(): NodeJS.Require {
+  return createRequire(__filename);
+}
+
+/**
  * Loads a library on first use. The library is optional in the sense that the connector has a slower way to do the same
  * job. Loading can fail, because a library needs a native module, a WebAssembly file or internals of node:zlib.
  */
 export class Library<Api> {
   readonly #name: string;
   readonly #job: string;
-  readonly #load: (require: NodeJS.Require) => Api;
+  readonly #load: () => Api;
   #api: Api | null | undefined;
 
-  constructor(name: string, job: string, load: (require: NodeJS.Require) => Api) {
+  constructor(name: string, job: string, load: () => Api) {
     this.#name = name;
     this.#job = job;
     this.#load = load;
@@ -28,9 +36,7 @@ export class Library<Api> {
   get(): Api | null {
     if (this.#api !== undefined) return this.#api;
     try {
-      // Load the package through `createRequire`, so that bundlers do not try to bundle it. They would fail on a native
-      // module, or omit a WebAssembly file.
-      this.#api = this.#load(createRequire(__filename));
+      this.#api = this.#load();
     } catch (error) {
       this.#api = null;
       const [why] = errorText(error).split('\n');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 import { bufferOver } from './bufferOver';
-import { Library } from './Library';
+import { Library, unbundledRequire } from './Library';
 
 /** The global `WebAssembly` is declared here because the type definitions of Node 20 lack it. */
 declare const WebAssembly: {
@@ -68,7 +68,7 @@ export class WasmDecoder {
   #memory: { readonly bytes: Uint8Array; readonly buffer: ArrayBufferLike } | null = null;
 
   constructor(name: string, codec: string, start: (require: NodeJS.Require) => WasmInstance) {
-    this.#library = new Library(name, codec, start);
+    this.#library = new Library(name, codec, () => start(unbundledRequire()));
   }
 
   /**

@@ -1,4 +1,4 @@
-import { Library } from '../compression/Library';
+import { Library, unbundledRequire } from '../compression/Library';
 
 /** The functions of `@node-rs/crc32` that are used here. Each returns its checksum as an unsigned number. */
 interface CrcPackage {
@@ -16,7 +16,7 @@ export const LIBRARY_FROM_BYTES = 256;
 export const crcLibrary = new Library(
   '@node-rs/crc32',
   'checking checksums',
-  (require) => require('@node-rs/crc32') as CrcPackage,
+  () => unbundledRequire()('@node-rs/crc32') as CrcPackage,
 );
 
 /** Returns `view[start..end)` as a Uint8Array, which is the input type of the CRC library. Nothing is copied. */

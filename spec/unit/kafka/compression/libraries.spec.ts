@@ -1,5 +1,5 @@
 import { silentLogger } from '../../../../lib/common/logger';
-import { Library } from '../../../../lib/kafka/compression/Library';
+import { Library, unbundledRequire } from '../../../../lib/kafka/compression/Library';
 import { lz4Library } from '../../../../lib/kafka/compression/lz4Library';
 import { logSlowPaths } from '../../../../lib/kafka/compression/slowPaths';
 import { snappyLibrary } from '../../../../lib/kafka/compression/snappyLibrary';
@@ -83,7 +83,7 @@ it('the library for snappy reads a raw block, and returns null for one that is d
 
 it('a library that cannot be loaded is tried once, and the failure is logged once per logger', () => {
   const name = 'no-such-package';
-  const load = jest.fn((require: NodeJS.Require): unknown => require(name));
+  const load = jest.fn((): unknown => unbundledRequire()(name));
   const library = new Library(name, 'this job', load);
   const loggers = [0, 1].map(() => ({ ...silentLogger, info: jest.fn() }));
   const useAndLog = (): void => {
