@@ -74,7 +74,7 @@ describe('reset-offsets and import-offsets', () => {
   it('warn that the retention counts from when the last member left, until the group is deleted', async () => {
     await using cluster = await startCluster();
     await using group = await formerGroup(cluster);
-    const warning = keywords(`${EXPIRY} … since its last member left`);
+    const warning = keywords(`${EXPIRY} … after its last member left`);
     expect((await group.run(RESET)).stderr).toMatch(warning);
     const warn = jest.fn();
     const admin = new GroupAdmin(
