@@ -13,6 +13,7 @@ import { mayCreateTopics } from '../kafka/protocol/metadata';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { Connect } from './connectWith';
 import { SharedConnection } from './SharedConnection';
+import { isSameAddress } from './sameBroker';
 
 /**
  * The response timeout for a request on an idle connection, which may have died unnoticed. After this timeout, the
@@ -125,7 +126,7 @@ export class BrokerPool {
   async take(broker: BrokerEndpoint, signal: AbortSignal): Promise<BrokerConnection> {
     this.#assertOpen();
     for (const [spare, timer] of this.#spare) {
-      if (spare.closed || brokerAddress(spare.broker) !== brokerAddress(broker)) continue;
+      if (spare.closed || !isSameAddress(spare.broker, broker)) continue;
       clearTimeout(timer);
       this.#spare.delete(spare);
       return spare;

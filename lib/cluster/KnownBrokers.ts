@@ -4,6 +4,7 @@ import { firstToConnect } from '../kafka/connection/firstToConnect';
 import type { BrokerAddress } from '../kafka/protocol/metadata';
 import type { BrokerPool } from './BrokerPool';
 import type { ZookeeperRegistry } from './ZookeeperRegistry';
+import { isSameAddress } from './sameBroker';
 
 /** If a broker has not responded after this time, the next one is asked in parallel. */
 export const HEAD_START_MS = 1_000;
@@ -71,7 +72,7 @@ export class KnownBrokers {
   /** Returns the endpoint for a broker address in a response, including what is already known about that broker. */
   at(address: BrokerAddress): BrokerEndpoint {
     const known = this.byId(address.id);
-    const isSame = known !== undefined && brokerAddress(known) === brokerAddress(address);
+    const isSame = known !== undefined && isSameAddress(known, address);
     return isSame ? known : knownBroker(address, this.#configured);
   }
 

@@ -2,6 +2,7 @@ import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import { brokerAddress, type BrokerEndpoint } from '../kafka/connection/brokerVersions';
 import { firstToConnect } from '../kafka/connection/firstToConnect';
 import type { Connect } from './connectWith';
+import { isSameAddress } from './sameBroker';
 
 /** How long to wait for a connection to one listener before trying the broker's next listener in parallel. */
 const HEAD_START_MS = 1_000;
@@ -17,7 +18,7 @@ export class ReachableListeners {
   }
 
   readonly connect: Connect = async ({ others = [], ...broker }, signal, onResponse) => {
-    const listeners = [broker, ...others.filter((other) => brokerAddress(other) !== brokerAddress(broker))];
+    const listeners = [broker, ...others.filter((other) => !isSameAddress(other, broker))];
     if (listeners.length === 1) return this.#connect(broker, signal, onResponse);
     const hasWorked = (listener: BrokerEndpoint): boolean => this.#reached.has(brokerAddress(listener));
     const connection = await firstToConnect<BrokerEndpoint, BrokerConnection>({

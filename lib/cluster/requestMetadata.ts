@@ -7,6 +7,7 @@ import { mayCreateTopics, metadataRequest, type ClusterMetadata } from '../kafka
 import type { BrokerPool } from './BrokerPool';
 import type { ClusterIdentity } from './ClusterIdentity';
 import { HEAD_START_MS, type KnownBrokers } from './KnownBrokers';
+import { isSameAddress, isSameBroker } from './sameBroker';
 
 const BACKOFF = { firstMs: 50, maxMs: 500 };
 /** How many times a client's first metadata request is retried if the brokers know none of the requested topics. */
@@ -58,7 +59,7 @@ export async function requestMetadata(
   const wanted = query.wanted(first);
   if (wanted === 1) return { views: [first], isComplete: true };
 
-  const others = first.brokers.filter((one) => brokerAddress(one) !== brokerAddress(first.from));
+  const others = first.brokers.filter((one) => !isSameAddress(one, first.from));
   // The first response may have come through an address that is not in its own broker list, such as a DNS alias in
   // `bootstrap.servers`. We then cannot tell which broker sent it, and might count the same broker twice. So in that
   // case, do not count the first response, and ask `wanted` brokers from the list.
@@ -138,5 +139,5 @@ function isCutOff(view: MetadataView, other: MetadataView): boolean {
 }
 
 function lists({ brokers }: MetadataView, broker: BrokerEndpoint): boolean {
-  return brokers.some((one) => one.id === broker.id || brokerAddress(one) === brokerAddress(broker));
+  return brokers.some((one) => isSameBroker(one, broker));
 }
