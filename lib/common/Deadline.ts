@@ -48,7 +48,8 @@ export class Deadline {
 
   /** Returns a deadline that expires after `ms` or when this deadline does, whichever comes first. */
   atMost(ms: number): Deadline {
-    return new Deadline(Math.min(ms, this.leftMs), this.signal);
+    // A copy could expire before this deadline does (see `#hasExpired`).
+    return ms >= this.leftMs ? this : new Deadline(ms, this.signal);
   }
 
   /**

@@ -69,13 +69,16 @@ describe('a deadline that is shorter than a stall of the event loop', () => {
 });
 
 describe('a deadline shared by two waits', () => {
-  it('expires as soon as one of them has timed out', async () => {
+  it.each<[string, (deadline: Deadline) => Deadline]>([
+    ['one of them', (deadline) => deadline],
+    ['a wait for at most a longer time', (deadline) => deadline.atMost(60_000)],
+  ])('expires as soon as %s has timed out', async (_, innerOf) => {
     const deadline = new Deadline(400);
     await deadline.during(async () => {
       // The outer timer's first step of 50 ms is nearly over when the inner timer starts. So the second block uses up
       // more of the inner timer, which then expires first.
       blockEventLoop(45);
-      const inner = deadline.run(never, () => LATE);
+      const inner = innerOf(deadline).run(never, () => LATE);
       blockEventLoop(60);
       await expect(inner).rejects.toBe(LATE);
       expect(deadline.leftMs).toBe(0);

@@ -216,7 +216,8 @@ describe('a commit to Kafka', () => {
       },
     );
     const errors = await store.write(AT, AGAIN);
-    expect(broker.asked).toEqual(['FindCoordinator']);
+    // Stalls extend the timeout, and the look-up is repeated after 2 s.
+    expect(new Set(broker.asked)).toEqual(new Set(['FindCoordinator']));
     expect([...errors.values()]).toMatchObject(AT.map(() => ({ code: 'BROKER_UNREACHABLE' })));
     const [, leftMs] =
       /could not be connected to within (\d+) ms/.exec(errors.get('t/0')?.message ?? '') ?? [];
