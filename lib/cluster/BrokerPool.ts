@@ -12,8 +12,8 @@ import { ConnectTimeout } from '../kafka/connection/ConnectTimeout';
 import { mayCreateTopics } from '../kafka/protocol/metadata';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import type { Connect } from './connectWith';
-import { SharedConnection } from './SharedConnection';
 import { isSameAddress } from './sameBroker';
+import { SharedConnection } from './SharedConnection';
 
 /**
  * The response timeout for a request on an idle connection, which may have died unnoticed. After this timeout, the

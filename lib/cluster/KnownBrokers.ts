@@ -3,8 +3,8 @@ import { brokerAddress, knownBroker, type BrokerEndpoint } from '../kafka/connec
 import { firstToConnect } from '../kafka/connection/firstToConnect';
 import type { BrokerAddress } from '../kafka/protocol/metadata';
 import type { BrokerPool } from './BrokerPool';
-import type { ZookeeperRegistry } from './ZookeeperRegistry';
 import { isSameAddress } from './sameBroker';
+import type { ZookeeperRegistry } from './ZookeeperRegistry';
 
 /** If a broker has not responded after this time, the next one is asked in parallel. */
 export const HEAD_START_MS = 1_000;
