@@ -15,8 +15,8 @@ const KAFKAJS_OPTIONS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Creates the CONFIG_INVALID error for invalid arguments from the application. It lists all problems. */
-export function wrongArguments(problems: readonly string[]): ConnectorError {
-  return new ConnectorError('CONFIG_INVALID', problems.join('\n'), { faults: problems });
+export function wrongArguments(problems: readonly string[], cause?: unknown): ConnectorError {
+  return new ConnectorError('CONFIG_INVALID', problems.join('\n'), { faults: problems, cause });
 }
 
 /**

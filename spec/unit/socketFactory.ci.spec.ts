@@ -151,6 +151,11 @@ describe.each(['broker1', 'zookeeper'])('a socketFactory for %s', (name) => {
     });
   });
 
+  it('has a very long error shortened', async () => {
+    const visiting = visit(host, () => Promise.reject(new Error('x'.repeat(5_000))), impatient);
+    await expect(visiting).rejects.toThrow(/socketFactory failed: x{1000}\.{3} \(5000 characters\)/);
+  });
+
   it.each(['a timeout', 'an abort'])('is told of %s, and its late socket is destroyed', async (end) => {
     const stop = new AbortController();
     const late: Socket[] = [];

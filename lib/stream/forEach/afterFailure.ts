@@ -1,7 +1,7 @@
 import { MAX_INT } from '../../common/delay';
-import { ConnectorError } from '../../common/errors';
 import { errorText, shortened } from '../../common/errorText';
 import { shownValue } from '../../common/shownValue';
+import { wrongArguments } from '../../common/wrongArguments';
 import { catchIfPromise, isWrongDecoder } from '../decoders';
 
 export interface FailedAttempt {
@@ -54,5 +54,5 @@ function checkedDelay(ms: unknown, error: unknown): number {
   // Cap the delay, because Node fires a timer of more than MAX_INT milliseconds immediately.
   if (typeof ms === 'number' && !Number.isNaN(ms)) return Math.min(Math.max(ms, 0), MAX_INT);
   const text = `retryDelayMs must return a number or null, not ${catchIfPromise(ms) ? 'a promise' : shownValue(ms)}. The work had failed with: ${shortened(errorText(error))}`;
-  throw new ConnectorError('CONFIG_INVALID', text, { cause: error, faults: [text] });
+  throw wrongArguments([text], error);
 }

@@ -1,8 +1,9 @@
 import { setEnvironmentData, type Worker } from 'node:worker_threads';
 
-import { ConnectorError } from '../../common/errors';
+import type { ConnectorError } from '../../common/errors';
 import { errorText, shortened } from '../../common/errorText';
 import type { Logger } from '../../common/logger';
+import { wrongArguments } from '../../common/wrongArguments';
 import { packError, unpackError } from './packedError';
 import type { PackedMessages } from './packedMessages';
 import { SharedProgress } from './SharedProgress';
@@ -185,6 +186,5 @@ export class WorkThread {
 }
 
 function loadError(url: string, cause: unknown): ConnectorError {
-  const text = `forEachInThread cannot load ${url}: ${shortened(errorText(cause))}`;
-  return new ConnectorError('CONFIG_INVALID', text, { cause, faults: [text] });
+  return wrongArguments([`forEachInThread cannot load ${url}: ${shortened(errorText(cause))}`], cause);
 }

@@ -58,6 +58,7 @@ describe('the calls of a rebalance listener', () => {
   it.each([
     ['an error from another realm', runInNewContext('new Error("disk full")') as Error, 'disk full'],
     ['a value without a string form', Object.create(null) as Error, 'unknown error'],
+    ['a very long error', new Error('x'.repeat(5_000)), `${'x'.repeat(1_000)}... (5000 characters)`],
   ])('report a listener that throws %s', async (_, thrown, text) => {
     const { callbacks } = callbacksTo({ beforeReleasingPartitions: () => Promise.reject(thrown) });
     await expect(callbacks.beforeReleasingPartitions(PARTITIONS, NEVER)).rejects.toMatchObject({

@@ -185,6 +185,7 @@ describe("an application's codec", () => {
       ['an error', new Error('bad block'), 'bad block'],
       ['a string', 'bad block', 'bad block'],
       ['undefined', undefined, 'undefined'],
+      ['a very long error', new Error('x'.repeat(5_000)), '5000 characters'],
     ])('is named in the error when it throws %s', (_what, thrown, text) => {
       const error = errorOf(() =>
         inflateWith(

@@ -50,4 +50,12 @@ describe('afterFailure', () => {
       /must return a number.*broken/,
     );
   });
+
+  it('shortens a very long original error, and keeps it as the cause', () => {
+    const cause = new Error('x'.repeat(5_000));
+    const message = expect.stringMatching(/: x{1000}\.{3} \(5000 characters\)$/) as string;
+    expect(() => afterFailure({ ...FAILED, error: cause }, { ...BOTH, retryDelayMs: () => NaN })).toThrow(
+      expect.objectContaining({ message, cause }) as Error,
+    );
+  });
 });

@@ -279,6 +279,7 @@ describe('the module of forEachInThread', () => {
     ['missing.mjs', null, 'Cannot find module'],
     ['named.mjs', 'export function work() {}', 'it must export a function'],
     ['exits.mjs', 'process.exit(3);', 'has exited with code 3'],
+    ['verbose.mjs', 'throw new Error("x".repeat(5000));', '5000 characters'],
   ])('rejects the call if it is %s, with or without messages, as no failure', async (name, text, why) => {
     const { stream, a } = recordingParts();
     const onFailure = jest.fn();
