@@ -46,7 +46,7 @@ import { threadsReport } from './threads/markdown';
 import { CLUSTER_KIND, SCALA_KAFKA, WORK_CELLS } from './threads/plan';
 import { MIN_ROUNDS, throughputChecksOf } from './throughput/checks';
 import { throughputReport } from './throughput/markdown';
-import { clientsIn, roundsIn } from './throughput/plan';
+import { clientsIn, roundsIn, withMaxRounds } from './throughput/plan';
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -99,7 +99,8 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
   await forEachCluster(planned, log, async (surroundings, here) => {
     for (const cell of here) {
       log(cell.name);
-      cells.push(await measureCell(surroundings, cell, clientsIn(cell, options), roundsIn(cell, options)));
+      const clients = clientsIn(cell, options).map((client) => withMaxRounds(client, options.rounds));
+      cells.push(await measureCell(surroundings, cell, clients, roundsIn(cell, options)));
       // An interrupted run keeps its results, and a page that cannot be written does not end it.
       await publish(false).catch((error: unknown) => log(String(error)));
     }

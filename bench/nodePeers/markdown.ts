@@ -1,7 +1,6 @@
 import type { Settings } from '../clients/job';
 import { cellSections, listText, othersText, roughRange, table } from '../markdown';
 import type { CellResult, Report } from '../results';
-import { MIN_ROUNDS } from '../throughput/checks';
 import { ratioText, speedText } from '../throughput/markdown';
 import { ratioIn, speed } from '../throughput/medians';
 import { CHART_FILE } from './chart';
@@ -23,7 +22,7 @@ export function peersReport({ peers, sweeps, cells }: PeerFigures): Report {
       rows.filter((row) => row[1] !== ''),
     ),
     '',
-    `The [method](#method) is that of \`throughput\`, but by default, clients other than this package and franz-go stop after ${MIN_ROUNDS} rounds. Installed: ${peers.join(', ')}. ${othersText(cells)}`,
+    `The [method](#method) is that of \`throughput\`. Installed: ${peers.join(', ')}. ${othersText(cells)}`,
     '',
     '### Settings of the Node clients',
     '',

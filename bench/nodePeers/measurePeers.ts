@@ -7,7 +7,8 @@ import type { BenchOptions } from '../options';
 import { buildGoClient, peerVersions } from '../peers';
 import type { BenchResults, CellResult } from '../results';
 import { withCluster, type Surroundings } from '../surroundings';
-import { FRANZ_GO_ROUNDS, MIN_ROUNDS } from '../throughput/checks';
+import { FRANZ_GO_ROUNDS } from '../throughput/checks';
+import { withMaxRounds } from '../throughput/plan';
 import { LABELS, NODE_PEERS, OURS, PEER_CELLS, SWEEP_PERCENT } from './plan';
 
 export interface PeerFigures extends Pick<BenchResults, 'peers' | 'cells'> {
@@ -34,10 +35,8 @@ export async function measurePeers(
       const tried = [clientNamed(OURS), ...candidates].filter(isInstalled);
       const sweep = await measureCell(surroundings, scaled(cell, SWEEP_PERCENT), tried, 1);
       const clients = LABELS.map(([name]) => ({
-        ...clientNamed(name),
+        ...withMaxRounds(clientNamed(name), rounds),
         settings: fastestIn(sweep, name),
-        // Some of the others need minutes for a round.
-        maxRounds: rounds ?? (name === OURS || name === 'franz-go' ? FRANZ_GO_ROUNDS : MIN_ROUNDS),
       }));
       sweeps.push(sweep);
       cells.push(

@@ -2,6 +2,7 @@ import { PARTITIONS } from '../cells';
 import { clientNamed, type ClientName } from '../clientTable';
 import { WARM_UP } from '../liveTraffic';
 import { cellSections, othersText, rough, roughRate, table } from '../markdown';
+import { PEER_CELLS } from '../nodePeers/plan';
 import { partOf } from '../options';
 import type { BenchResults, CellResult, Report } from '../results';
 import { MIN_ROUNDS, peerRatiosOf, throughputChecksOf } from './checks';
@@ -46,8 +47,9 @@ export function throughputReport(results: BenchResults & { readonly rounds: numb
     ...(isFirstPart ? cellLines() : []),
     ...section(
       '### Speed and memory',
-      'Messages per second, and the peak resident size of the process.',
-      speedTable(backlogs),
+      'Messages per second, and the peak resident size of the process.' +
+        (isFirstPart ? ' For uncompressed backlogs, see [peers](#peers).' : ''),
+      speedTable(backlogs.filter((cell) => !PEER_CELLS.some(({ name }) => name === cell.name))),
     ),
     ...section(
       '### Live latency',
@@ -96,7 +98,7 @@ function methodLines(results: BenchResults & { readonly rounds: number }): strin
     '- ZooKeeper and one broker run in one JVM, on the same cores as the clients.',
     '- In the cell distant, the broker advertises a proxy that delays each direction by half the round trip. It does not imitate TCP windows, and does not delay ZooKeeper.',
     '- Each client runs in a separate process. The connector has its default settings, and is in a ZooKeeper group in the cells backlog, old and distant. All other groups are coordinator groups. Every client must read its whole topic, which is checked by count and checksum. Otherwise it is marked RED.',
-    `- The clients of a cell read the same topic, and take turns for ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. The figures are medians.`,
+    `- The clients of a cell read the same topic, and take turns for ${rounds} ${rounds === 1 ? 'round' : 'rounds'}. By default, clients other than this package and franz-go stop after ${MIN_ROUNDS}. The figures are medians.`,
     "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector and Java decode as they deliver, so they are timed from their first message. Confluent's client is timed from its first message too, because Node cannot see its sockets. That favours it. Processor time is the user and system time of all of a client's threads.",
     `- With live traffic, a client first gets ${WARM_UP.messages} messages at ${WARM_UP.perSecond} per second, which do not count. Latency is the time from sending to delivery. The broker's processor time includes writing the messages, and leaves out its compiler threads.`,
     '- Java, @confluentinc/kafka-javascript, @platformatic/kafka, kafkajs and kafka-node verify no checksums here, which favours them. The last two run only with the codecs that need no native package.',

@@ -35,3 +35,9 @@ export function clientsIn(
     .map(clientNamed)
     .filter((client) => canRead(client, cell));
 }
+
+/** Only a ratio to franz-go needs many rounds, and some of the other clients take minutes for one. */
+export function withMaxRounds(client: Client, rounds: BenchOptions['rounds']): Client {
+  const needsAll = rounds !== null || client.program === 'connector' || client.program === 'go';
+  return needsAll ? client : { ...client, maxRounds: MIN_ROUNDS };
+}

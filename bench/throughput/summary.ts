@@ -14,17 +14,15 @@ const PEERS = [
 export function throughputSummary(cells: readonly CellResult[]): string[] {
   const named = (start: string): CellResult[] => cells.filter((cell) => isNamed(cell, start));
   const paragraphs = [
-    [
-      ...named('backlog-100-none').flatMap((cell) => backlog('From a backlog', cell)),
-      ...comparison('Depending on the message size and the codec, it', named('backlog')),
-    ],
+    // The part "peers" states the speed of an uncompressed backlog.
+    comparison("Depending on a backlog's message size and codec, `batches()`", named('backlog')),
     [
       ...comparison('If the producer puts only two messages into each batch, `batches()`', named('tiny')),
       ...comparison('With values of 1 MB, it', named('large')),
     ],
     [...named('backlog-100-none').flatMap(singleMessages), ...named('live').flatMap(latency)],
     [
-      ...named('old-100-none').flatMap((cell) => backlog(`From a backlog on Kafka ${cell.kafka}`, cell)),
+      ...named('old-100-none').flatMap(backlog),
       ...comparison('Depending on the message size and the codec, it', named('old')),
     ],
     comparison('From one partition with a round trip of 20 ms, `batches()`', named('distant')),
@@ -37,11 +35,11 @@ function median(cell: CellResult, client: ClientName, figure: Figure): number {
   return medianIn(cell, client, figure) ?? NaN;
 }
 
-function backlog(opening: string, cell: CellResult): string[] {
+function backlog(cell: CellResult): string[] {
   const of = (figure: Figure): number => median(cell, 'connector-batches', figure);
   if (Number.isNaN(of(speed))) return [];
   return [
-    `${opening}, \`batches()\` reads ${roughRate(of(speed))} messages per second (${cell.sizeBytes} bytes each, uncompressed).`,
+    `From a backlog on Kafka ${cell.kafka}, \`batches()\` reads ${roughRate(of(speed))} messages per second (${cell.sizeBytes} bytes each, uncompressed).`,
     `It needs ${rough(of(processorTime))} µs of processor time per message, and the process peaks at ${rough(of(peakMib))} MiB.`,
   ];
 }

@@ -1,5 +1,5 @@
 import { CELLS, isMainCell, TOPIC_KIND, type Cell } from '../../../bench/cells';
-import type { ClientName } from '../../../bench/clientTable';
+import { clientNamed, type ClientName } from '../../../bench/clientTable';
 import { pageOf } from '../../../bench/frame';
 import { verdictOf } from '../../../bench/limits';
 import { peersReport } from '../../../bench/nodePeers/markdown';
@@ -7,7 +7,7 @@ import { fastestIn } from '../../../bench/nodePeers/measurePeers';
 import { COMPARISONS, readOptions } from '../../../bench/options';
 import type { ClientResult } from '../../../bench/results';
 import { peerRatiosOf, throughputChecksOf } from '../../../bench/throughput/checks';
-import { clientsIn, roundsIn } from '../../../bench/throughput/plan';
+import { clientsIn, roundsIn, withMaxRounds } from '../../../bench/throughput/plan';
 import { throughputSummary } from '../../../bench/throughput/summary';
 
 const BACKLOGS = CELLS.filter(isMainCell);
@@ -108,6 +108,12 @@ describe('the comparison with other clients', () => {
     expect(options !== 'help' && roundsIn(cell, options)).toBe(rounds);
   });
 
+  it('stops only the other clients early, and only by default', () => {
+    const clients = (['connector-await', 'franz-go', 'java', 'kafkajs'] as const).map(clientNamed);
+    expect(clients.map((one) => withMaxRounds(one, null).maxRounds)).toEqual([undefined, undefined, 3, 3]);
+    expect(clients.map((one) => withMaxRounds(one, 5))).toEqual(clients);
+  });
+
   it.each(['--clients=franz-go --rounds=8', '--compare --part=peers --quick'])(
     'is not saved with %s',
     (args) => {
@@ -135,7 +141,12 @@ describe('the comparison with other clients', () => {
   });
 
   it('is summarized with two significant digits', () => {
-    expect(throughputSummary(cells)[0]).toMatch(/ 1\.6M .* 0\.71 µs .* 150 MiB.* 0\.10 to 38 times/);
+    const old = cells.map((one) => ({ ...one, name: one.name.replace('backlog', 'old') }));
+    expect(throughputSummary(old)[0]).toMatch(/ 1\.6M .* 0\.71 µs .* 150 MiB.* 0\.10 to 38 times/);
+  });
+
+  it('leaves the speed of an uncompressed backlog to the part "peers"', () => {
+    expect(throughputSummary(cells)).toEqual([expect.stringMatching(/^\D+0\.10 to 38 times\D+$/)]);
   });
 
   it('shows the p99 of the best and the worst round', () => {
