@@ -33,8 +33,6 @@ export interface Client extends Traits {
   readonly name: ClientName;
   /** Where its compiled program is. Default: beside the build of the working tree. */
   readonly folder?: string;
-  /** Default: none, as for all published figures. */
-  readonly nodeFlags?: readonly string[];
   /** It sits out the rounds after this many. Default: no limit. */
   readonly maxRounds?: number;
 }

@@ -11,9 +11,8 @@ export function nodeCommand(
   job: object,
   node = process.execPath,
   folder = CLIENTS_FOLDER,
-  flags: readonly string[] = [],
 ): Command {
-  return [node, [...flags, path.join(folder, `${program}.js`), JSON.stringify(job)]];
+  return [node, [path.join(folder, `${program}.js`), JSON.stringify(job)]];
 }
 
 /** The command that runs a class of java/. */

@@ -76,13 +76,7 @@ function commandOf({ client, job, javaClasspath }: RunSettings): Command {
     case 'go':
       return [GO_CLIENT, [...args, job.isLive ? 'live' : 'backlog']];
     default:
-      return nodeCommand(
-        client.program,
-        job,
-        client.isOnNode24 ? NODE_24 : process.execPath,
-        client.folder,
-        client.nodeFlags,
-      );
+      return nodeCommand(client.program, job, client.isOnNode24 ? NODE_24 : process.execPath, client.folder);
   }
 }
 

@@ -5,7 +5,6 @@ import { listText, othersText, rate, roughRange, table } from '../markdown';
 import type { Report } from '../results';
 import { peakMib, processorTime, speed, type Figure } from '../throughput/medians';
 import { isClear, JUDGED, pairedChecksOf } from './checks';
-import { NODE_FLAGS } from './plan';
 import { meanRatioOf, valuesOf, type Ratio } from './ratios';
 import { byClient, byTraffic, redRunOf, SIDES, type Pair, type PairedResults, type Traffic } from './results';
 
@@ -23,7 +22,6 @@ export function pairedReport({ against, pairs }: PairedResults): Report {
   }));
   const details = [
     'Figures are medians, before → now. A ratio is the geometric mean of now / before in each round, ± its standard error.',
-    `Both sides ran with \`${NODE_FLAGS.join(' ')}\`, so the medians differ from those with Node's defaults.`,
     othersText(cells),
     '',
     ...byClient(pairs).flatMap(([client, own]) => [

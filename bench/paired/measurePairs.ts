@@ -6,12 +6,12 @@ import { UsageError, type BenchOptions } from '../options';
 import { forEachCluster, type Surroundings } from '../surroundings';
 import { alternate } from './alternate';
 import { buildCommit } from './buildCommit';
-import { LOOPS, NODE_FLAGS } from './plan';
+import { LOOPS } from './plan';
 import type { Pair, PairedResults } from './results';
 
 /** Measures the clients on the builds of the commit and of the working tree. */
 export async function measurePairs(options: BenchOptions, log: Surroundings['log']): Promise<PairedResults> {
-  const clients = (options.clients ?? LOOPS).map((name) => ({ ...clientNamed(name), nodeFlags: NODE_FLAGS }));
+  const clients = (options.clients ?? LOOPS).map(clientNamed);
   const cells = options.pairedCells.filter((cell) => clients.some((client) => canRead(client, cell)));
   if (cells.length === 0)
     throw new UsageError('These options leave no cell that one of the clients can read');

@@ -7,11 +7,6 @@ export const TOLERANCE = 0.1;
 export const CLEAR_ERRORS = 2.5;
 /** Fewer rounds say too little about the error. */
 export const ROUNDS = { min: 6, max: 30 } as const;
-/**
- * V8 doubles its young generation at a varying moment, which moves the time and memory of a short run. Both sides start
- * with the size at which Node 20 ends.
- */
-export const NODE_FLAGS = ['--min-semi-space-size=16', '--max-semi-space-size=16'] as const;
 
 /** The clients that read with this package's public API. */
 export const PAIRED_CLIENTS = CLIENT_NAMES.filter((name) => clientNamed(name).program === 'connector');
