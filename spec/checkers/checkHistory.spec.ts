@@ -388,9 +388,7 @@ const command = (atMs: number, toMs: number, kind: CommandPlan['kind'], isKilled
 };
 const surveyIn = (name: MigrationPhase, strays: string[] = []): Entry =>
   survey(14_000, ['B'], { migration: { phase: name, goal: 'coordinator', strays } });
-/** C still believes in the phase `joining`, and its join keeps A from committing. */
-const STRAY: Lines = {
-  ...REPEATED,
+const NOT_SWITCHED: Lines = {
   state: {
     atMs: -10,
     member: 'A',
@@ -399,8 +397,14 @@ const STRAY: Lines = {
     goal: 'zookeeper',
     calledOff: null,
   },
-  phases: [...phase(-10, 'zookeeper'), ...phase(-20, 'joining', ['C'])],
+  phases: phase(-10, 'zookeeper'),
   survey: survey(14_000, ['B'], { migration: { phase: 'zookeeper', goal: 'zookeeper', strays: [] } }),
+};
+/** C still believes in the phase `joining`, and its join keeps A from committing. */
+const STRAY: Lines = {
+  ...REPEATED,
+  ...NOT_SWITCHED,
+  phases: [...phase(-10, 'zookeeper'), ...phase(-20, 'joining', ['C'])],
   stall: fault(0, 800, { kind: 'stall', member: 'C' }),
   join: join(810, 'C', []),
   failed: event(925, 'A', 'not committed'),
@@ -1121,6 +1125,10 @@ const ALLOWED: Cases = {
     { join: join(1900, 'C', [], true), survey: [survey(14_000, []), survey(17_000)] },
   ],
   'a commit through a lost session': [COMMIT_AFTER_LOSS],
+  'a commit through the lost session of a migrating member': [
+    { ...NOT_SWITCHED, ...COMMIT_AFTER_LOSS },
+    MIGRATING,
+  ],
   'a commit of work that has ended before the loss, in the same turn': [
     { ...COMMIT_AFTER_LOSS, second: read(200, 'A', 1, 930) },
   ],
