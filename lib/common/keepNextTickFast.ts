@@ -10,8 +10,10 @@ let hasRun = false;
  * have freed all of them, as happens in an idle process. A pipeline needs a tick for each message.
  */
 export function keepNextTickFast(): void {
-  if (hasRun) return;
+  // Sinon's fake `nextTick`, which has a `clock`, would count our tick as a pending timer. Leave it to a later connector.
+  // eslint-disable-next-line @typescript-eslint/unbound-method -- it is not called
+  if (hasRun || 'clock' in process.nextTick) return;
   hasRun = true;
-  // A stream emits 'close' in a tick. With jest's fake timers, a tick of our own would count as a pending timer.
+  // A stream emits 'close' in a tick. Unlike a tick of our own, that one is hidden from jest's legacy fake timers.
   new Readable().once('close', () => keptTicks.push(executionAsyncResource())).destroy();
 }

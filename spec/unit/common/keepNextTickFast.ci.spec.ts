@@ -23,18 +23,33 @@ const PROGRAM = `
     console.log(counts.join());
   })();`;
 
+/** Prints the number of pending timers. This library comes with jest, but here it fakes the real `process`. */
+const WITH_SINON = `
+  const { ZookeeperConsumerConnector } = require(${JSON.stringify(require.resolve('../../../lib'))});
+  const clock = require('@sinonjs/fake-timers').install({ toFake: ['nextTick'] });
+  new ZookeeperConsumerConnector(${JSON.stringify(CONFIG)});
+  const pending = clock.countTimers();
+  clock.uninstall();
+  console.log(String(pending));`;
+
+async function outputOf(program: string): Promise<string> {
+  const args = ['--expose-gc', '--require', 'tsx/cjs', '--eval', program];
+  return (await promisify(execFile)(process.execPath, args)).stdout;
+}
+
 describe('the first connector of a process', () => {
   afterEach(() => jest.useRealTimers());
 
   it('keeps one tick object alive, which neither the import nor a later connector does', async () => {
-    const args = ['--expose-gc', '--require', 'tsx/cjs', '--eval', PROGRAM];
-    const { stdout } = await promisify(execFile)(process.execPath, args);
-
-    expect(stdout).toBe('0,1,1\n');
+    expect(await outputOf(PROGRAM)).toBe('0,1,1\n');
   });
 
-  it("leaves nothing pending in jest's fake timers", () => {
-    jest.useFakeTimers();
+  it("leaves nothing pending in Sinon's fake timers", async () => {
+    expect(await outputOf(WITH_SINON)).toBe('0\n');
+  });
+
+  it.each(['modern', 'legacy'])("leaves nothing pending in jest's %s fake timers", (kind) => {
+    jest.useFakeTimers(kind === 'legacy' ? { legacyFakeTimers: true } : {});
 
     expect(new ZookeeperConsumerConnector(CONFIG).state).toBe('idle');
     expect(jest.getTimerCount()).toBe(0);
