@@ -25,7 +25,9 @@ export function errorText(error: unknown): string {
  * that it rejects, and would flood the log, or make a dead letter too large to send.
  */
 export function shortened(text: string): string {
-  return text.length <= MAX_CHARS ? text : `${text.slice(0, MAX_CHARS)}... (${text.length} characters)`;
+  if (text.length <= MAX_CHARS) return text;
+  // Half of a surrogate pair is invalid Unicode, which a database may refuse.
+  return `${text.slice(0, MAX_CHARS).replace(/[\ud800-\udbff]$/, '')}... (${text.length} characters)`;
 }
 
 /** Returns true if a socket error means that the peer has closed the connection. */

@@ -1,4 +1,4 @@
-import { errorText } from '../../../lib/common/errorText';
+import { errorText, shortened } from '../../../lib/common/errorText';
 
 describe('errorText', () => {
   it.each([
@@ -11,5 +11,11 @@ describe('errorText', () => {
     [{}, 'unknown error'],
   ])('returns the text of %p', (error, text) => {
     expect(errorText(error)).toBe(text);
+  });
+});
+
+describe('shortened', () => {
+  it('does not cut a character in half', () => {
+    expect(shortened(`x${'😀'.repeat(600)}`)).toBe(`x${'😀'.repeat(499)}... (1201 characters)`);
   });
 });
