@@ -36,7 +36,8 @@ describe.each(RELEASES)('with messages compressed by producers of Kafka %s', (ka
   let scene: OneBroker;
 
   beforeAll(async () => {
-    scene = await OneBroker.start(kafka);
+    // The timestamps are years old, so the broker would delete the messages 30 s after its start.
+    scene = await OneBroker.start(kafka, isStamped ? { 'log.retention.ms': '-1' } : {});
   });
 
   afterAll(() => scene[Symbol.asyncDispose]());

@@ -14,6 +14,8 @@ import { clusterOf } from '../unit/fetch/support/parts';
 const LIMIT_MS = 90_000;
 const START_MS = 1_600_000_000_000;
 const BROKER = {
+  // The timestamps are years old.
+  'log.retention.ms': '-1',
   'log.cleaner.enable': 'true',
   'log.cleaner.backoff.ms': '100',
   'message.max.bytes': '5000000',
@@ -23,7 +25,6 @@ const COMPACTED = {
   'cleanup.policy': 'compact',
   'segment.ms': '500',
   'min.cleanable.dirty.ratio': '0.01',
-  'retention.ms': '-1',
 };
 const STEP_MS = 60_000;
 /** Allows large messages, and several of them in one batch. */
