@@ -440,7 +440,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'a retry does not wait for its lent slot',
-    searchFrom: 230,
+    searchFrom: 365,
     rule: 'concurrency holds',
     edits: [
       { file: 'lib/stream/forEach/Slots.ts', find: 'task.mayRetry && !this.#mayCall', replace: 'false' },
