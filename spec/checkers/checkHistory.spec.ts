@@ -521,6 +521,14 @@ const threw = (atMs: number, method: keyof ConsumerRebalanceListener): Lines => 
   threw: { atMs, member: 'B', type: 'listener threw', method },
 });
 
+/** B's listener throws in the last of several failed attempts, just before the faults end. */
+const backedOff = (failures: number, retryMs: number): Lines => ({
+  failures: Array.from({ length: failures }, (_, index) => attempt(1800 + index, 'B')),
+  ...threw(1900, 'beforeReleasingPartitions'),
+  retry: attempt(retryMs, 'B'),
+  survey: [survey(14_000, []), survey(17_000)],
+});
+
 /** A finds no offset, and starts at a message that is older than the group. */
 const REPLAYED: Lines = {
   ...RESET,
@@ -643,6 +651,12 @@ const WRONG: Record<Exclude<Rule, 'renewals wait for work' | 'delays spare the n
     'a member that never came back': [{ survey: survey(14_000, ['B'], { registered: ['B'] }) }],
     'a dead member in the group': [{ survey: survey(14_000, ['B'], { live: ['B'] }) }],
     'a group that settles too late': [{ survey: [survey(14_000, []), survey(15_000)] }],
+    'a backoff of 13 s after only six failed attempts': [backedOff(6, 15_000)],
+    'the same after seven attempts, one of which has succeeded': [
+      { ...backedOff(7, 15_000), success: { atMs: 1800.5, member: 'B', type: 'rebalanced' } },
+    ],
+    'the same after seven failed attempts, if no listener threw': [{ ...backedOff(7, 15_000), threw: [] }],
+    'a group that settles long after a backoff has ended': [backedOff(7, 10_000)],
     'a run without a survey': [{ survey: [] }],
   },
   'one reader at a time': {
@@ -1124,6 +1138,7 @@ const ALLOWED: Cases = {
   'one more heartbeat to settle after an abandoned join': [
     { join: join(1900, 'C', [], true), survey: [survey(14_000, []), survey(17_000)] },
   ],
+  'a backoff of 13 s after a listener has failed the seventh attempt in a row': [backedOff(7, 15_000)],
   'a commit through a lost session': [COMMIT_AFTER_LOSS],
   'a commit through the lost session of a migrating member': [
     { ...NOT_SWITCHED, ...COMMIT_AFTER_LOSS },

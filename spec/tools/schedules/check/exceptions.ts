@@ -323,6 +323,25 @@ export function extraSettlingMs(history: History, healedMs: number): number {
   return history.all('join request').some(counts) ? NEXT_HEARTBEAT_MS : 0;
 }
 
+/** The defaults of `rebalance.backoff.ms` and `rebalance.max.retries` in ZooKeeper groups, and the longest backoff. */
+const BACKOFF = { firstMs: 2000, retries: 4, maxMs: 30_000 };
+
+/**
+ * When the last backoff after an error of a rebalance listener has ended, or should have. If many attempts in a row
+ * fail, it outlasts two session timeouts. In coordinator groups, it only starts to grow after 50 attempts.
+ */
+export function listenerBackoffEndMs(history: History): number {
+  if (history.rules.membership !== 'zookeeper') return 0;
+  const ends = history.all('listener threw').map(({ member, atMs }) => {
+    const own = history.all('attempt', 'rebalanced').filter((one) => one.member === member);
+    const before = own.filter((one) => one.atMs <= atMs);
+    const failures = before.length - 1 - before.findLastIndex(({ type }) => type === 'rebalanced');
+    const backoffMs = Math.min(BACKOFF.maxMs, BACKOFF.firstMs * 2 ** Math.max(0, failures - BACKOFF.retries));
+    return Math.min(atMs + backoffMs, own[before.length]?.atMs ?? Infinity);
+  });
+  return Math.max(0, ...ends);
+}
+
 /** The default of `metadata.max.age.ms`. */
 const METADATA_AGE_MS = 30_000;
 

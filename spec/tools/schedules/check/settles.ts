@@ -1,4 +1,4 @@
-import { extraSettlingMs } from './exceptions';
+import { extraSettlingMs, listenerBackoffEndMs } from './exceptions';
 import type { EntryOf, History } from './History';
 import { migrationFlaws } from './migrationRules';
 import type { PartitionHistory } from './partitionHistories';
@@ -8,7 +8,8 @@ import type { Violation } from './Violation';
 export function* settles(history: History, partitions: readonly PartitionHistory[]): Iterable<Violation> {
   const { sessionMs, slackMs } = history.rules;
   const healedMs = history.all('healed')[0]?.atMs ?? 0;
-  const atMs = healedMs + 2 * sessionMs + extraSettlingMs(history, healedMs) + slackMs;
+  const usualMs = healedMs + 2 * sessionMs + extraSettlingMs(history, healedMs);
+  const atMs = Math.max(usualMs, listenerBackoffEndMs(history) + sessionMs) + slackMs;
   const survey = history.all('survey').findLast((one) => one.atMs <= atMs);
   const texts =
     survey === undefined ? ['the group was not surveyed in time'] : flawsOf(history, survey, partitions);
