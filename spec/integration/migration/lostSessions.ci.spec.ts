@@ -48,8 +48,10 @@ async function twoMembersOf(group: Group) {
 
 useClocksWithoutStalls();
 
+// These tests run one at a time. Five clusters under load need most of a core, and on a busy machine, the event loop
+// then turns too slowly to open a session of 6 s. The clocks do not hide that when the runner asks for real servers.
 describe('a migrating group whose ZooKeeper sessions outlive their leases', () => {
-  it.concurrent.each(['before a switch', 'after its return'])('repeats nothing %s', async (when) => {
+  it.each(['before a switch', 'after its return'])('repeats nothing %s', async (when) => {
     await using cluster = await startCluster({ on: 'embedded', kafka: '3.9.1' });
     await using group = await newGroup({}, cluster);
     const { interrupt } = await twoMembersOf(group);
@@ -64,7 +66,7 @@ describe('a migrating group whose ZooKeeper sessions outlive their leases', () =
     expect(await group.end()).toEqual(FLAWLESS);
   });
 
-  it.concurrent.each(STEPS)('skips and repeats nothing in $phase ($way)', async (step) => {
+  it.each(STEPS)('skips and repeats nothing in $phase ($way)', async (step) => {
     await using cluster = await startCluster({ on: 'embedded', kafka: '3.9.1' });
     await using group = await newGroup({}, cluster);
     const { tap, members, interrupt } = await twoMembersOf(group);
@@ -76,7 +78,7 @@ describe('a migrating group whose ZooKeeper sessions outlive their leases', () =
 });
 
 describe('a migrating member whose session has expired', () => {
-  it.concurrent('writes no offset after its group has moved on without it', async () => {
+  it('writes no offset after its group has moved on without it', async () => {
     await using cluster = await startCluster({ on: 'embedded', kafka: '3.9.1' });
     await using group = await newGroup({}, cluster);
     const tap = await tapFor(group);
