@@ -15,6 +15,7 @@ import { waitFor } from '../../support/waitFor';
 
 const BRIDGE_RELEASE = '3.9.1';
 const LIMIT_MS = 180_000;
+const INVALID_PARTITIONS = 37;
 
 export const CONTROLLER = 3;
 type ServerId = 1 | 2 | typeof CONTROLLER;
@@ -95,7 +96,12 @@ export class MovingCluster implements AsyncDisposable {
   /** Works only after the copy. Brokers refuse it while they do not know the controller. */
   async addPartitions(topic: string, total: number): Promise<void> {
     const request = createPartitionsRequest(topic, total, LIMIT_MS);
-    await this.#until(`${total} partitions of ${topic}`, async () => (await this.#ask(1, request)) === 0);
+    await this.#until(`${total} partitions of ${topic}`, async () => {
+      const code = await this.#ask(1, request);
+      // Just after the copy, a request can add the partitions and still be told that they exist already.
+      if (code === 0 || code === INVALID_PARTITIONS) return true;
+      throw new Error(`CreatePartitions failed with code ${code}`);
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
