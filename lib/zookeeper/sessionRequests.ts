@@ -257,7 +257,12 @@ export class SessionRequests {
     }
     for (;;) {
       await this.#gate.ready(path, deadline);
-      if (change.check) await change.check();
+      if (change.check) {
+        await change.check();
+        // The session may have been lost during the check, and a lost session can still have a connection.
+        const finalError = this.#gate.finalError(path);
+        if (finalError) throw finalError;
+      }
       try {
         await change.attempt();
         return change.done;
