@@ -39,12 +39,14 @@ export class TopicRecreations {
     const withId = unconfirmed.filter(([, { id }]) => id !== null).map(([name]) => name);
     if (unconfirmed.length === 0) return;
     const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
+    const check = Promise.allSettled([ofZookeeper]);
+    for (const [, identity] of unconfirmed) identity.zookeeperCheck = check;
     const suspects = unconfirmed.flatMap(([, identity]) => (identity.mayBeDeleted ? identity : []));
     // If some topics seem to be deleted, wait for the check in ZooKeeper. That request can fail even in a live session,
     // if the connection keeps breaking. Record the outcome, because after a failure no offsets may be committed for
     // those topics.
     if (suspects.length > 0) {
-      const [{ status }] = await Promise.allSettled([ofZookeeper]);
+      const [{ status }] = await check;
       for (const suspect of suspects)
         suspect.report(status === 'fulfilled' ? 'ZooKeeper responded' : 'ZooKeeper failed');
     }

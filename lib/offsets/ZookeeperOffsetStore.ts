@@ -217,6 +217,8 @@ export class ZookeeperOffsetStore implements OffsetStore {
     const data = encodeOffset(nextOffset);
     const check = async (): Promise<void> => {
       await confirmTopics?.();
+      // `confirmTopics` may have stopped waiting for ZooKeeper. This write needs ZooKeeper anyway, so wait for the result.
+      await identity?.zookeeperCheck;
       await this.#assertOwned?.({ topic, partition });
       if (identity?.isGone === true) {
         const text = `nothing can be committed for ${topic}/${partition}: the topic was deleted and created again`;

@@ -1,4 +1,6 @@
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
+import { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
+import { GroupPaths } from '../../../lib/zookeeper/paths';
 import type { FakeSession } from '../zookeeper/support/FakeSession';
 import { FakeNetwork, NEVER } from './support/FakeNetwork';
 import {
@@ -174,6 +176,26 @@ describe('a topic in ZooKeeper', () => {
     else identity.expireConfirmation();
     await settled(cluster.confirmTopics(new Map([['t', identity]])));
     expect(identity.isGone).toBe(mayBeDeleted);
+  });
+
+  it.each([
+    ['no offset', 'finds it recreated', undefined],
+    ['its offset', 'finds it unchanged', '21'],
+    ['its offset', 'fails', '21'],
+  ] as const)('gets %s in ZooKeeper after a slow check that %s', async (_, outcome, stored) => {
+    const { cluster, zookeeper, identity, recreate } = await reading(null);
+    const exists = zookeeper.exists.bind(zookeeper);
+    const connected = new Promise((resolve) => setTimeout(resolve, 4_000));
+    zookeeper.exists = (path) =>
+      connected.then(() => (outcome === 'fails' ? Promise.reject(new Error('no access')) : exists(path)));
+    if (outcome === 'finds it recreated') recreate(null);
+    identity.expireConfirmation();
+    await settled(cluster.confirmTopics(new Map([['t', identity]])));
+
+    const paths = new GroupPaths('g');
+    const store = new ZookeeperOffsetStore(zookeeper.session, paths);
+    await settled(store.write([{ ...T0, nextOffset: 21, identity }]));
+    expect(zookeeper.nodes.get(paths.offset('t', 0))?.data.toString()).toBe(stored);
   });
 
   it.each(['kept', 'deleted'])(
