@@ -60,8 +60,8 @@ export class TopicIdentity {
    * The topic id. Null while unknown, and before Kafka 2.8. Existing topics get an id when the brokers are upgraded.
    */
   id: string | null = null;
-  /** Resolves when the latest check for a recreation in ZooKeeper has ended. Set by `TopicRecreations`. Never rejects. */
-  zookeeperCheck: Promise<unknown> = Promise.resolve();
+  /** Resolves when the latest check for a recreation has ended. Set by `TopicRecreations`. Never rejects. */
+  latestCheck: Promise<void> = Promise.resolve();
   #status: Status = 'current';
   #recreation: 'none' | 'assumed' | 'known';
   #confirmedMs: MonotonicMs = Number.NEGATIVE_INFINITY;

@@ -4,7 +4,7 @@ import type { MetadataCache } from './MetadataCache';
 import type { TopicIdentity } from './TopicIdentity';
 import type { TopicNode, ZookeeperRegistry } from './ZookeeperRegistry';
 
-/** How long a commit waits for the check that its topics have not been deleted and recreated. */
+/** How long `confirm` waits for its check, and how long the check waits for the brokers. */
 const CONFIRM_LIMIT_MS = 1_000;
 
 interface Sources {
@@ -30,31 +30,32 @@ export class TopicRecreations {
    * Checks whether these topics were deleted and recreated, and if so, sets `isGone` on their identities. Skips a topic
    * if a broker has just confirmed that it exists.
    *
-   * The check runs before offset commits, which must work even while brokers are down. It therefore never rejects, and
-   * normally gives up after `CONFIRM_LIMIT_MS`. There is one exception: if a topic already seems to be deleted, the
-   * check waits until ZooKeeper has responded or the request has failed.
+   * This method runs before offset commits, which must work even while brokers are down. It therefore never rejects, and
+   * normally resolves within `CONFIRM_LIMIT_MS`, while the check goes on as each identity's `latestCheck`. There is one
+   * exception: if a topic already seems to be deleted, it waits until ZooKeeper has responded or the request has failed.
    */
   async confirm(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
     const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);
     const withId = unconfirmed.filter(([, { id }]) => id !== null).map(([name]) => name);
     if (unconfirmed.length === 0) return;
     const ofZookeeper = this.#confirmInZookeeper(new Map(unconfirmed).keys());
-    const check = Promise.allSettled([ofZookeeper]);
-    for (const [, identity] of unconfirmed) identity.zookeeperCheck = check;
+    const check = ofZookeeper
+      .then(async (isChecked) => {
+        if (isChecked || withId.length === 0) return;
+        await new Deadline(CONFIRM_LIMIT_MS).run((signal) => this.#sources.refresh(withId, signal));
+      })
+      .catch(() => undefined);
+    for (const [, identity] of unconfirmed) identity.latestCheck = check;
     const suspects = unconfirmed.flatMap(([, identity]) => (identity.mayBeDeleted ? identity : []));
     // If some topics seem to be deleted, wait for the check in ZooKeeper. That request can fail even in a live session,
     // if the connection keeps breaking. Record the outcome, because after a failure no offsets may be committed for
     // those topics.
     if (suspects.length > 0) {
-      const [{ status }] = await check;
+      const [{ status }] = await Promise.allSettled([ofZookeeper]);
       for (const suspect of suspects)
         suspect.report(status === 'fulfilled' ? 'ZooKeeper responded' : 'ZooKeeper failed');
     }
-    await new Deadline(CONFIRM_LIMIT_MS)
-      .run(async (signal) => {
-        if (!(await ofZookeeper) && withId.length > 0) await this.#sources.refresh(withId, signal);
-      })
-      .catch(() => undefined);
+    await new Deadline(CONFIRM_LIMIT_MS).run(() => check).catch(() => undefined);
   }
 
   /**

@@ -217,8 +217,9 @@ export class ZookeeperOffsetStore implements OffsetStore {
     const data = encodeOffset(nextOffset);
     const check = async (): Promise<void> => {
       await confirmTopics?.();
-      // `confirmTopics` may have stopped waiting for ZooKeeper. This write needs ZooKeeper anyway, so wait for the result.
-      await identity?.zookeeperCheck;
+      // `confirmTopics` may have stopped waiting for ZooKeeper. This write needs ZooKeeper anyway, so let the check end.
+      // A failed check does not stop the write, unless the topic already seemed to be deleted.
+      await identity?.latestCheck;
       await this.#assertOwned?.({ topic, partition });
       if (identity?.isGone === true) {
         const text = `nothing can be committed for ${topic}/${partition}: the topic was deleted and created again`;

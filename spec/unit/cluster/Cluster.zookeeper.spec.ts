@@ -1,3 +1,4 @@
+import type { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
 import { GroupPaths } from '../../../lib/zookeeper/paths';
@@ -36,6 +37,19 @@ async function viewIn(
 function putTopic(zookeeper: FakeSession, id: string | null = null): void {
   const fields = { version: 3, partitions: { 0: [1] }, ...(id !== null && { topic_id: idOf(id) }) };
   zookeeper.put(NODE, JSON.stringify(fields), '0x0');
+}
+
+/** Checks "t" and writes offset 21, as a commit does. Returns the data of the offset's node. */
+async function storedAfterCommit(
+  cluster: ClusterParts['cluster'],
+  zookeeper: FakeSession,
+  identity: TopicIdentity,
+): Promise<string | undefined> {
+  await settled(cluster.confirmTopics(new Map([['t', identity]])));
+  const paths = new GroupPaths('g');
+  const store = new ZookeeperOffsetStore(zookeeper.session, paths);
+  await settled(store.write([{ ...T0, nextOffset: 21, identity }]));
+  return zookeeper.nodes.get(paths.offset('t', 0))?.data.toString();
 }
 
 describe('the brokers', () => {
@@ -127,6 +141,22 @@ it('a topic whose deletion finishes between two reads counts as deleted, so that
   expect(await cluster.existingTopics(['t'])).toEqual([]);
 });
 
+it.each([
+  ['A', '21'],
+  ['B', undefined],
+])('with KRaft brokers and a slow ZooKeeper, an offset waits for the topic id (%s)', async (id, stored) => {
+  const [zookeeper, network] = [zookeeperOf({}), new FakeNetwork(1, [topicOf('A', [0])])];
+  const { cluster } = await viewIn(zookeeper, network, BOOTSTRAP);
+  await settled(cluster.findLeaders([T0], { signal }));
+  const { identity } = cluster.metadata.topic('t');
+  await pass(1_000);
+  const children = zookeeper.children.bind(zookeeper);
+  const connected = new Promise((resolve) => setTimeout(resolve, 4_000));
+  zookeeper.children = (path) => connected.then(() => children(path));
+  network.setAll({ topics: [topicOf(id, [0])] });
+  expect(await storedAfterCommit(cluster, zookeeper, identity)).toBe(stored);
+});
+
 describe('a topic in ZooKeeper', () => {
   /** A client that has found the leader of "t". */
   async function reading(id: string | null) {
@@ -190,12 +220,7 @@ describe('a topic in ZooKeeper', () => {
       connected.then(() => (outcome === 'fails' ? Promise.reject(new Error('no access')) : exists(path)));
     if (outcome === 'finds it recreated') recreate(null);
     identity.expireConfirmation();
-    await settled(cluster.confirmTopics(new Map([['t', identity]])));
-
-    const paths = new GroupPaths('g');
-    const store = new ZookeeperOffsetStore(zookeeper.session, paths);
-    await settled(store.write([{ ...T0, nextOffset: 21, identity }]));
-    expect(zookeeper.nodes.get(paths.offset('t', 0))?.data.toString()).toBe(stored);
+    expect(await storedAfterCommit(cluster, zookeeper, identity)).toBe(stored);
   });
 
   it.each(['kept', 'deleted'])(
