@@ -2,6 +2,17 @@ import { delay, type MonotonicMs } from './delay';
 import { ResponseTimer } from './ResponseTimer';
 import { untilAborted } from './signals';
 
+interface Countdown {
+  endMs: MonotonicMs;
+  /** One timer for each active `watch`. The oldest timer determines the remaining time. */
+  readonly timers: Set<ResponseTimer>;
+  /**
+   * True once any timer has expired. Stalls can make a newer timer expire before the oldest one. Without this flag, the
+   * caller would retry in the few milliseconds that seem to remain, and that attempt's error would hide the real cause.
+   */
+  hasExpired: boolean;
+}
+
 /**
  * A time limit that starts when the object is created. An optional signal can cancel the work earlier. The signal's
  * abort reason must be an Error.
@@ -12,19 +23,12 @@ import { untilAborted } from './signals';
 export class Deadline {
   readonly limitMs: number;
   #signal: AbortSignal | undefined;
-  #endMs: MonotonicMs;
-  /** One timer for each active `watch`. The oldest timer determines the remaining time. */
-  readonly #timers = new Set<ResponseTimer>();
-  /**
-   * True once any timer has expired. Stalls can make a newer timer expire before the oldest one. Without this flag, the
-   * caller would retry in the few milliseconds that seem to remain, and that attempt's error would hide the real cause.
-   */
-  #hasExpired = false;
+  #countdown: Countdown;
 
   constructor(limitMs: number, signal?: AbortSignal) {
     this.limitMs = limitMs;
     this.#signal = signal;
-    this.#endMs = performance.now() + limitMs;
+    this.#countdown = { endMs: performance.now() + limitMs, timers: new Set(), hasExpired: false };
   }
 
   /**
@@ -37,9 +41,9 @@ export class Deadline {
 
   /** The remaining time, or 0 if the deadline has passed. */
   get leftMs(): number {
-    if (this.#hasExpired) return 0;
-    const [oldest] = this.#timers;
-    return oldest?.leftMs ?? Math.max(0, this.#endMs - performance.now());
+    if (this.#countdown.hasExpired) return 0;
+    const [oldest] = this.#countdown.timers;
+    return oldest?.leftMs ?? Math.max(0, this.#countdown.endMs - performance.now());
   }
 
   get isOver(): boolean {
@@ -48,8 +52,15 @@ export class Deadline {
 
   /** Returns a deadline that expires after `ms` or when this deadline does, whichever comes first. */
   atMost(ms: number): Deadline {
-    // A copy could expire before this deadline does (see `#hasExpired`).
+    // A copy could expire before this deadline does (see `hasExpired`).
     return ms >= this.leftMs ? this : new Deadline(ms, this.signal);
+  }
+
+  /** Returns a deadline that expires together with this one, but is cancelled by another signal. */
+  withSignal(signal: AbortSignal): Deadline {
+    const twin = new Deadline(this.limitMs, signal);
+    twin.#countdown = this.#countdown;
+    return twin;
   }
 
   /**
@@ -66,13 +77,13 @@ export class Deadline {
    */
   watch(onOver: () => void): () => void {
     const timer = new ResponseTimer(this.leftMs, () => {
-      this.#hasExpired = true;
+      this.#countdown.hasExpired = true;
       onOver();
     });
-    this.#timers.add(timer);
+    this.#countdown.timers.add(timer);
     return () => {
-      this.#endMs = performance.now() + this.leftMs;
-      this.#timers.delete(timer);
+      this.#countdown.endMs = performance.now() + this.leftMs;
+      this.#countdown.timers.delete(timer);
       timer.clear();
     };
   }

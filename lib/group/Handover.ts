@@ -391,11 +391,15 @@ export class Handover {
 
     const limitMs = config['offsets.channel.socket.timeout.ms'];
     const text = `not committed within offsets.channel.socket.timeout.ms (${limitMs})`;
-    const late = (): ConnectorError => new ConnectorError('COMMIT_FAILED', text);
+    const late = (cause?: unknown): ConnectorError => new ConnectorError('COMMIT_FAILED', text, { cause });
     const deadline = new Deadline(limitMs);
     // In a shutdown, this write may be queued behind one of `storeDuringShutdown`. If the coordinator is silent and each
     // write had a timeout of its own, the shutdown would wait twice.
-    const write = (): Promise<void> => commit(reason === 'shutdown' ? deadline : undefined);
+    const write = (): Promise<void> =>
+      commit(reason === 'shutdown' ? deadline : undefined).catch((cause: unknown) => {
+        // The write may notice the timeout first. Its error would blame a request that had almost no time left.
+        throw deadline.isOver ? late(cause) : cause;
+      });
     await this.#runs.try('commit', () => deadline.run(write, late));
   }
 }

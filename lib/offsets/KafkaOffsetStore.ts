@@ -199,9 +199,7 @@ export class KafkaOffsetStore implements OffsetStore {
     const maxTries = retryOnFailure ? this.#maxTries : 1;
     const first = member?.generation ?? null;
     const newDeadline = (): Deadline =>
-      given === undefined
-        ? this.#deadline(this.#closing.signal)
-        : new Deadline(given.leftMs, this.#closing.signal);
+      given?.withSignal(this.#closing.signal) ?? this.#deadline(this.#closing.signal);
     const deadline = newDeadline();
     const errors = new Map<string, ConnectorError>();
     let pending = positions;
@@ -249,7 +247,7 @@ export class KafkaOffsetStore implements OffsetStore {
     return this.#coordinator.inTurn(async (turn) => {
       const found = await this.#fetch(turn, partitions, {
         maxTries: 1,
-        deadline: new Deadline(deadline.leftMs, signal),
+        deadline: deadline.withSignal(signal),
       });
       const isStable = !HIDING_TRANSACTIONS.includes(this.#coordinator.versions?.of(OFFSET_FETCH));
       const due = partitions.flatMap((at) => {

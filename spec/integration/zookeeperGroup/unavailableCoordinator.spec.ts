@@ -2,6 +2,7 @@ import type { ConnectorConfig } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
 import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import { withKeywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 
@@ -74,11 +75,9 @@ it('a shutdown waits for a silent coordinator only once, however many commits ar
   await member.connector.shutdown();
   // If each of them waited for 400 ms, they would take 80 s.
   expect(performance.now() - startedMs).toBeLessThan(20_000);
-  // The final write gets only the rest of the shutdown's 400 ms. Both timers are due together, so either may fire first.
-  const limitOrRest = /offsets\.channel\.socket\.timeout\.ms \(400\)|within [12]?\d?\d ms/;
   expect(error).toHaveBeenCalledWith('could not commit', {
     error: expect.objectContaining({
-      message: expect.stringMatching(limitOrRest) as unknown,
+      message: withKeywords('offsets.channel.socket.timeout.ms … 400'),
     }) as unknown,
   });
   for (const { status } of await outcomes) expect(status).toBe('rejected');

@@ -72,6 +72,7 @@ describe('a deadline shared by two waits', () => {
   it.each<[string, (deadline: Deadline) => Deadline]>([
     ['one of them', (deadline) => deadline],
     ['a wait for at most a longer time', (deadline) => deadline.atMost(60_000)],
+    ['a wait with another signal', (deadline) => deadline.withSignal(new AbortController().signal)],
   ])('expires as soon as %s has timed out', async (_, innerOf) => {
     const deadline = new Deadline(400);
     await deadline.during(async () => {
