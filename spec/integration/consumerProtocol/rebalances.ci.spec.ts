@@ -94,7 +94,9 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     const member = await group.join({ handle: () => delay(2) });
     await group.settle();
     member.stream().pause();
-    await group.until('a full queue', () => member.connector.metrics()['fetch-queue-size'] >= 2);
+    await group.until('fetched messages of each partition', () =>
+      member.connector.ownedPartitions().every(({ nextOffset, highWatermark }) => nextOffset < highWatermark),
+    );
     member.stream().resume();
     const commit = tap.hold('OffsetCommit', member.consumerId);
     const other = group.prepare();

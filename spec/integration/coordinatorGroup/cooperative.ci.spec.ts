@@ -100,7 +100,9 @@ describe('partitions that stay with a cooperative member', () => {
     const member = await group.join({ handle: () => delay(2) });
     await group.settle(member);
     member.stream().pause();
-    await group.until('a full queue', () => member.connector.metrics()['fetch-queue-size'] >= 2);
+    await group.until('fetched messages of each partition', () =>
+      member.connector.ownedPartitions().every(({ nextOffset, highWatermark }) => nextOffset < highWatermark),
+    );
     member.stream().resume();
     const commit = tap.hold('OffsetCommit', member.consumerId);
     const joining = group.join();
