@@ -69,11 +69,14 @@ describe.each(NODES)('forEachInThread on Node %s', (version) => {
   it('replaces a thread that exhausts its heap, and fails only that message', async () => {
     const project = await projectWith({
       'main.mjs': threadProgram('esm', 'work.mjs'),
-      'work.mjs': `export default ({ value }) => {
-        for (let list = null; String(value) === 'huge'; ) list = { list, numbers: Array(1000).fill(0) };
+      // Without the await, Node 24 may never stop the loop.
+      'work.mjs': `export default async ({ value }) => {
+        for (let list = null; String(value) === 'huge'; ) list = await { list, numbers: Array(1000).fill(0) };
       };`,
     });
-    const args = ['--max-old-space-size=64', 'main.mjs'];
+    // Node aborts the process if a thread exceeds its limit by 16 MiB at once. Node 24's young generation is large
+    // enough for that by default (docs/reference/threads.md warns of the abort).
+    const args = ['--max-old-space-size=64', '--max-semi-space-size=4', 'main.mjs'];
     expect(await runThreadProgram(node(), args, project, ['a', 'huge', 'b'])).toEqual({
       lines: ['1 has failed: ERR_WORKER_OUT_OF_MEMORY'],
       committed: 3,
