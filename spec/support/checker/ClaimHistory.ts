@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { ZookeeperAdmin } from '../cluster/ZookeeperAdmin';
-import { partitionOf, type Excuse } from './deliveries';
+import { partitionOf, type Delivered, type Excuse } from './deliveries';
 
 const POLL_MS = 5;
 
@@ -9,6 +9,11 @@ interface PartitionHistory {
   /** A gap between two versions means that a write was missed. */
   readonly stored: { readonly zxid: bigint; readonly version: number; readonly nextOffset: number }[];
   readonly claims: { readonly zxid: bigint; readonly thread: string }[];
+}
+
+interface ScalaMember {
+  readonly consumerId: string;
+  readonly chunks: readonly (readonly Delivered[])[];
 }
 
 /** Polls the offsets and owner nodes of a group, and orders them by their ZooKeeper transactions. */
@@ -50,16 +55,34 @@ export class ClaimHistory implements AsyncDisposable {
 
   /**
    * A Scala member commits and releases a partition without waiting for its streams. A stream that is between `hasNext()`
-   * and `next()` then still delivers one message: the one at the stored offset, where the next owner starts.
+   * and `next()` then still delivers one message: the one at the stored offset, where the next owner starts. A stream
+   * that has just taken a chunk from its queue even delivers all of that chunk.
    */
-  deliveredAfterRelease(consumerId: string): Excuse {
+  deliveredAfterRelease(member: ScalaMember): Excuse {
+    const { consumerId } = member;
     return (repetition) => {
+      const { topic, partition, offset, by } = repetition;
+      const inSameChunk = member.chunks
+        .filter((chunk) =>
+          chunk.some((one) => one.offset === offset && one.partition === partition && one.topic === topic),
+        )
+        .flat();
       const { stored = [], claims = [] } = this.#partitions.get(partitionOf(repetition)) ?? {};
-      const isExplained = claims.some(({ zxid }, n) => {
-        const followsIt = claims[n - 1]?.thread.startsWith(`${consumerId}-`) === true;
-        return followsIt && stored.findLast((one) => one.zxid < zxid)?.nextOffset === repetition.offset;
+      const ownerships = claims.map(({ zxid, thread }) => {
+        const earlier = stored.filter((one) => one.zxid < zxid).map(({ nextOffset }) => nextOffset);
+        return { isScala: thread.startsWith(`${consumerId}-`), start: earlier.at(-1) ?? -1, earlier };
       });
-      return Number(isExplained && repetition.by.includes(consumerId));
+      const isExplained = ownerships.some(({ start, earlier }, n) => {
+        if (ownerships[n - 1]?.isScala !== true) return false;
+        if (start === offset) return true;
+        // The member would also fetch such a chunk if another one had set the offset back, or had failed to commit.
+        const wasSetBack = earlier.some((nextOffset) => nextOffset > offset);
+        const wasLeftUncommitted =
+          by.some((id) => id !== consumerId) &&
+          ownerships.slice(n).some((later) => later.isScala && later.start <= offset);
+        return !wasSetBack && !wasLeftUncommitted && inSameChunk.some((one) => one.offset === start);
+      });
+      return Number(isExplained && by.includes(consumerId));
     };
   }
 

@@ -16,6 +16,6 @@ export async function joinScala(
   };
   const member = await JvmMember.start({ zookeeperConnect, ...options, group: name, properties });
   group.excuse(claims.readBeforeClaim(member.consumerId));
-  group.excuse(claims.deliveredAfterRelease(member.consumerId));
+  group.excuse(claims.deliveredAfterRelease(member));
   return group.add(member, options);
 }

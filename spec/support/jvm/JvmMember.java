@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.management.JMException;
@@ -29,7 +30,8 @@ import kafka.message.MessageAndMetadata;
  *
  * It prints one JSON object per line on stdout: started, owned (whenever the partitions of this member change),
  * assigned, message, holding, ownedCount, error, done. The line "ownedCount" on stdin requests that metric. After
- * "hold", the streams wait between hasNext() and next() until "proceed". "stop" shuts the member down with a commit.
+ * "hold message", the streams wait between hasNext() and next() until "proceed". After "hold chunk", they wait once
+ * they have taken a chunk. "stop" shuts the member down with a commit.
  * When stdin ends, the program exits immediately.
  */
 public final class JvmMember {
@@ -39,7 +41,7 @@ public final class JvmMember {
   private final String consumerId;
   private final AtomicLong messages = new AtomicLong();
   private final CountDownLatch stopped = new CountDownLatch(1);
-  private volatile CountDownLatch hold = new CountDownLatch(0);
+  private final Map<String, CountDownLatch> holds = new ConcurrentHashMap<>();
 
   private JvmMember(Properties properties, List<String> subscription) {
     this.properties = properties;
@@ -104,8 +106,8 @@ public final class JvmMember {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
           if (line.equals("ownedCount")) printOwnedCount();
-          else if (line.equals("hold")) hold = new CountDownLatch(1);
-          else if (line.equals("proceed")) hold.countDown();
+          else if (line.startsWith("hold ")) holds.put(line, new CountDownLatch(1));
+          else if (line.equals("proceed")) holds.values().forEach(CountDownLatch::countDown);
           else stopped.countDown();
         }
       } catch (IOException broken) {
@@ -137,15 +139,21 @@ public final class JvmMember {
       Map<String, String> threadIds = new HashMap<>();
       try {
         ConsumerIterator<byte[], byte[]> iterator = stream.iterator();
+        AtomicLong chunks = new AtomicLong();
+        TakenChunks.listenTo(iterator, () -> {
+          waitWhileHeld("hold chunk");
+          return chunks.incrementAndGet();
+        });
         while (iterator.hasNext()) {
-          waitWhileHeld();
+          waitWhileHeld("hold message");
           MessageAndMetadata<byte[], byte[]> message = iterator.next();
           messages.incrementAndGet();
           String topic = message.topic();
           if (!threadIds.containsKey(topic)) threadIds.put(topic, threads.threadId(stream, topic));
           JsonLines.print("message", "threadId", JsonLines.quote(threadIds.get(topic)), "topic", JsonLines.quote(topic),
               "partition", String.valueOf(message.partition()), "offset", String.valueOf(message.offset()),
-              "key", JsonLines.quote(text(message.key())), "value", JsonLines.quote(text(message.message())));
+              "key", JsonLines.quote(text(message.key())), "value", JsonLines.quote(text(message.message())),
+              "chunk", chunks.toString());
         }
       } catch (Throwable failure) {
         JsonLines.print("error", "message", JsonLines.quote(failure.toString()));
@@ -155,9 +163,9 @@ public final class JvmMember {
     thread.start();
   }
 
-  private void waitWhileHeld() throws InterruptedException {
-    CountDownLatch current = hold;
-    if (current.getCount() == 0) return;
+  private void waitWhileHeld(String command) throws InterruptedException {
+    CountDownLatch current = holds.get(command);
+    if (current == null || current.getCount() == 0) return;
     JsonLines.print("holding");
     current.await();
   }

@@ -6,7 +6,7 @@ import type { MemberSubscription } from '../members/subscription';
 import { waitFor, withDeadline } from '../waitFor';
 
 /** The sources of a member. */
-const SOURCES = ['JvmMember', 'AssignmentReport', 'JsonLines', 'OwnerNodes', 'StreamThreads'];
+const SOURCES = ['JvmMember', 'AssignmentReport', 'JsonLines', 'OwnerNodes', 'StreamThreads', 'TakenChunks'];
 
 const START_LIMIT_MS = 90_000;
 const STOP_LIMIT_MS = 90_000;
@@ -44,7 +44,7 @@ type JvmEvent =
   | { readonly event: 'started'; readonly consumerId: string }
   | { readonly event: 'owned' | 'assigned'; readonly partitions: Readonly<Record<string, string>> }
   | { readonly event: 'ownedCount'; readonly count: number }
-  | ({ readonly event: 'message' } & JvmMessage)
+  | ({ readonly event: 'message'; readonly chunk: number } & JvmMessage)
   | { readonly event: 'holding' }
   | { readonly event: 'error'; readonly message: string }
   | { readonly event: 'done'; readonly count: number };
@@ -56,6 +56,8 @@ export class JvmMember implements AsyncDisposable {
   /** In the order in which they were delivered. */
   readonly messages: JvmMessage[] = [];
   readonly errors: string[] = [];
+  /** The delivered messages by thread, topic and the number of their chunk. */
+  readonly #chunks = new Map<string, JvmMessage[]>();
   readonly #jvm: JavaProcess;
   #owned: ReadonlyMap<string, string> = new Map();
   #assigned: ReadonlyMap<string, string> | null = null;
@@ -124,6 +126,11 @@ export class JvmMember implements AsyncDisposable {
     return this.#assigned;
   }
 
+  /** The delivered messages, grouped by the chunk that they were fetched in. */
+  get chunks(): JvmMessage[][] {
+    return [...this.#chunks.values()];
+  }
+
   /** The metric OwnedPartitionsCount, which is 0 during a rebalance. */
   async ownedCount(): Promise<number> {
     const before = this.#ownedCounts.length;
@@ -136,12 +143,12 @@ export class JvmMember implements AsyncDisposable {
     return this.#ownedCounts.at(-1) ?? 0;
   }
 
-  /** Does the work while a stream waits between `hasNext()` and `next()`, as its thread may on a busy machine. */
-  async whileHoldingMessage(work: () => Promise<void>): Promise<void> {
+  /** Does the work while a stream waits with a message or chunk that it has just taken, as its thread may on a busy machine. */
+  async whileHolding(what: 'message' | 'chunk', work: () => Promise<void>): Promise<void> {
     this.#isHolding = false;
-    this.#jvm.writeLine('hold');
+    this.#jvm.writeLine(`hold ${what}`);
     await waitFor(() => this.#isHolding, {
-      description: 'a message for the JVM member to hold',
+      description: `a ${what} for the JVM member to hold`,
       details: () => this.#jvm.logTail(),
     });
     await work();
@@ -211,9 +218,14 @@ export class JvmMember implements AsyncDisposable {
       case 'ownedCount':
         this.#ownedCounts.push(event.count);
         break;
-      case 'message':
-        this.messages.push(messageOf(event));
+      case 'message': {
+        const [message, key] = [messageOf(event), `${event.threadId} ${event.topic} ${event.chunk}`];
+        const chunk = this.#chunks.get(key) ?? [];
+        chunk.push(message);
+        this.#chunks.set(key, chunk);
+        this.messages.push(message);
         break;
+      }
       case 'holding':
         this.#isHolding = true;
         break;

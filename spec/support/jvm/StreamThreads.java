@@ -1,7 +1,6 @@
 import java.lang.reflect.Field;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
-import kafka.consumer.ConsumerIterator;
 import kafka.consumer.KafkaStream;
 import kafka.javaapi.consumer.ConsumerConnector;
 import scala.Tuple2;
@@ -19,7 +18,7 @@ final class StreamThreads {
 
   /** The thread id of the stream for this topic, which the stream must read. */
   String threadId(KafkaStream<?, ?> stream, String topic) throws Exception {
-    Object queue = fieldOf(fieldOf(stream, ConsumerIterator.class), BlockingQueue.class);
+    Object queue = fieldOf(stream, BlockingQueue.class);
     Object scala = fieldOf(connector, Class.forName("kafka.consumer.ZookeeperConsumerConnector"));
     for (Field field : scala.getClass().getDeclaredFields()) {
       if (!field.getType().getName().equals("kafka.utils.Pool")) continue;

@@ -1,0 +1,20 @@
+import java.lang.reflect.Field;
+import java.lang.reflect.Proxy;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import kafka.consumer.ConsumerIterator;
+
+/** The API does not expose chunks, so this class steps between an iterator and its queue. */
+final class TakenChunks {
+  /** Calls the listener whenever the iterator has taken a chunk, before it makes that chunk its current one. */
+  static void listenTo(ConsumerIterator<?, ?> iterator, Callable<?> listener) throws ReflectiveOperationException {
+    Field channel = ConsumerIterator.class.getDeclaredField("channel");
+    channel.setAccessible(true);
+    Object queue = channel.get(iterator);
+    channel.set(iterator, Proxy.newProxyInstance(null, new Class<?>[] {BlockingQueue.class}, (proxy, method, args) -> {
+      Object result = method.invoke(queue, args);
+      if (method.getName().matches("take|poll")) listener.call();
+      return result;
+    }));
+  }
+}
