@@ -87,6 +87,13 @@ describe('a deadline shared by two waits', () => {
   });
 });
 
+it('a deadline with another signal is cancelled only by that signal', async () => {
+  const ending = new AbortController();
+  const waiting = new Deadline(600_000, AbortSignal.abort()).withSignal(ending.signal).run(never);
+  ending.abort(LATE);
+  await expect(waiting).rejects.toBe(LATE);
+});
+
 describe('retry', () => {
   it('returns the first result that needs no retry', async () => {
     const onRetry = jest.fn();
