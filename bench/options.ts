@@ -79,8 +79,8 @@ Clients: ${CLIENT_NAMES.join(', ')}
 
 "throughput" has the cells backlog and those with 2,000 live messages per second, "brokers" the cells old and distant,
 and "workloads" the rest. --cells and --clients apply to these three. "peers" tunes the other Node clients, and compares
-all clients in two cells. --quick leaves out the last six parts. "monitor" needs Chromium, and a broker with 10,000
-partitions needs as many open files.
+all clients in the two uncompressed backlogs, so "throughput" compares them there only with --clients. --quick leaves
+out the last six parts. "monitor" needs Chromium, and a broker with 10,000 partitions needs as many open files.
 
 A part fails if a figure is past its limit or could not be measured. A full run, or one with --save, rewrites the part's
 section in bench/results/. Only --compare and --clients replace the figures of a comparison.

@@ -1,8 +1,8 @@
-import { CELLS, isMainCell, type Cell } from '../cells';
+import { CELLS, type Cell } from '../cells';
 import { clientNamed, type ClientName } from '../clientTable';
 import type { Check } from '../limits';
 import type { CellResult } from '../results';
-import { processorTime, ratioIn, speed, type Figure } from './medians';
+import { processorTime, ratioIn, type Figure } from './medians';
 
 /** Of both sides, for a verdict. */
 export const MIN_ROUNDS = 3;
@@ -10,7 +10,6 @@ export const MIN_ROUNDS = 3;
 export const FRANZ_GO_ROUNDS = 9;
 
 const FIGURES = {
-  speed,
   'processor time': processorTime,
   "broker's processor time": (run) => run.brokerCpuMicros,
   duration: (run) => run.tookMs,
@@ -20,11 +19,10 @@ type Pair = readonly [ours: ClientName, theirs: ClientName];
 
 /** Our median divided by theirs. */
 interface Comparison {
+  /** The name of a cell. */
   readonly place: string;
   readonly pair: Pair;
   readonly figure: keyof typeof FIGURES;
-  /** The cells of a geometric mean. Default: the one that `place` names. */
-  readonly covers?: (cell: Cell) => boolean;
 }
 
 const LIMITS: readonly (Comparison & { readonly limit: number })[] = [
@@ -38,8 +36,6 @@ const LIMITS: readonly (Comparison & { readonly limit: number })[] = [
   },
 ];
 
-const MEAN_SPEED = { pair: ['connector-batches', 'franz-go'], figure: 'speed' } as const;
-
 /** Besides those of `batches()` in each cell. They depend too much on the machine to have a limit. */
 const PEER_RATIOS: readonly Comparison[] = [
   ...CELLS.filter(({ kind }) => kind === 'live').flatMap(({ name }) =>
@@ -50,16 +46,9 @@ const PEER_RATIOS: readonly Comparison[] = [
   ),
   { place: 'large', pair: ['connector-decoder', 'franz-go'], figure: 'processor time' },
   { place: 'require', pair: ['require-connector', 'require-kafkajs'], figure: 'duration' },
-  { ...MEAN_SPEED, place: 'backlog, geometric mean', covers: isMainCell },
-  {
-    ...MEAN_SPEED,
-    place: 'backlog without gzip, geometric mean',
-    covers: (cell) => isMainCell(cell) && cell.codec !== 'gzip',
-  },
 ];
 
-const appliesTo = ({ place, covers }: Comparison, cell: Cell): boolean =>
-  covers?.(cell) ?? cell.name === place;
+const appliesTo = ({ place }: Comparison, cell: Cell): boolean => cell.name === place;
 
 const titleOf = ({ place, figure, pair }: Comparison): string =>
   `${place}: ${figure} of ${pair.map((name) => clientNamed(name).title).join(' / ')}`;
@@ -70,13 +59,10 @@ export const clientsWithLimitIn = (cell: Cell): ClientName[] =>
 export const clientsWithRatioIn = (cell: Cell): ClientName[] =>
   PEER_RATIOS.flatMap((one) => (appliesTo(one, cell) ? one.pair : []));
 
-/** Null if the run lacks one of its cells or clients. */
+/** Null if the run lacks its cell or one of its clients. */
 function valueOf(one: Comparison, cells: readonly CellResult[]): number | null {
-  const ratios = cells
-    .filter((cell) => appliesTo(one, cell))
-    .flatMap((cell) => ratioIn(cell, ...one.pair, FIGURES[one.figure]) ?? []);
-  const wanted = CELLS.filter((cell) => appliesTo(one, cell));
-  return ratios.length < wanted.length ? null : ratios.reduce((a, b) => a * b) ** (1 / ratios.length);
+  const cell = cells.find((measured) => appliesTo(one, measured));
+  return cell === undefined ? null : ratioIn(cell, ...one.pair, FIGURES[one.figure]);
 }
 
 export function peerRatiosOf(cells: readonly CellResult[]): Pick<Check, 'title' | 'value'>[] {

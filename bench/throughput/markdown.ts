@@ -2,7 +2,6 @@ import { PARTITIONS } from '../cells';
 import { clientNamed, type ClientName } from '../clientTable';
 import { WARM_UP } from '../liveTraffic';
 import { cellSections, othersText, rough, roughRate, table } from '../markdown';
-import { PEER_CELLS } from '../nodePeers/plan';
 import { partOf } from '../options';
 import type { BenchResults, CellResult, Report } from '../results';
 import { MIN_ROUNDS, peerRatiosOf, throughputChecksOf } from './checks';
@@ -49,7 +48,7 @@ export function throughputReport(results: BenchResults & { readonly rounds: numb
       '### Speed and memory',
       'Messages per second, and the peak resident size of the process.' +
         (isFirstPart ? ' For uncompressed backlogs, see [peers](#peers).' : ''),
-      speedTable(backlogs.filter((cell) => !PEER_CELLS.some(({ name }) => name === cell.name))),
+      speedTable(backlogs),
     ),
     ...section(
       '### Live latency',

@@ -1,5 +1,6 @@
 import { TOPIC_KIND, type Cell } from '../cells';
 import { canRead, CLIENT_NAMES, clientNamed, type Client, type ClientName } from '../clientTable';
+import { PEER_CELLS } from '../nodePeers/plan';
 import type { BenchOptions } from '../options';
 import { clientsWithLimitIn, clientsWithRatioIn, FRANZ_GO_ROUNDS, MIN_ROUNDS } from './checks';
 
@@ -11,9 +12,11 @@ function gateClientsIn(cell: Cell): ClientName[] {
 }
 
 function comparedClientsIn(cell: Cell): ClientName[] {
+  // The part "peers" compares `batches()` in its cells. Another run would publish a second figure for each.
+  if (cell.name === TOPIC_KIND.name) return [...gateClientsIn(cell), 'connector-await'];
+  if (PEER_CELLS.some(({ name }) => name === cell.name)) return [];
   const names: ClientName[] = [...gateClientsIn(cell), ...clientsWithRatioIn(cell), 'franz-go'];
   if (cell.kind === 'backlog') names.push('java');
-  if (cell.name === TOPIC_KIND.name) names.push('connector-await');
   return names;
 }
 

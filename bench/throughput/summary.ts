@@ -13,9 +13,9 @@ const PEERS = [
 /** The main results in a few paragraphs. A sentence is left out if the run lacks its cells or clients. */
 export function throughputSummary(cells: readonly CellResult[]): string[] {
   const named = (start: string): CellResult[] => cells.filter((cell) => isNamed(cell, start));
+  const compressed = named('backlog').filter(({ codec }) => codec !== 'none');
   const paragraphs = [
-    // The part "peers" states the speed of an uncompressed backlog.
-    comparison("Depending on a backlog's message size and codec, `batches()`", named('backlog')),
+    comparison('From a compressed backlog, `batches()`', compressed),
     [
       ...comparison('If the producer puts only two messages into each batch, `batches()`', named('tiny')),
       ...comparison('With values of 1 MB, it', named('large')),

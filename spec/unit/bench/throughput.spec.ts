@@ -4,6 +4,7 @@ import { pageOf } from '../../../bench/frame';
 import { verdictOf } from '../../../bench/limits';
 import { peersReport } from '../../../bench/nodePeers/markdown';
 import { fastestIn } from '../../../bench/nodePeers/measurePeers';
+import { LABELS, PEER_CELLS } from '../../../bench/nodePeers/plan';
 import { COMPARISONS, readOptions } from '../../../bench/options';
 import type { ClientResult } from '../../../bench/results';
 import { peerRatiosOf, throughputChecksOf } from '../../../bench/throughput/checks';
@@ -11,6 +12,7 @@ import { clientsIn, roundsIn, withMaxRounds } from '../../../bench/throughput/pl
 import { throughputSummary } from '../../../bench/throughput/summary';
 
 const BACKLOGS = CELLS.filter(isMainCell);
+const namesOf = (cells: readonly Cell[]): string[] => cells.map(({ name }) => name).toSorted();
 
 function resultOf({ messages }: Cell, client: ClientName, messagesPerSecond: number): ClientResult {
   const figures = {
@@ -66,14 +68,16 @@ describe('the comparison with other clients', () => {
     ],
   }));
 
-  it('includes franz-go and Java in every backlog case', () => {
-    const cellsOf = (client: ClientName): Cell[] =>
-      BACKLOGS.filter((cell) =>
+  it.each(['connector-batches', 'franz-go', 'java'] as const)(
+    'measures %s once in each backlog',
+    (client) => {
+      const inThroughput = BACKLOGS.filter((cell) =>
         clientsIn(cell, { clients: null, isCompared: true }).some(({ name }) => name === client),
       );
-    expect(cellsOf('franz-go')).toHaveLength(10);
-    expect(cellsOf('java')).toHaveLength(10);
-  });
+      const inPeers = LABELS.some(([name]) => name === client) ? PEER_CELLS : [];
+      expect(namesOf([...inThroughput, ...inPeers])).toEqual(namesOf(BACKLOGS));
+    },
+  );
 
   it.each([
     ['--compare', ['peers', 'throughput', 'workloads', 'brokers', 'threads', 'load']],
@@ -84,17 +88,21 @@ describe('the comparison with other clients', () => {
     expect(options !== 'help' && new Set(options.parts)).toEqual(new Set(parts));
   });
 
-  it('reports a mean without gzip, and has no limit', () => {
-    expect(peerRatiosOf(cells).find(({ title }) => title.includes('without gzip'))?.value).toBeCloseTo(0.1);
+  it('has no limit', () => {
     expect(throughputChecksOf(cells)).toEqual([]);
   });
 
-  it('reports no mean over cells that were left out', () => {
-    const ratios = peerRatiosOf(cells.filter(({ codec }) => codec !== 'gzip'));
-    expect(ratios.map(({ title }) => title)).toEqual([expect.stringContaining('without gzip')]);
+  it('reports the ratios of the cells and clients that have run', () => {
+    const partial = CELLS.filter(({ kind }) => kind === 'large' || kind === 'require').map((cell) => ({
+      ...cell,
+      clients: [resultOf(cell, 'connector-decoder', 1), resultOf(cell, 'franz-go', 1)],
+    }));
+    expect(peerRatiosOf(partial).map(({ title, value }) => [title.split(':')[0], value])).toEqual([
+      ['large', 1],
+    ]);
   });
 
-  const cell = { ...TOPIC_KIND, messages: 1 };
+  const cell = { ...TOPIC_KIND, name: 'backlog-100-lz4', codec: 'lz4', messages: 1 } as const;
 
   it.each([
     ['--compare', 9],
@@ -146,7 +154,9 @@ describe('the comparison with other clients', () => {
   });
 
   it('leaves the speed of an uncompressed backlog to the part "peers"', () => {
-    expect(throughputSummary(cells)).toEqual([expect.stringMatching(/^\D+0\.10 to 38 times\D+$/)]);
+    expect(throughputSummary(cells)).toEqual([
+      expect.stringMatching(/^From a compressed \D+0\.10 to 38 times\D+$/),
+    ]);
   });
 
   it('shows the p99 of the best and the worst round', () => {
