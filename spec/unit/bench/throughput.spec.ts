@@ -75,7 +75,9 @@ describe('the comparison with other clients', () => {
         clientsIn(cell, { clients: null, isCompared: true }).some(({ name }) => name === client),
       );
       const inPeers = LABELS.some(([name]) => name === client) ? PEER_CELLS : [];
-      expect(namesOf([...inThroughput, ...inPeers])).toEqual(namesOf(BACKLOGS));
+      const measured = namesOf([...inThroughput, ...inPeers]);
+      expect(measured).toEqual(namesOf(BACKLOGS));
+      expect(measured).toHaveLength(10);
     },
   );
 
