@@ -70,3 +70,17 @@ it.each(['zookeeper', 'coordinator'] as const)(
     expect(second.eventsOf('offset:reset')).toEqual([]);
   },
 );
+
+it.each(['zookeeper', 'coordinator'] as const)(
+  'it prints the dead letters with their errors (%s)',
+  async (membership) => {
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await TestGroup.on(cluster, { membership, topics: { 'orders.dead': 1 } });
+    const headers = [{ key: 'dead.error', value: 'no database' }];
+    cluster.produce('orders.dead', [{ partition: 0, value: 'failed', headers }]);
+
+    const [printed = ''] = await runSection('Print the dead letters', group);
+
+    expect(JSON.parse(printed)).toMatchObject({ payload: 'failed', headers: ['dead.error', 'no database'] });
+  },
+);
