@@ -72,7 +72,7 @@ it.each(['zookeeper', 'coordinator'] as const)(
 );
 
 it.each(['zookeeper', 'coordinator'] as const)(
-  'it prints the dead letters with their errors (%s)',
+  'its command prints the dead letters with their errors (%s)',
   async (membership) => {
     await using cluster = await startCluster({ kafka: '3.9' });
     await using group = await TestGroup.on(cluster, { membership, topics: { 'orders.dead': 1 } });
