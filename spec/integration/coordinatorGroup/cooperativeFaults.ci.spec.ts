@@ -7,6 +7,7 @@ import { generationOf, GROUP_G, numbered, untilReceived, valuesOf } from '../../
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import type { Rewrite } from '../../support/proxy/KafkaTap';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 import { claimsOf, memberIdOf, removeMember, sharesOf, syncedGeneration } from '../support/classicProtocol';
 import { BOTH_STRATEGIES, COOPERATIVE, cooperativeGroup, tappedKafka } from '../support/coordinatorOptions';
 import { joinTwo, untilDelivered } from '../support/groupSteps';
@@ -38,6 +39,7 @@ async function readFor(ms: number, group: TestGroup, member: LocalMember): Promi
 
 describe('a cooperative member', () => {
   useCluster(tappedKafka('3.9.1'));
+  useClocksWithoutStalls();
 
   it.each([
     ['JoinGroup', UNKNOWN_MEMBER_ID],

@@ -10,14 +10,11 @@ import {
 } from '../../support/group/embeddedGroup';
 import { TestGroup, type JoinOptions } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
+import { holdUp } from '../../support/TurnMeter';
 import { waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 
 const lostBy = (member: LocalMember): number => member.eventsOf('partitions:lost').length;
-
-/** Blocks the event loop, so that nothing else happens in this process. */
-function block(ms: number): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
-}
 
 describe('members that join at once', () => {
   it.each([
@@ -101,6 +98,8 @@ describe('a member that joins', () => {
 });
 
 describe('a member whose application is slow', () => {
+  useClocksWithoutStalls();
+
   it('stays in the group while a message takes longer than the session timeout', async () => {
     const short = { 'group.min.session.timeout.ms': '100' };
     await using cluster = await startCluster({ kafka: '3.9', brokerProperties: short });
@@ -134,7 +133,7 @@ describe('a member whose application is slow', () => {
     });
     const seen = new Set<string>();
     for await (const { value } of member.stream('t')) {
-      if (seen.size === 0) block(2_000);
+      if (seen.size === 0) holdUp(2_000);
       seen.add(String(value));
       if (seen.size === 3) break;
     }

@@ -7,6 +7,7 @@ import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { ownersOf } from '../../support/ownership';
 import { SteadyLoad } from '../../support/produce/SteadyLoad';
 import { waitFor } from '../../support/waitFor';
+import { useClocksWithoutStalls } from '../../support/withoutStalls';
 
 const LIMIT_MS = 90_000;
 /** The JVM connector's defaults. */
@@ -133,6 +134,8 @@ describe('a registration that was deleted by hand', () => {
 });
 
 describe('a second member with the same consumer.id', () => {
+  useClocksWithoutStalls();
+
   it('fails with CONSUMER_ID_IN_USE once a crashed session would have expired, while the first member keeps reading', async () => {
     await using group = await TestGroup.on(cluster, {
       name: 'same',

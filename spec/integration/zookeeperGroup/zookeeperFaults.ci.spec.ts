@@ -68,7 +68,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
 
   it('a ZooKeeper outage longer than the session timeout stops delivery in time, and the member recovers afterwards', async () => {
     await using group = await TestGroup.on(cluster, { load: true });
-    const member = await group.join({ properties: { 'zookeeper.session.timeout.ms': 2000 } });
+    const member = await group.join();
     await group.settle();
     const sessionId = sessionOf(member);
     const timeoutMs = await timeoutOf(cluster, sessionId);
