@@ -3,6 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 
 import { BUILD, ROOT } from './build';
+import { failsRun } from './limits';
 import { currentCommit, machineFacts } from './machine';
 import { COMPARISONS, type BenchOptions, type Part } from './options';
 import { sectionOf, withSection } from './page';
@@ -34,6 +35,12 @@ export function pageOf(part: Part, isCompared: boolean): string {
   return `${COMPARISONS.includes(part) && !isCompared ? 'gate' : PAGES[part]}.md`;
 }
 
+/** The limits of a part that has a comparison stand in gate.md, so the comparison saves only those that it fails. */
+export function savedReportOf(part: Part, isCompared: boolean, report: Report): Report {
+  if (!isCompared || !COMPARISONS.includes(part)) return report;
+  return { ...report, checks: report.checks.filter(failsRun) };
+}
+
 /** What a part gets for its results. */
 export interface Frame {
   /** Adds the facts of the run, and writes all to build/, so that no later failure loses it. */
@@ -61,9 +68,9 @@ export async function frameOf(part: Part, { isSaved, isCompared }: BenchOptions)
       return results;
     },
     async publish(facts, report, isFinal = true) {
-      const section = sectionOf(part, facts, report);
-      if (isFinal) process.stdout.write(`${section}\n`);
+      if (isFinal) process.stdout.write(`${sectionOf(part, facts, report)}\n`);
       if (!isSaved) return;
+      const section = sectionOf(part, facts, savedReportOf(part, isCompared, report));
       const file = path.join(RESULTS, pageOf(part, isCompared));
       await writeFile(file, withSection(await readFile(file, 'utf8'), section));
     },

@@ -22,6 +22,7 @@ export function pairedReport({ against, pairs }: PairedResults): Report {
   }));
   const details = [
     'Figures are medians, before → now. A ratio is the geometric mean of now / before in each round, ± its standard error.',
+    'By default, the cells are shortened and include more warm-up, so their figures are not comparable with those of other parts.',
     othersText(cells),
     '',
     ...byClient(pairs).flatMap(([client, own]) => [

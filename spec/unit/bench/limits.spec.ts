@@ -1,3 +1,4 @@
+import { savedReportOf } from '../../../bench/frame';
 import { failsRun, verdictOf, type Check, type Target } from '../../../bench/limits';
 import { sectionOf, withSection } from '../../../bench/page';
 import type { RunFacts } from '../../../bench/results';
@@ -56,6 +57,16 @@ describe('a page of results', () => {
     const page = sections.reduce(withSection, '# Title\n').replace(/ +/g, ' ');
     expect(page.split('\n## ')[0]).toBe('# Title\n\n- [a](#a): It took 20 ms.\n- [b](#b): It took 75 ms.\n');
     expect(page.split('\n').at(-2)).toBe('| pause | 75 | at most 100 | within limit |');
+  });
+
+  it.each([
+    ['all limits of the gate', 'threads', false, [75, 101, NaN]],
+    ['only the failed limits of a comparison', 'threads', true, [101, NaN]],
+    ['all limits of a part that has no section in gate.md', 'regression', true, [75, 101, NaN]],
+  ] as const)('keeps %s', (_, part, isCompared, kept) => {
+    const checks = [75, 101, NaN].map((value) => check(TIME, value));
+    const saved = savedReportOf(part, isCompared, { summary: [], details: [], checks });
+    expect(saved.checks.map(({ value }) => value)).toEqual(kept);
   });
 
   it('says that a figure is missing', () => {
