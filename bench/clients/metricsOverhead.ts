@@ -45,8 +45,8 @@ let isOn = true;
 function addSwitches(): void {
   // The hot path has its own function, so that V8 inlines it as usual.
   const count = Reflect.get(BlockingQueue.prototype, 'count');
-  BlockingQueue.prototype.count = function (bytes) {
-    if (isOn) count.call(this, bytes);
+  BlockingQueue.prototype.count = function (...args) {
+    if (isOn) count.apply(this, args);
   };
   const others: [object, string][] = [
     [Events.prototype, 'measured'],
