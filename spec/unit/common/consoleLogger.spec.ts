@@ -51,3 +51,45 @@ it("consoleLogger shortens a long error of the application, but not the connecto
     [`${PREFIX} failed: ${text} [CONFIG_INVALID]`],
   ]);
 });
+
+describe('consoleLogger names the causes', () => {
+  const refused = (host: string): Error => new Error(`connect ECONNREFUSED ${host}:80`);
+  const fetchFailed = new TypeError('fetch failed', { cause: refused('127.0.0.1') });
+  const CAUSE = 'connect ECONNREFUSED 127.0.0.1:80';
+  const circular = new Error('again');
+  circular.cause = circular;
+
+  it.each([
+    ['of a failed fetch', fetchFailed, `fetch failed (cause: ${CAUSE})`],
+    [
+      'of a fetch from a host with two addresses',
+      new TypeError('fetch failed', { cause: new AggregateError([refused('::1'), refused('127.0.0.1')]) }),
+      `fetch failed (cause: connect ECONNREFUSED ::1:80; ${CAUSE})`,
+    ],
+    [
+      'in a chain',
+      new Error('not saved', { cause: fetchFailed }),
+      `not saved (cause: fetch failed: ${CAUSE})`,
+    ],
+    [
+      'of an error that one of ours quotes',
+      new ConnectorError('DECODE_FAILED', 'no value: fetch failed', { cause: fetchFailed }),
+      `no value: fetch failed (cause: ${CAUSE}) [DECODE_FAILED]`,
+    ],
+    [
+      'but not one that an error of ours leaves out',
+      new ConnectorError('CONFIG_INVALID', 'no key', { cause: new Error('bad password "abc"') }),
+      'no key [CONFIG_INVALID]',
+    ],
+    ['but not one without a text', new Error('no', { cause: { token: 'abc' } }), 'no'],
+    ['only once', circular, 'again'],
+    [
+      'shortened',
+      new Error('no', { cause: 'x'.repeat(5_000) }),
+      `no (cause: ${'x'.repeat(1_000)}... (5000 characters))`,
+    ],
+  ])('%s', (_, error, text) => {
+    const { warn } = written(() => consoleLogger('billing').warn('failed', { error }));
+    expect(warn).toEqual([[`${PREFIX} failed: ${text}`]]);
+  });
+});
