@@ -189,6 +189,20 @@ describe("librdkafka's OAuth settings", () => {
     expect(warnings.join()).not.toContain('hush');
   });
 
+  it.each([
+    ['https.ca.location', files.text(CA)],
+    ['https.ca.pem', CA],
+  ])('include %s, whose warning has a remedy that works', async (name, value) => {
+    using server = await TokenServer.start(() => GRANTED, SERVER);
+    const settings = settingsWith(server.url, { [name]: value });
+    expect(resolve(settings).warnings).toEqual([
+      expect.stringMatching(`"${name}" is not supported.*ssl.truststore.location .* sasl.jaas.config`),
+    ]);
+    const trust = jaas(`ssl.truststore.type="PEM" ssl.truststore.location=${JSON.stringify(files.text(CA))}`);
+    expect((await loginWith({ ...settings, ...trust })()).split('\x01').slice(2, -2)).toEqual(SENT);
+    expect(server.requests).toMatchObject([{ credentials: 'rd:hush-rd' }]);
+  });
+
   const IGNORED = `${ID}, ${SECRET}, ${EXTENSIONS} have no effect`;
 
   it('add nothing to a token from a file', async () => {
