@@ -12,7 +12,7 @@ export const WANTED_KAFKAS: readonly string[] = [
 
 /** ZooKeeper versions or series that the matrix must cover: one of each entry is enough. */
 export const WANTED_ZOOKEEPERS: readonly (readonly string[])[] = [
-  ...[['3.4.6'], ['3.5'], ['3.6', '3.7'], ['3.8'], ['3.9']],
+  ...[['3.4.6'], ['3.5'], ['3.6', '3.7'], ['3.8'], ['3.9'], ['3.10']],
 ];
 
 /** The first release whose producer supports the codec. */
