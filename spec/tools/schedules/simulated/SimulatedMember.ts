@@ -51,6 +51,8 @@ export class SimulatedMember implements MemberProcess {
     this.remains = await this.#program.run();
     await sleep(1); // for callbacks that are already due
     for (const { description } of this.#process.handles) record({ type: 'leftover', what: description });
+    if (this.#process.emitter.listenerCount('exit') > 0)
+      record({ type: 'leftover', what: 'an exit listener' });
     this.kill();
   }
 }

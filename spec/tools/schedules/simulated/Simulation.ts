@@ -1,3 +1,6 @@
+import { EventEmitter } from 'node:events';
+
+import { ExitWarnings } from '../../../../lib/common/ExitWarnings';
 import { NameLookUps } from '../../../../lib/common/NameLookUps';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import type { Routes } from '../network/redirect';
@@ -23,7 +26,10 @@ export class SimulatedProcess {
   state: 'running' | 'stalled' | 'dead' = 'running';
   routes: Routes = {};
   names: SimulatedNames | undefined;
-  /** The connectors of one process share these two. */
+  /** Stands in for Node's `process`, so that a killed member takes its exit listener with it. */
+  readonly emitter = new EventEmitter();
+  /** The connectors of one process share these three. */
+  readonly exitWarnings = new ExitWarnings(this.emitter);
   readonly turn = new EventLoopTurn();
   readonly lookUps = new NameLookUps();
   readonly handles = new Set<Handle>();

@@ -4,6 +4,7 @@ import dns from 'node:dns';
 import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
+import { ExitWarnings } from '../../../../lib/common/ExitWarnings';
 import { NameLookUps } from '../../../../lib/common/NameLookUps';
 import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { randomOf } from '../../../support/randomOf';
@@ -50,6 +51,7 @@ Object.assign(crypto, {
   randomUUID: () => Array.from({ length: 32 }, () => Math.floor(Math.random() * 16).toString(16)).join(''),
 });
 Object.defineProperty(EventLoopTurn, 'shared', { get: () => simulation.current.turn });
+Object.defineProperty(ExitWarnings, 'shared', { get: () => simulation.current.exitWarnings });
 Object.defineProperty(NameLookUps, 'shared', { get: () => simulation.current.lookUps });
 redirect(() => simulation.current.routes);
 recordCrashes((fact) => journal?.record({ member: SOMEBODY, ...fact }));
