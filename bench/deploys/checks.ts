@@ -10,11 +10,6 @@ interface Rule extends Pick<Check, 'title' | 'target' | 'digits'> {
 export const readsBatches = ({ loop }: MeasuredCell): boolean =>
   loop === 'batches' || loop === 'forEachBatch';
 
-/** With longer calls, few repeats would cost speed, which matters more. */
-const hasShortCalls = ({ handler }: MeasuredCell): boolean => handler === '40 ms' || handler === '50 ms';
-
-const speedRatio = ({ perSecond, baseline }: MeasuredCell): number => perSecond / baseline.perSecond;
-
 const RULES: readonly Rule[] = [
   {
     title: 'Lost messages',
@@ -24,40 +19,18 @@ const RULES: readonly Rule[] = [
     figure: ({ lost }) => lost,
   },
   {
-    title: '40 or 50 ms per message: repeats beyond those of 1.1.0',
+    title: "Repeats beyond the cell's limit",
     target: { bound: 'at most', limit: 0 },
     digits: 0,
-    covers: hasShortCalls,
-    figure: ({ repeats, baseline }) => repeats - baseline.repeats,
+    covers: ({ maxRepeats }) => maxRepeats !== undefined,
+    figure: ({ repeats, maxRepeats = NaN }) => Math.max(0, repeats - maxRepeats),
   },
   {
-    title: 'The same in key order, hot and Zipf keys: repeats / those of 1.1.0',
-    target: { bound: 'at most', limit: 0.25 },
-    digits: 2,
-    covers: (cell) =>
-      hasShortCalls(cell) && cell.loop === 'forEach by key' && ['hot', 'Zipf'].includes(cell.keys),
-    figure: ({ repeats, baseline }) => repeats / baseline.repeats,
-  },
-  {
-    title: 'Batches at 15 ms per message: repeats in a join',
-    target: { bound: 'at most', limit: 0 },
-    digits: 0,
-    covers: ({ handler }) => handler === '15 ms',
-    figure: ({ repeats }) => repeats,
-  },
-  {
-    title: 'Messages per second / those of 1.1.0',
-    target: { bound: 'at least', limit: 0.8 },
+    title: "Messages per second / the cell's limit",
+    target: { bound: 'at least', limit: 1 },
     digits: 2,
     covers: () => true,
-    figure: speedRatio,
-  },
-  {
-    title: 'The same for batches whose time does not depend on their size',
-    target: { bound: 'at least', limit: 0.9 },
-    digits: 2,
-    covers: ({ handler }) => handler.endsWith('per batch'),
-    figure: speedRatio,
+    figure: ({ perSecond, minPerSecond }) => perSecond / minPerSecond,
   },
   {
     title: 'Single messages of 50 ms: the longest wait of a live message, ms',

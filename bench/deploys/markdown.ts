@@ -9,9 +9,9 @@ const HEADINGS = [
   'keys',
   'handler',
   'repeats',
-  'in 1.1.0',
+  'at most',
   'msg/s',
-  'in 1.1.0',
+  'at least',
   'msg/s before',
   'lost',
 ];
@@ -28,7 +28,7 @@ export function deploysReport({ cells }: { readonly cells: readonly MeasuredCell
     '- Handlers only wait, and ignore their signals. A batch handler awaits each message in turn, unless its time is "per batch". With the heavy tail, 90% of the calls take 5 to 50 ms, 9% up to 500 ms, 0.9% up to 3 s, and 0.1% up to 60 s.',
     '- Even and Zipf keys are drawn from 1,000. With a hot key, a quarter of the draws give the same one. Each key belongs to one partition. Clustered keys come in runs of 40 messages, and interleaved keys mix three such runs.',
     `- The group reads for ${RUN.calmMs / 1_000} s before and after the change, or for ${RUN.longCalmMs / 1_000} s with calls of 500 ms. "msg/s" counts the distinct messages of that whole time, and "msg/s before" those before the change. The group then reads the rest at full speed.`,
-    '- A repeat is a message that a handler finishes again, and a lost message one that none finishes.',
+    '- A repeat is a message that a handler finishes again, and a lost message one that none finishes. "At most" and "at least" are the limits of the column before them.',
     '',
     '### A rolling deploy',
     '',
@@ -61,12 +61,21 @@ function rowOf({
   loop,
   keys,
   handler,
-  baseline,
+  maxRepeats,
+  minPerSecond,
   repeats,
   perSecond,
   perSecondBefore,
   lost,
 }: MeasuredCell): string[] {
-  const speeds = [perSecond, baseline.perSecond, perSecondBefore].map((speed) => speed.toFixed(1));
-  return [loop, keys, handler, count(repeats), count(baseline.repeats), ...speeds, count(lost)];
+  const speeds = [perSecond, minPerSecond, perSecondBefore].map((speed) => speed.toFixed(1));
+  return [
+    loop,
+    keys,
+    handler,
+    count(repeats),
+    maxRepeats === undefined ? 'any' : count(maxRepeats),
+    ...speeds,
+    count(lost),
+  ];
 }
