@@ -1,6 +1,7 @@
 /**
  * `npm run prepare`: builds dist. npm runs it before it packs, for installations from git too, and after `npm ci` and
  * `npm install` in a clone. With --omit=dev or NODE_ENV=production these install no compiler: then dist stays as it is.
+ * `npm run tarball` starts with it too, and always needs a fresh build.
  */
 const { execSync } = require('node:child_process');
 const { existsSync, rmSync } = require('node:fs');
@@ -23,5 +24,6 @@ function build() {
 }
 
 const hasCompiler = existsSync(path.join(root, 'node_modules', 'typescript'));
-const wouldPackNoCode = ['pack', 'publish'].includes(process.env.npm_command) && !existsSync(dist);
-if (hasCompiler || process.env.NODE_ENV !== 'production' || wouldPackNoCode) build();
+const isForTarball = process.env.npm_lifecycle_event === 'tarball';
+const wouldPackNoCode = process.env.npm_command === 'pack' && !existsSync(dist);
+if (hasCompiler || process.env.NODE_ENV !== 'production' || isForTarball || wouldPackNoCode) build();

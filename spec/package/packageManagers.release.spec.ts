@@ -8,7 +8,7 @@ import { LIMIT_MS, npmInstall, ROOT, run } from './support/commands';
 import { gitAddress } from './support/snapshot';
 import { installedIn } from './support/installedIn';
 import { allReadWithout, READ_CODECS } from './support/readCodecs';
-import { filesIn, packedFiles, TARBALL } from './support/tarball';
+import { filesIn, isBundled, packedFiles, TARBALL } from './support/tarball';
 
 const MANAGERS = {
   pnpm10: { release: 'pnpm@10.34.10', bin: 'pnpm.cjs' },
@@ -58,38 +58,52 @@ function runManager(manager: keyof typeof MANAGERS, ...args: string[]): Promise<
 /** Checks the installed files and the command. Returns what the program prints that reads all codecs. */
 async function tryInstalled(): Promise<string> {
   const installed = await filesIn(await realpath(path.join(project, 'node_modules', name)));
-  expect(installed.filter((file) => !file.startsWith('node_modules/'))).toEqual(await packedFiles());
+  const isOwn = (file: string): boolean => !isBundled(file);
+  expect(installed.filter(isOwn)).toEqual((await packedFiles()).filter(isOwn));
   const command = path.join(project, 'node_modules', '.bin', 'zkconsumer');
   expect(await run(command, ['--help'], project)).toContain('Usage: zkconsumer');
   report(`${expect.getState().currentTestName}: ${(await installedIn(project)).count} packages`);
   return run(process.execPath, ['readCodecs.cjs'], project);
 }
 
-describe.each(['the tarball', 'git'])('the package from %s', (source) => {
-  const isGit = source === 'git';
+/** The code block of installing.md that has this label. */
+async function blockOf(label: string): Promise<string> {
+  const page = await readFile(path.join(ROOT, 'docs/reference/installing.md'), 'utf8');
+  const block = new RegExp(`^\`\`\`\\w+ ${label}\\n(.*?)^\`\`\`$`, 'ms').exec(page)?.[1];
+  if (block === undefined) throw new Error(`installing.md has no code block with the label "${label}"`);
+  return block;
+}
 
+/** npm 12 installs from git only with this option. Older versions do not know it and ignore it. */
+const ALLOW_GIT = '--allow-git=root';
+const PNPMS = ['pnpm10', 'pnpm12'] as const;
+
+describe('the package from git', () => {
   it('works with npm, although snappy cannot be built', async () => {
-    // npm 12 installs from git only with this option. Older versions do not know it and ignore it.
-    await npmInstall(project, isGit ? ['--allow-git=root', git] : [TARBALL]);
+    await npmInstall(project, [ALLOW_GIT, git]);
     expect(await tryInstalled()).toBe(allReadWithout());
   });
 
-  it.each(['pnpm10', 'pnpm12'] as const)(
-    'works with %s and the settings in installing.md',
-    async (manager) => {
-      const settings = ["overrides: { 'kafka-node>snappy': '-' }"];
-      if (isGit) settings.push(`allowBuilds: { '${name}@${git}': true }`);
-      await writeFile(path.join(project, 'pnpm-workspace.yaml'), settings.join('\n'));
-      await runManager(manager, 'add', isGit ? git : TARBALL);
-      expect(await tryInstalled()).toBe(allReadWithout());
-      const { count, withScripts } = await installedIn(project);
-      expect(count).toBeLessThanOrEqual(50);
-      expect(withScripts).toEqual([]);
-    },
-  );
+  it.each(PNPMS)('works with %s and the settings in installing.md', async (manager) => {
+    const settings = (await blockOf('pnpm-git')).replace('git+URL#COMMIT', git);
+    await writeFile(path.join(project, 'pnpm-workspace.yaml'), settings);
+    await runManager(manager, 'add', git);
+    expect(await tryInstalled()).toBe(allReadWithout());
+    const { count, withScripts } = await installedIn(project);
+    expect(count).toBeLessThanOrEqual(50);
+    expect(withScripts).toEqual([]);
+  });
 });
 
 describe('the tarball', () => {
+  it.each(['npm', ...PNPMS] as const)('works with %s, and needs no setting', async (manager) => {
+    await (manager === 'npm' ? npmInstall(project, [TARBALL]) : runManager(manager, 'add', TARBALL));
+    expect(await tryInstalled()).toBe(allReadWithout());
+    const { count, withScripts } = await installedIn(project);
+    expect(count).toBeLessThanOrEqual(45);
+    expect(withScripts).toEqual([]);
+  });
+
   it('works with Yarn 1, although snappy cannot be built', async () => {
     await runManager('yarn1', 'add', '--non-interactive', `${name}@file:${TARBALL}`);
     expect(await tryInstalled()).toBe(allReadWithout());
@@ -105,10 +119,7 @@ describe('the tarball', () => {
 describe('the packages that scanners report', () => {
   /** Writes the code block of installing.md that has this label into a file of the project. */
   async function applyOverrides(label: string, file: string): Promise<void> {
-    const page = await readFile(path.join(ROOT, 'docs/reference/installing.md'), 'utf8');
-    const block = new RegExp(`^\`\`\`\\w+ ${label}\\n(.*?)^\`\`\`$`, 'ms').exec(page)?.[1];
-    if (block === undefined) throw new Error(`installing.md has no code block with the label "${label}"`);
-    await writeFile(path.join(project, file), block);
+    await writeFile(path.join(project, file), await blockOf(label));
   }
 
   /** Returns the installed releases of the three packages, by the names in their own manifests. */
@@ -120,9 +131,9 @@ describe('the packages that scanners report', () => {
 
   const RAISED_UUID = [expect.stringMatching(/^uuid@11\./)];
 
-  it('are installed without overrides, and uuid is never loaded', async () => {
-    await npmInstall(project, ['--ignore-scripts', TARBALL]);
-    expect(await reportedReleases()).toEqual(['buffers@0.1.1', 'snappy@6.3.5', 'uuid@3.4.0']);
+  it('are only buffers with the tarball, and uuid is never loaded', async () => {
+    await npmInstall(project, [TARBALL]);
+    expect(await reportedReleases()).toEqual(['buffers@0.1.1']);
     const output = await run(process.execPath, ['--require', TRACE_LOADS, 'readCodecs.cjs'], project);
     const [read, required = ''] = output.split(/^/m);
     expect(read).toBe(allReadWithout());
@@ -130,19 +141,44 @@ describe('the packages that scanners report', () => {
     expect(JSON.parse(required)).not.toContain('uuid');
   });
 
-  it('are replaced or raised by the overrides for npm', async () => {
+  it('are replaced by the override for npm', async () => {
     await applyOverrides('npm', 'package.json');
     await npmInstall(project, [TARBALL]);
-    expect(await reportedReleases()).toEqual(RAISED_UUID);
-    expect((await installedIn(project)).withScripts).toEqual([]);
+    expect(await reportedReleases()).toEqual([]);
     expect(await tryInstalled()).toBe(allReadWithout());
   });
 
-  it.each(['pnpm10', 'pnpm12'] as const)('are removed by the overrides for %s', async (manager) => {
-    await applyOverrides('pnpm', 'pnpm-workspace.yaml');
-    await runManager(manager, 'add', TARBALL);
+  it('are replaced or raised by the overrides for npm and git, and stay away after a move to the tarball', async () => {
+    await applyOverrides('npm-git', 'package.json');
+    await npmInstall(project, [ALLOW_GIT, git]);
+    expect(await reportedReleases()).toEqual(RAISED_UUID);
+    expect((await installedIn(project)).withScripts).toEqual([]);
+    expect(await tryInstalled()).toBe(allReadWithout());
+
+    await applyOverrides('npm', 'package.json');
+    await npmInstall(project, [TARBALL]);
+    await run('npm', ['ci', '--prefer-offline'], project);
     expect(await reportedReleases()).toEqual([]);
     expect(await tryInstalled()).toBe(allReadWithout());
+  });
+
+  it("have overrides for npm and git that do not break the tarball's installation", async () => {
+    await applyOverrides('npm-git', 'package.json');
+    await npmInstall(project, [TARBALL]);
+    await run('npm', ['ls', '--all'], project);
+    expect(await tryInstalled()).toBe(allReadWithout());
+  });
+
+  describe.each([
+    ['alone', ''],
+    ['beside those for git', "  'kafka-node>uuid': '-'\n  'kafka-node>snappy': '-'\n"],
+  ])("are replaced by pnpm's override, %s,", (_, others) => {
+    it.each(PNPMS)('with %s', async (manager) => {
+      await writeFile(path.join(project, 'pnpm-workspace.yaml'), (await blockOf('pnpm')) + others);
+      await runManager(manager, 'add', TARBALL);
+      expect(await reportedReleases()).toEqual([]);
+      expect(await tryInstalled()).toBe(allReadWithout());
+    });
   });
 
   it('are replaced or raised by the resolutions for Yarn 1', async () => {

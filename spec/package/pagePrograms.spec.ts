@@ -141,6 +141,22 @@ describe('the programs on the pages', () => {
     }
   });
 
+  it('read from the cluster that the README offers to those who have no Kafka', async () => {
+    const readme = await readFile(path.join(ROOT, 'README.md'), 'utf8');
+    const advice = /If you have no Kafka, .*?\]\((.+?)\) as `(.+?)`, and run `node \2`/s;
+    expect(readme).toMatch(advice);
+    const [, page = '', file = ''] = advice.exec(readme) ?? [];
+    const [server = ''] = await blocksOf(page);
+    await writeFile(path.join(folder, file), server);
+    await using node = new NodeProcess([file], folder);
+    await node.untilPrinted('bootstrap.servers:');
+
+    const [, address = ''] = /^zookeeper\.connect: (.+)$/m.exec(node.output) ?? [];
+    const [quickStart = ''] = await blocksOf('README.md');
+    const code = quickStart.replace(ZOOKEEPER_ADDRESS, address);
+    expect(await runUntilRead({ group: 'my-group', code }, {}, /^0 a$/m)).toBe(0);
+  });
+
   describe('under a supervisor that only logs unhandled rejections', () => {
     const FAILING_WORK = "console.log = () => { throw new Error('the work has failed'); };";
 

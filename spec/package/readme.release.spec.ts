@@ -9,8 +9,10 @@ import type { KraftCluster } from '../support/cluster/KraftCluster';
 import { RealCluster } from '../support/cluster/RealCluster';
 import { startCluster } from '../support/cluster/startCluster';
 import { Producer } from '../support/produce/Producer';
+import { report } from '../support/report';
 import { BUSY_MS, waitFor, withDeadline } from '../support/waitFor';
 import { LIMIT_MS, ROOT, run } from './support/commands';
+import { installedIn } from './support/installedIn';
 import { freshClone } from './support/snapshot';
 
 const PARTITIONS = [0, 1, 2, 3];
@@ -40,12 +42,14 @@ async function readmeBlock(name: string): Promise<string> {
   return lines;
 }
 
-describe('npm pack in a fresh clone, without npm ci,', () => {
+describe.each(['pack', 'run tarball'])('npm %s in a fresh clone, without npm ci,', (args) => {
   it.each([undefined, 'production'])(
     'says what to do, and packs nothing (NODE_ENV: %s)',
     async (NODE_ENV) => {
       const clone = await freshClone(await mkdtemp(path.join(folder, 'pack-')));
-      await expect(run('npm', ['pack'], clone, { ...USER_SHELL, NODE_ENV })).rejects.toThrow('Run "npm ci');
+      await expect(run('npm', args.split(' '), clone, { ...USER_SHELL, NODE_ENV })).rejects.toThrow(
+        'Run "npm ci',
+      );
       expect((await readdir(clone)).filter((name) => name.endsWith('.tgz'))).toEqual([]);
     },
   );
@@ -54,12 +58,24 @@ describe('npm pack in a fresh clone, without npm ci,', () => {
 describe("the README's lines, typed in a fresh clone,", () => {
   /** The folder in which the installation leaves the user. */
   let project: string;
+  let typed: string;
 
   beforeAll(async () => {
+    typed = (await readmeBlock('demo')) + (await readmeBlock('install'));
     // Without -e, a failure would go unnoticed. With it, one before "&&" still would, so each command gets its own line.
-    const lines = `${(await readmeBlock('install')).replaceAll(' && ', '\n')}pwd`;
+    const lines = `${typed.replaceAll(' && ', '\n')}pwd`;
     const output = await run('sh', ['-ec', lines], await freshClone(folder), USER_SHELL);
     project = output.trim().split('\n').at(-1) ?? '';
+  });
+
+  it('run npm ci once, and install at most 45 packages and no install script, apart from tsx', async () => {
+    expect(typed.match(/npm ci/g)).toHaveLength(1);
+    const { releases, withScripts } = await installedIn(project);
+    const ours = releases.filter((release) => !/^(tsx@|esbuild@|@esbuild\/)/.test(release));
+    report(`The README's installation: ${ours.length} packages, or ${releases.length} with tsx`);
+    expect(ours).toContain('kafka-node@5.0.0');
+    expect(ours.length).toBeLessThanOrEqual(45);
+    expect(withScripts).toEqual(['esbuild']);
   });
 
   /** Writes a message to each partition, runs the command until it has printed them all, and presses Ctrl-C. */

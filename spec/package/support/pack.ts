@@ -1,13 +1,12 @@
-import { mkdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import path from 'node:path';
 
 import { ROOT, run } from './commands';
 import { TARBALL } from './tarball';
 
-/** Builds and packs what `npm publish` would upload. Jest calls this once, before the specs of this folder. */
+/** Builds and packs what we would publish. Jest calls this once, before the specs of this folder. */
 export default async function pack(): Promise<void> {
   const folder = path.dirname(TARBALL);
   rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder, { recursive: true });
-  await run('npm', ['pack', '--pack-destination', folder], ROOT);
+  await run('npm', ['run', 'tarball', '--', folder], ROOT);
 }

@@ -1,10 +1,13 @@
-import { mkdir, readdir, symlink } from 'node:fs/promises';
+import { mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 
-import { dependencies, name, version } from '../../../package.json';
+import { name, version } from '../../../package.json';
 import { ROOT, run } from './commands';
 
 export const TARBALL = path.join(ROOT, 'build', 'package', `${name}-${version}.tgz`);
+
+/** Whether a path in the package belongs to a bundled one. */
+export const isBundled = (file: string): boolean => file.startsWith('node_modules/');
 
 /** The paths of the files in the tarball. */
 export async function packedFiles(): Promise<string[]> {
@@ -27,6 +30,9 @@ export async function unpackInto(project: string, otherPackages: readonly string
   const unpacked = path.join(modules, name);
   await mkdir(unpacked, { recursive: true });
   await run('tar', ['-xzf', TARBALL, '--strip-components=1'], unpacked);
+  const { dependencies } = JSON.parse(await readFile(path.join(unpacked, 'package.json'), 'utf8')) as {
+    dependencies: object;
+  };
   for (const dependency of [...Object.keys(dependencies), ...otherPackages]) {
     await mkdir(path.dirname(path.join(modules, dependency)), { recursive: true });
     await symlink(path.join(ROOT, 'node_modules', dependency), path.join(modules, dependency));
