@@ -2,12 +2,11 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 import type { ClusterKind } from '../../support/cluster/clusterKinds';
+import { passesOnBoth } from './passesOnBoth';
 import { REAL_IN_CI, tierOf, type Tier } from './tiers';
 
 const SPEC = path.resolve(__dirname, '../..');
 const RELATIVE_IMPORT = /\b(?:from |import |import\()'(\.[^']*)'/g;
-/** The option in a call, but not its type in startCluster.ts. */
-const ON_BOTH = /(?<!readonly )\bon: 'both'/;
 
 /** Slow specs start first, so that no worker is left alone with one at the end. */
 const START_ORDER = [
@@ -55,7 +54,7 @@ export function allRuns(): Run[] {
   ];
 }
 
-/** Each run is in one tier. Only specs of which CI runs a selection of releases or kinds come again in full for a release. */
+/** Each run is in one tier. Only specs of which CI runs a selection of releases or kinds come again in full in the release tier. */
 export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');
   return (
@@ -69,9 +68,9 @@ export function onClusters(runs: readonly Run[], kinds: readonly ClusterKind[]):
   return runs.filter(({ file, clusters }) => kinds.includes(clusters) || !hasChoice(file));
 }
 
-/** Whether the file, or a helper that it imports, passes `on: 'both'` to `startCluster`. */
 function runsOnBoth(file: string): boolean {
-  return [...modulesOf(file)].some((module) => ON_BOTH.test(readFileSync(module, 'utf8')));
+  const [spec = '', ...helpers] = [...modulesOf(file)].map((module) => readFileSync(module, 'utf8'));
+  return passesOnBoth(spec, helpers);
 }
 
 /** The full paths of a file below spec/, and of all helpers that it imports directly or indirectly. */
