@@ -9,7 +9,7 @@ import { clientsIn } from './throughput/plan';
 
 const CELL_PARTS = ['throughput', 'workloads', 'brokers'] as const;
 const QUICK_PARTS = [...CELL_PARTS, 'threads', 'targets', 'load', 'rebalance', 'migration'] as const;
-/** The gate of a release. */
+/** The parts with limits. `npm run test:all` runs them all, and `npm run test:release` only "regression". */
 export const PARTS = [
   ...QUICK_PARTS,
   'regression',

@@ -12,7 +12,7 @@ import { readOptions } from '../tools/schedules/command/readOptions';
 
 const stepOf = (name: string): Step => ({ name, part: 'all', sources: [] });
 
-describe('npm run test:release', () => {
+describe('npm run test:all', () => {
   let folder: string;
   beforeEach(() => (folder = mkdtempSync(path.join(tmpdir(), 'release-'))));
   afterEach(() => rmSync(folder, { recursive: true }));

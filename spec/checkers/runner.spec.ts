@@ -1,12 +1,13 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
+import { scripts } from '../../package.json';
 import { readOptions } from '../tools/runner/options';
 import { allRuns, isInTier } from '../tools/runner/plan';
 import { COMMANDS, SLICES } from '../tools/runner/release';
-import { selectCommands, selectRuns } from '../tools/runner/select';
+import { idlePatterns, selectCommands, selectRuns } from '../tools/runner/select';
 import type { Tier } from '../tools/runner/tiers';
 
 const ROOT = path.resolve(__dirname, '../..');
@@ -164,6 +165,84 @@ describe('npm test', () => {
   });
 });
 
+describe('npm run test:release', () => {
+  const argsOf = (script: string): string[] => script.replace('npm test -- ', '').split(' ');
+
+  it('selects the embedded seeds, the matrix, "regression", the specs of earlier releases and the README', async () => {
+    const options = await readOptions(argsOf(scripts['test:release']));
+    expect(options).toMatchObject({ tier: 'release', isPartial: false });
+    expect(selectCommands(options)).toEqual(
+      COMMANDS.filter(
+        ({ part, name }) => ['embedded-seeds', 'matrix'].includes(part) || name === 'benchmarks regression',
+      ),
+    );
+    expect(
+      selectRuns(options)
+        .map(({ file, clusters }) => `${file} (${clusters})`)
+        .sort(),
+    ).toEqual([
+      'integration/migration/earlierRelease.release.spec.ts (embedded)',
+      'integration/migration/earlierRelease.release.spec.ts (real)',
+      'integration/previousRelease.release.spec.ts (embedded)',
+      'integration/previousRelease.release.spec.ts (real)',
+      'package/previousRelease.release.spec.ts (embedded)',
+      'package/readme.release.spec.ts (embedded)',
+    ]);
+    expect(idlePatterns(options, selectRuns(options), selectCommands(options))).toEqual([]);
+  });
+
+  it('fails at once if one of its names selects no step', async () => {
+    const { status, stderr } = await npmTest('--tier', 'release', OF_RELEASE, 'renamed.spec', SMALL);
+    expect(stderr).toContain(`No step of the release tier matches renamed.spec or ${SMALL}\n`);
+    expect(status).toBe(2);
+  });
+
+  it('leaves the whole tier to "npm run test:all", which the weekly workflow runs', async () => {
+    expect(await readOptions(argsOf(scripts['test:all']))).toMatchObject({ tier: 'release', jestArgs: [] });
+    const workflow = readFileSync(path.join(ROOT, '.github/workflows/weekly.yml'), 'utf8');
+    expect(workflow).toContain('npm run test:all -- "$ARGUMENT"');
+  });
+});
+
+describe('the contributing page', () => {
+  it('names steps of the release tier for each folder of lib', async () => {
+    const page = readFileSync(path.join(ROOT, 'docs/internals/contributing.md'), 'utf8');
+    const [table = ''] = /^\| Folder in `lib\/`.*?\n\n/ms.exec(page) ?? [];
+    const rows = [...table.matchAll(/^\| `(\w+)` +\| `(.+)`/gm)];
+    const folders = readdirSync(path.join(ROOT, 'lib')).filter((name) => path.extname(name) === '');
+    expect(rows.map(([, folder]) => folder)).toEqual(folders.sort());
+
+    const options = await readOptions([
+      '--tier=release',
+      ...rows.flatMap(([, , names = '']) => names.split(' ')),
+    ]);
+    expect(idlePatterns(options, selectRuns(options), selectCommands(options))).toEqual([]);
+  });
+});
+
+describe('a spec is repeated on real servers', () => {
+  const isRepeated = (name: string): boolean[] =>
+    RUNS.filter(({ file }) => file.startsWith(`integration/${name}.`)).map(
+      ({ clusters }) => clusters === 'real',
+    );
+
+  it.each([
+    ['passes the option itself', 'zookeeperGroup/basics'],
+    ['calls useCluster', 'zookeeperGroup/delivery'],
+    ['calls a helper that calls useCluster', 'migration/basics'],
+    ['gets the option from a helper', 'consumerProtocol/rebalances'],
+  ])('if it %s', (_, name) => {
+    expect(isRepeated(name)).toEqual([true, false]);
+  });
+
+  it.each(['migration/lostSessions', 'coordinatorGroup/rejoining'])(
+    'but not if it uses only other parts of such a helper: %s',
+    (name) => {
+      expect(isRepeated(name)).toEqual([false]);
+    },
+  );
+});
+
 describe('the weekly workflow', () => {
   it('has a job for each command but the benchmarks, and for each shard', async () => {
     const jobs = await Promise.all(SLICES.map(({ argument }) => readOptions([argument])));
@@ -185,7 +264,7 @@ describe('the weekly workflow', () => {
 
   it('installs the packages that the contributing page names', () => {
     const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8');
-    const packages = /for a release also need.*?apt-get install ([^\n]+)/s.exec(
+    const packages = /release tier also needs.*?apt-get install ([^\n]+)/s.exec(
       read('docs/internals/contributing.md'),
     );
     expect(read('.github/workflows/weekly.yml')).toContain(`  ${String(packages?.[1])}\n`);

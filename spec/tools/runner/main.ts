@@ -9,7 +9,7 @@ import { runsFirst, SLICES, type Command } from './release';
 import { usesJava, whatLacks } from './requirements';
 import { Results, type Step } from './Results';
 import { runProgram } from './runProgram';
-import { belowSpec, selectCommands, selectRuns } from './select';
+import { belowSpec, idlePatterns, selectCommands, selectRuns } from './select';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const MAX_WORKERS = 12;
@@ -83,6 +83,9 @@ async function runAndCount(options: Options): Promise<boolean> {
   const commands = isRelease ? selectCommands(options).map(withCode) : [];
   const specs = selectRuns(options).map(stepOf).map(withCode);
   const steps = [...specs, ...commands];
+  // Otherwise a renamed spec would drop out of `npm run test:release` in silence.
+  const idle = isRelease ? idlePatterns(options, specs, commands) : [];
+  if (idle.length > 0) throw new Error(`No step of the release tier matches ${idle.join(' or ')}`);
   if (steps.length === 0 && !options.jest['passWithNoTests'])
     throw new Error(`No spec file matches ${options.patterns.join(' or ')}`);
 

@@ -39,7 +39,7 @@ const seeds = (first: number, count: number): string[] =>
 const NEWEST_NODE = `node-${process.platform}-${process.arch}@latest`;
 const MUTATED = [...tool('mutations'), ...specs(MUTATIONS.map(({ spec }) => spec.file))];
 
-/** What `npm run test:release` runs besides the specs. */
+/** What `npm run test:all` runs besides the specs. `npm run test:release` selects some of them by name. */
 export const COMMANDS: readonly Command[] = [
   ...slices('embedded-seeds', tool('schedules'), 2000, 100, seeds),
   whole('newest-node', specs(specFiles().filter((file) => tierOf(file) === 'test')), [
@@ -75,7 +75,7 @@ export const runsFirst = ({ name }: Step): boolean => /^embedded-seeds|schedules
 
 const SHARDS = 12;
 
-/** Parallel jobs, each with its argument for `npm run test:release`. Leaves out the benchmarks, which need a quiet machine. */
+/** Parallel jobs, each with its argument for `npm run test:all`. Leaves out the benchmarks, which need a quiet machine. */
 export const SLICES: readonly Readonly<Record<'name' | 'argument', string>>[] = [
   ...Array.from({ length: SHARDS }, (_, index) => ({
     name: `specs ${index + 1}/${SHARDS}`,

@@ -13,8 +13,7 @@ export const belowSpec = (pattern: string): string => pattern.replace(/^(\.\/)?s
 
 /** The runs that the options ask for. Jest's own options may narrow them further. */
 export function selectRuns({ tier, kinds, patterns, jest }: Options): Run[] {
-  const isNamed = ({ file }: Run): boolean =>
-    matches(patterns, file, [`spec/${file}`, path.join(SPEC, file)]);
+  const isNamed = (run: Run): boolean => namesRun(patterns, run);
   const runs = allRuns().filter(
     (run) => patterns.length === 0 || jest.findRelatedTests === true || isNamed(run),
   );
@@ -25,6 +24,23 @@ export function selectRuns({ tier, kinds, patterns, jest }: Options): Run[] {
 
 export function selectCommands({ patterns }: Options): Command[] {
   return COMMANDS.filter(({ name }) => patterns.length === 0 || matches(patterns, name, [name]));
+}
+
+/** The patterns that name none of these runs and commands. */
+export function idlePatterns(
+  { patterns }: Options,
+  runs: readonly Run[],
+  commands: readonly Command[],
+): string[] {
+  return patterns.filter(
+    (pattern) =>
+      !runs.some((run) => namesRun([pattern], run)) &&
+      !commands.some(({ name }) => matches([pattern], name, [name])),
+  );
+}
+
+function namesRun(patterns: readonly string[], { file }: Run): boolean {
+  return matches(patterns, file, [`spec/${file}`, path.join(SPEC, file)]);
 }
 
 function matches(patterns: readonly string[], name: string, fullNames: readonly string[]): boolean {

@@ -1,4 +1,4 @@
-/** `npm test`, which needs only Node, `npm run test:ci` and `npm run test:release`. */
+/** `npm test`, which needs only Node, `npm run test:ci` and `npm run test:all`. */
 export type Tier = 'test' | 'ci' | 'release';
 
 /** The tier of the specs in each folder of spec/. The first match counts. */
@@ -15,7 +15,7 @@ const FOLDERS: Readonly<Record<string, Tier>> = {
   'differential/': 'release',
 };
 
-/** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:release` repeats the others. */
+/** The integration specs that `npm run test:ci` repeats on real servers. `npm run test:all` repeats the others. */
 export const REAL_IN_CI = [
   'integration/zookeeperGroup/basics.spec.ts',
   'integration/zookeeperGroup/zookeeperAuth.ci.spec.ts',
