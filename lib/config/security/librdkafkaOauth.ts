@@ -2,8 +2,8 @@ import { areExtensions } from '../../security/sasl/OAuthToken';
 import { warnNoEffect, type SecurityInput } from './securityInput';
 
 /**
- * librdkafka's OAuth settings. A file that several clients share may have them beside another login, which they must
- * neither change nor prevent.
+ * The names of librdkafka's OAuth settings. In a properties file that several clients share, they may be meant for
+ * another client. So if our login is configured in another way, they are ignored with a warning, and cause no error.
  */
 export const LIBRDKAFKA = {
   clientId: 'sasl.oauthbearer.client.id',
