@@ -1,6 +1,6 @@
 import { measure } from '../tools/deploys/measure';
 
-// The clock is simulated, so the figures are the same on a busy machine. The limits are a little above those of 1.1.0.
+// The clock is simulated, so the figures are the same on a busy machine. The limits have only a small margin.
 it.each([
   ['a key with 500 messages in 5 s', 'longestWaitMs', 100],
   ['a key with calls of 3 s', 'longestWaitMs', 100],

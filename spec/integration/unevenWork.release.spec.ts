@@ -1,6 +1,6 @@
 import { measure } from '../tools/deploys/measure';
 
-// The clock is simulated. These limits are a little above the figures of 1.1.0, with batches() for both batch loops.
+// The clock is simulated. The limits have only a small margin.
 it.each([
   ['one message in 100 computes for 700 ms', 'lostSessions', 25],
   ['one message in 300 computes for 800 ms', 'lostSessions', 23],
@@ -14,7 +14,7 @@ it.each([
   expect(figures['lost']).toBe(0);
 });
 
-// The rule for hot keys slows these down, so their limits are a little below the figures of 1.2.0.
+// The rule for hot keys slows these down, and their limits allow for that, with a small margin.
 it.each([
   ['a backlog of 100 keys in 100 slots', 115],
   ['a backlog of 50 keys in 50 slots', 107],

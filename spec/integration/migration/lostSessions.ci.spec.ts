@@ -49,7 +49,7 @@ async function twoMembersOf(group: Group) {
 useClocksWithoutStalls();
 
 // These tests run one at a time. Five clusters under load need most of a core, and on a busy machine, the event loop
-// then turns too slowly to open a session of 6 s. `useClocksWithoutStalls` has no effect with `--clusters real`.
+// then turns too slowly to open a session of 6 s.
 describe('a migrating group whose ZooKeeper sessions outlive their leases', () => {
   it.each(['before a switch', 'after its return'])('repeats nothing %s', async (when) => {
     await using cluster = await startCluster({ on: 'embedded', kafka: '3.9.1' });

@@ -94,7 +94,7 @@ function slowTimings({ membership, hasConsumerProtocol = false }: GroupPlan): Se
 export function drawScene(draw: Draw, seed: number): Scene {
   const kind = LOOP_KINDS.at((seed % LOOP_CYCLE) - LOOP_CYCLE) ?? KINDS[seed % KINDS.length] ?? 'replay';
   const [groups, releases] = CASTS[kind];
-  // Every second replay has the combination in which a member once spun for ever: default settings and `forEachBatch`.
+  // Every second replay has the combination in which a bug can make a member spin: default settings and `forEachBatch`.
   const isAimed = kind === 'replay' && seed % 2 === 1;
   const name = isAimed ? 'zookeeper' : draw.one(groups);
   const kafka = name === 'consumer' ? '4' : draw.one(releases);
