@@ -16,22 +16,14 @@ compression codecs. Coordinator groups, whose membership the brokers manage, nee
 
 ## ZooKeeper groups
 
-ZooKeeper groups are tested with each Kafka release in the table below, on two real brokers with a ZooKeeper chroot. The
-release's own producer writes messages with each of its compression codecs. While the group reads them, the test adds and
-kills members, restarts a broker, and expires a ZooKeeper session. Kafka's old Scala connector (0.8.2.2) also joins and
-leaves the group.
+Each release below is tested on two real brokers with a ZooKeeper chroot, while members join and are killed, a broker restarts,
+a session expires, and a Scala connector (0.8.2.2) joins and leaves.
 
-✅ means that the test passed all of these checks:
-
-- The group received exactly the messages that were produced, in order, and committed all of them.
-- Whenever a message was delivered twice, the reason was one of the [documented causes](delivery.md).
-- The brokers did not have to convert any message to an older format.
-
-The message format is the one that the brokers sent, and the Fetch version is the one that the connector used.
+✅ means that the group received and committed exactly the produced messages, in order, that every repeat had a
+[documented cause](delivery.md), and that the brokers converted no message to an older format.
 `;
 
-const REPEAT = `To repeat the tests behind the two tables and update this page, run \`npm run matrix\` in a clone. To test only one
-release, name it, as in \`npm run matrix -- 2.8.2\`.
+const REPEAT = `In a clone, \`npm run matrix\` repeats the tests behind both tables, and \`npm run matrix -- 2.8.2\` those of one release.
 `;
 
 const GREEN = '✅';
@@ -46,21 +38,12 @@ package. What these pages say about them comes from their manuals and from publi
 
 ## Platforms
 
-**Run, all on Linux (x64):**
-
-- The tests on Node.js 20, 22 and 24, the README's demo and \`npm test\` on 20.11, and the installed package on 20.0.
-- With version 1.2.0, a short check of groups, codecs, threads and \`zkconsumer\` on Node.js 26, on Bun 1.5, and with a
-  read-only root file system. Deno 2.9 passed it too, except for [a thread's \`signal\`](threads.md).
-
-**Only emulated:**
-
-- **arm64:** the same check, under QEMU.
-- **Windows:** the same check, the demo and some specs, in Wine 8. They were compiled on Linux, and ran without TCP
-  keep-alive, which that Wine lacks. \`npm ci\`, tsx, jest and Ctrl-C were not tried.
-- **macOS:** only its temporary folder, which has a long path and lies behind a symbolic link.
-
-**Never run:** a real Mac, real Windows, Alpine (musl), and serverless hosts. The GitHub workflow has jobs for macOS and
-Windows, but has not run yet.
+- **Tested on Linux (x64):** Node.js 20, 22 and 24. The installed package runs on 20.0, and the README's demo and \`npm test\` on 20.11.
+- **Checked briefly, but not for each release:** groups, codecs, threads and \`zkconsumer\` on Node.js 26, Bun 1.5 and Deno 2.9, and
+  with a read-only root file system. On Deno, [a thread's \`signal\`](threads.md) is limited.
+- **Only emulated:** the same check on arm64 (QEMU) and Windows (Wine 8, also with the demo). On Windows, TCP keep-alive,
+  Ctrl-C, \`npm ci\`, tsx and jest are untested.
+- **Never run:** a real Mac, real Windows, Alpine (musl), and serverless hosts.
 `;
 
 const CLIENTS = `## Other clients
@@ -82,17 +65,16 @@ clients. If it drops a request to join the group, the member tries again after 3
 
 const GROUPS = `## Coordinator groups
 
-Coordinator groups are tested with each release in the table below, on two real brokers. Messages are produced
-continuously while members join, leave and are killed. ✅ means that every message arrived, and that the only repeated
-messages were those that a killed member had not committed.
+Each release below is tested on two real brokers, while members join, leave and are killed. ✅ means that every message arrived,
+and that only those were repeated that a killed member had not committed.
 
 The column "ZooKeeper group" shows the same test for a ZooKeeper group on Kafka 4, with a separate ZooKeeper server.
 `;
 
 const KIPS = `## Supported KIPs
 
-The package implements these Kafka Improvement Proposals (KIPs). Each item starts with the Kafka release that the brokers
-need. With older brokers, the package works without that feature.
+Each item starts with the Kafka release that the brokers need for these Kafka Improvement Proposals. With older brokers, the
+package works without that feature.
 
 - **0.9:** [cooperative rebalancing](groups.md#cooperative-rebalancing) (KIP-429)
 - **0.10.0:** timestamps (KIP-32), version negotiation (KIP-35)
