@@ -1,4 +1,5 @@
 import { DamagedError, TooLargeError } from './damage';
+import { uint32LE } from './integers';
 import { decodeLz4Block, hasZeroDistance } from './lz4Block';
 import { lz4Library } from './lz4Library';
 import { type Allocate, finishedOutput, outputFor, resultOf } from './outputBuffer';
@@ -45,7 +46,7 @@ export function lz4Frame(compressed: Buffer, maxBytes: number, allocate?: Alloca
   }
   if (header.contentChecksum) {
     const checksumAt = compressed.length - CHECKSUM_BYTES;
-    if (xxHash32(output, 0, sizeBytes) !== compressed.readUInt32LE(checksumAt)) {
+    if (xxHash32(output, 0, sizeBytes) !== uint32LE(compressed, checksumAt)) {
       throw new DamagedError('an lz4 frame has a wrong content checksum', checksumAt);
     }
   }
@@ -62,7 +63,7 @@ export function lz4Frame(compressed: Buffer, maxBytes: number, allocate?: Alloca
 function hasMatchWithoutSource(compressed: Buffer, header: Lz4Header, decoded: Buffer): boolean {
   if (compressed.length >= SEARCH_FROM_BYTES && !decoded.includes(ZEROS)) return false;
   for (let at = header.endAt; ;) {
-    const size = compressed.readUInt32LE(at);
+    const size = uint32LE(compressed, at);
     if (size === 0) return false;
     const start = at + SIZE_BYTES;
     const end = start + (size & ~STORED);
@@ -80,7 +81,7 @@ function boundOf(compressed: Buffer, header: Lz4Header): number {
   for (;;) {
     if (compressed.length - at < SIZE_BYTES)
       throw new DamagedError('an lz4 frame ends without its end mark', at);
-    const size = compressed.readUInt32LE(at);
+    const size = uint32LE(compressed, at);
     if (size === 0) break;
     const blockBytes = size & ~STORED;
     if (blockBytes > maxBlockBytes) {
@@ -110,11 +111,11 @@ function decodeBlocks(compressed: Buffer, header: Lz4Header, output: Buffer, max
   let out = 0;
   for (;;) {
     const sizeAt = at;
-    const size = compressed.readUInt32LE(at);
+    const size = uint32LE(compressed, at);
     at += SIZE_BYTES;
     if (size === 0) return out;
     const end = at + (size & ~STORED);
-    if (header.blockChecksums && xxHash32(compressed, at, end) !== compressed.readUInt32LE(end)) {
+    if (header.blockChecksums && xxHash32(compressed, at, end) !== uint32LE(compressed, end)) {
       throw new DamagedError('an lz4 block with a wrong checksum', sizeAt);
     }
     const room = Math.min(output.length, maxBytes) - out;
@@ -178,8 +179,8 @@ const DICTIONARY = 0x01;
 function readLz4Header(frame: Buffer): Lz4Header {
   const checksumAt = checksumPosition(frame);
   if (frame[checksumAt] !== expectedChecksum(frame, checksumAt)) throw wrongChecksum(checksumAt);
-  const flags = frame.readUInt8(FLAGS_AT);
-  const blockSize = frame.readUInt8(BLOCK_SIZE_AT);
+  const flags = frame[FLAGS_AT] ?? 0;
+  const blockSize = frame[BLOCK_SIZE_AT] ?? 0;
   if ((flags & VERSION_BITS) !== VERSION_1 || (flags & RESERVED) !== 0) {
     throw new DamagedError('an lz4 frame of an unknown version', FLAGS_AT);
   }
@@ -218,8 +219,8 @@ export function withValidHeader(frame: Buffer, magic: number): Buffer {
 function checksumPosition(frame: Buffer): number {
   if (frame.length < MIN_HEADER_BYTES)
     throw new DamagedError('an lz4 frame ends inside its header', frame.length);
-  if (frame.readUInt32LE(0) !== MAGIC) throw new DamagedError('not the magic number of an lz4 frame', 0);
-  const flags = frame.readUInt8(FLAGS_AT);
+  if (uint32LE(frame, 0) !== MAGIC) throw new DamagedError('not the magic number of an lz4 frame', 0);
+  const flags = frame[FLAGS_AT] ?? 0;
   const at =
     CONTENT_SIZE_AT +
     ((flags & CONTENT_SIZE) === 0 ? 0 : CONTENT_SIZE_BYTES) +

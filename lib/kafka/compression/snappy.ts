@@ -1,5 +1,6 @@
 import type { Inflate } from './codecs';
 import { DamagedError, TooLargeError } from './damage';
+import { int32BE } from './integers';
 import { type Allocate, resultBuffer } from './outputBuffer';
 import { decodeSnappyBlock, snappyBlockSize } from './snappyBlock';
 import { snappyLibrary } from './snappyLibrary';
@@ -17,6 +18,7 @@ const MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
 const VERSION_AT = 8;
 const HEADER_BYTES = 16;
 const SIZE_BYTES = 4;
+const FIRST_BLOCK_AT = HEADER_BYTES + SIZE_BYTES;
 
 /**
  * Decompresses snappy data in either format that producers use: blocks in snappy-java's framing, or a single raw block.
@@ -24,19 +26,27 @@ const SIZE_BYTES = 4;
  */
 export function inflateSnappy(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   if (!hasHeader(compressed, 0)) return snappyBlock(compressed, maxBytes, allocate);
-  return decodeBlocks(compressed, blocksOf(compressed), maxBytes, allocate);
+  // Most batches fit into one block. For a small one, the list of blocks would cost as much as decompressing it.
+  if (isOneBlock(compressed)) return inflateFrom(FIRST_BLOCK_AT, compressed, maxBytes, allocate);
+  return inflateBlocks(compressed, blocksOf(compressed), maxBytes, allocate);
 }
 
 /** Decompresses one raw block. */
 export function snappyBlock(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
-  return decodeBlocks(compressed, [{ start: 0, end: compressed.length }], maxBytes, allocate);
+  return inflateFrom(0, compressed, maxBytes, allocate);
 }
 
-/**
- * Decompresses raw snappy blocks into one buffer. The WebAssembly decoder is tried first. If it is unavailable or
- * rejects a block, the JavaScript decoder is used, which can report exactly what is wrong.
- */
-function decodeBlocks(
+/** Decompresses the raw block `compressed[start..)`. */
+function inflateFrom(start: number, compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
+  const sizeBytes = snappyBlockSize(compressed, start, compressed.length);
+  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
+  const output = resultBuffer(sizeBytes, allocate);
+  decodeBlock(compressed, start, compressed.length, output, 0, sizeBytes);
+  return output;
+}
+
+/** Decompresses raw blocks into one buffer. */
+function inflateBlocks(
   compressed: Buffer,
   blocks: readonly Block[],
   maxBytes: number,
@@ -49,16 +59,31 @@ function decodeBlocks(
   let out = 0;
   for (const { start, end } of blocks) {
     const outEnd = out + snappyBlockSize(compressed, start, end);
-    // For a single block, pass the whole input with a start position. That is faster than creating a subarray.
-    const decoded =
-      blocks.length === 1 && end === compressed.length
-        ? snappyLibrary.decode(compressed, sizeBytes, start)
-        : snappyLibrary.decode(compressed.subarray(start, end), outEnd - out);
-    if (decoded === null) decodeSnappyBlock(compressed, start, end, output, out, outEnd);
-    else output.set(decoded, out);
+    decodeBlock(compressed, start, end, output, out, outEnd);
     out = outEnd;
   }
   return output;
+}
+
+/**
+ * Decompresses `input[start..end)` into `output[from..to)`. The WebAssembly decoder is tried first. If it is unavailable
+ * or rejects the block, the JavaScript decoder is used, which can report exactly what is wrong.
+ */
+function decodeBlock(
+  input: Buffer,
+  start: number,
+  end: number,
+  output: Buffer,
+  from: number,
+  to: number,
+): void {
+  // For the only block, pass the whole input with a start position. That is faster than creating a subarray.
+  const decoded =
+    start <= FIRST_BLOCK_AT && end === input.length
+      ? snappyLibrary.decode(input, to - from, start)
+      : snappyLibrary.decode(input.subarray(start, end), to - from);
+  if (decoded === null) decodeSnappyBlock(input, start, end, output, from, to);
+  else output.set(decoded, from);
 }
 
 /** Decompresses snappy data like `inflateSnappy`, but calls the application's `inflateBlock` for each raw block. */
@@ -80,6 +105,12 @@ function hasHeader(bytes: Buffer, at: number): boolean {
   return true;
 }
 
+/** Returns true if a snappy-java stream consists of a valid header and exactly one block. */
+function isOneBlock(stream: Buffer): boolean {
+  const blockBytes = stream.length - FIRST_BLOCK_AT;
+  return blockBytes > 0 && int32BE(stream, VERSION_AT) >= 1 && int32BE(stream, HEADER_BYTES) === blockBytes;
+}
+
 /**
  * Returns the positions of the raw blocks in a snappy-java stream. Streams may be concatenated, so another stream
  * header can follow a block.
@@ -91,14 +122,14 @@ function blocksOf(stream: Buffer): Block[] {
     if (hasHeader(stream, at)) {
       if (stream.length - at < HEADER_BYTES)
         throw new DamagedError('a snappy stream ends inside its header', at);
-      const version = stream.readInt32BE(at + VERSION_AT);
+      const version = int32BE(stream, at + VERSION_AT);
       if (version < 1) throw new DamagedError(`a snappy stream of version ${version}`, at + VERSION_AT);
       at += HEADER_BYTES;
       continue;
     }
     if (stream.length - at < SIZE_BYTES) throw new DamagedError('a snappy stream ends inside a size', at);
     const start = at + SIZE_BYTES;
-    const sizeBytes = stream.readInt32BE(at);
+    const sizeBytes = int32BE(stream, at);
     if (sizeBytes <= 0 || sizeBytes > stream.length - start) {
       throw new DamagedError(
         `a snappy stream has ${stream.length - start} bytes for a block of ${sizeBytes}`,
