@@ -6,7 +6,7 @@ import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
 import { PlainMessage, type Origin } from '../PlainMessage';
 
 /**
- * Collects the messages that a loop takes from a partition at once, up to a number and a size. What `receiveBytes` needs
+ * Collects the messages that a loop takes from a partition at once, up to a number and a size. What `receiveBuffers` needs
  * is kept in plain fields, which are faster to read than `#private` ones and the partition's getters.
  */
 export class GrowingBatch<K, V> implements Receiver, Origin {
@@ -18,7 +18,7 @@ export class GrowingBatch<K, V> implements Receiver, Origin {
   readonly topic: string;
   readonly partition: number;
   readonly highWatermark: number;
-  readonly wantsBytes: boolean;
+  readonly takesBuffers: boolean;
   readonly #from: PartitionTopicInfo;
   readonly #decoder: MessageDecoder<K, V>;
 
@@ -33,7 +33,7 @@ export class GrowingBatch<K, V> implements Receiver, Origin {
     this.topic = from.topic;
     this.partition = from.partition;
     this.highWatermark = from.highWatermark;
-    this.wantsBytes = !decoder.hasDecoders;
+    this.takesBuffers = !decoder.hasDecoders;
     this.#from = from;
     this.#decoder = decoder;
   }
@@ -47,13 +47,23 @@ export class GrowingBatch<K, V> implements Receiver, Origin {
     this.bytes += sizeBytes;
   }
 
-  receiveBytes(fields: MessageFields, key: Buffer | null, value: Buffer | null, sizeBytes: number): boolean {
+  receiveBuffers(
+    fields: MessageFields,
+    key: Buffer | null,
+    value: Buffer | null,
+    sizeBytes: number,
+  ): boolean {
     this.add(new PlainMessage(this, fields, key as K | null, value as V | null), sizeBytes);
     return this.hasRoom();
   }
 
   receive(cursor: CurrentMessage, sizeBytes: number): boolean {
     this.add(this.#decoder.read(this.#from, cursor), sizeBytes);
+    return this.wantsMore(cursor);
+  }
+
+  /** A decoder may have ended the reading of the cursor, for example by calling seek. */
+  wantsMore(cursor: CurrentMessage): boolean {
     return this.hasRoom() && this.#from.reader.isReading(cursor);
   }
 }
