@@ -13,7 +13,7 @@ import { specApi } from '../support/blob';
 import { FakeBroker, frame, modern, type ReceivedRequest } from '../support/FakeBroker';
 import { leavesNothing } from '../support/leavesNothing';
 
-/* Defects of kafka-node that no other spec covers; docs/internals/dependencies.md lists all of them. */
+/* Defects of kafka-node that no other spec covers. */
 
 const options: BrokerConnectionOptions = { clientId: 'spec', timeoutMs: 20_000, maxFrameBytes: 1000 };
 
