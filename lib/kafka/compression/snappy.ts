@@ -39,8 +39,7 @@ export function snappyBlock(compressed: Buffer, maxBytes: number, allocate?: All
 /** Decompresses the raw block `compressed[start..)`. */
 function inflateFrom(start: number, compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const sizeBytes = snappyBlockSize(compressed, start, compressed.length);
-  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
-  const output = resultBuffer(sizeBytes, allocate);
+  const output = outputWithin(maxBytes, sizeBytes, allocate);
   decodeBlock(compressed, start, compressed.length, output, 0, sizeBytes);
   return output;
 }
@@ -54,8 +53,7 @@ function inflateBlocks(
 ): Buffer {
   let sizeBytes = 0;
   for (const { start, end } of blocks) sizeBytes += snappyBlockSize(compressed, start, end);
-  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
-  const output = resultBuffer(sizeBytes, allocate);
+  const output = outputWithin(maxBytes, sizeBytes, allocate);
   let out = 0;
   for (const { start, end } of blocks) {
     const outEnd = out + snappyBlockSize(compressed, start, end);
@@ -63,6 +61,11 @@ function inflateBlocks(
     out = outEnd;
   }
   return output;
+}
+
+function outputWithin(maxBytes: number, sizeBytes: number, allocate?: Allocate): Buffer {
+  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
+  return resultBuffer(sizeBytes, allocate);
 }
 
 /**
