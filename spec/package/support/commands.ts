@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { realpath } from 'node:fs/promises';
 import path from 'node:path';
 
 export const ROOT = path.resolve(__dirname, '../../..');
@@ -33,5 +34,6 @@ export async function run(
 /** Into an empty folder, as a user would; what is in npm's cache is not asked for again. */
 export async function npmInstall(folder: string, packages: readonly string[]): Promise<void> {
   const options = ['--no-audit', '--no-fund', '--prefer-offline'];
-  await run('npm', ['install', '--prefix', folder, ...options, ...packages], folder);
+  // With a symbolic link in the prefix, as on macOS, npm records a tarball's path wrongly, and `npm ls` then rejects it.
+  await run('npm', ['install', '--prefix', await realpath(folder), ...options, ...packages], folder);
 }
