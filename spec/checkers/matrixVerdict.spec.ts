@@ -56,7 +56,7 @@ describe('the verdicts', () => {
     expect(verdictsOf({ cells: [] }, []).lacks).toEqual([
       ...['0.8.1.1', '0.8.2.2', '0.9.0.1', '0.10.2.2'].map((kafka) => `Kafka ${kafka}`),
       ...['0.11.0.3', '1.1.1', '2.8.2', '3.9.1'].map((kafka) => `Kafka ${kafka}`),
-      ...['3.4.6', '3.5', '3.6 or 3.7', '3.8', '3.9'].map((zookeeper) => `ZooKeeper ${zookeeper}`),
+      ...['3.4.6', '3.5', '3.6 or 3.7', '3.8', '3.9', '3.10'].map((zookeeper) => `ZooKeeper ${zookeeper}`),
     ]);
     const { lacks } = verdictsOf({ cells: [...cells, { ...greenCell('3.9.1'), zookeeper: '3.7.2' }] }, []);
     expect(lacks.filter((lack) => /3\.(7|9\.1)/.test(lack))).toEqual([]);
