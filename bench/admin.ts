@@ -122,11 +122,10 @@ export function adminReport({ against, commands }: AdminFigures): Report {
     `Each partition has one batch of ${MESSAGES} messages of 100 bytes and is behind, so the timestamps of all are fetched.`,
     "The figures are for the whole process, with Node's start: the median and range of the rounds, and the largest resident size.",
     '',
-    `| Command | Offsets in | Time, ms | Before (${against}), ms | Memory, MB |`,
-    '| - | - | - | - | - |',
+    '| Command | Offsets in | Time, ms | Memory, MB |',
+    '| - | - | - | - |',
     ...commands.map(
-      ({ name, store, ms, mb }) =>
-        `| \`${name}\` | ${store} | ${spreadText(spreadOf(ms.now))} | ${spreadText(spreadOf(ms.before))} | ${mb} |`,
+      ({ name, store, ms, mb }) => `| \`${name}\` | ${store} | ${spreadText(spreadOf(ms.now))} | ${mb} |`,
     ),
   ];
   const cost = (name: CommandFigures['name']): string => {
@@ -137,7 +136,7 @@ export function adminReport({ against, commands }: AdminFigures): Report {
   const summary = [
     `With ${GROUPS} groups of ${PARTITIONS} partitions each, \`zkconsumer groups\` takes ${cost('groups')} of memory. Describing one group takes ${cost('describe')}.`,
   ];
-  return { summary, details, checks: commands.flatMap(checksOf) };
+  return { summary, details, raw: [`"Before" is commit ${against}.`], checks: commands.flatMap(checksOf) };
 }
 
 function checksOf({ name, store, ms, mb }: CommandFigures): Check[] {

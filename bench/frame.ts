@@ -3,22 +3,21 @@ import os from 'node:os';
 import path from 'node:path';
 
 import { BUILD, ROOT } from './build';
-import { failsRun } from './limits';
 import { currentCommit, machineFacts } from './machine';
 import { COMPARISONS, type BenchOptions, type Part } from './options';
-import { sectionOf, withSection } from './page';
+import { figuresSectionOf, printoutOf, verdictsSectionOf, withSection } from './page';
 import type { Report, RunFacts } from './results';
 
 export const RESULTS = path.join(__dirname, 'results');
 
-/** Each part has a section of its name in one of these. */
-const PAGES: Readonly<Record<Part, string>> = {
+/** The page with each part's figures. A part that only compares with an earlier commit publishes none. */
+const PAGES: Readonly<Record<Part, string | null>> = {
   peers: 'latest',
   throughput: 'latest',
   workloads: 'latest',
   brokers: 'latest',
   threads: 'latest',
-  regression: 'latest',
+  regression: null,
   targets: 'groups',
   rebalance: 'groups',
   migration: 'groups',
@@ -27,25 +26,29 @@ const PAGES: Readonly<Record<Part, string>> = {
   metrics: 'costs',
   admin: 'costs',
   monitor: 'costs',
-  startup: 'costs',
+  startup: null,
 };
 
-/** A run without the other clients must not replace their figures. */
-export function pageOf(part: Part, isCompared: boolean): string {
-  return `${COMPARISONS.includes(part) && !isCompared ? 'gate' : PAGES[part]}.md`;
-}
-
-/** The limits of a part that has a comparison stand in gate.md, so the comparison saves only those that it fails. */
-export function savedReportOf(part: Part, isCompared: boolean, report: Report): Report {
-  if (!isCompared || !COMPARISONS.includes(part)) return report;
-  return { ...report, checks: report.checks.filter(failsRun) };
+/** The sections that a saved run writes, by the name of their page. */
+export function savedSectionsOf(
+  part: Part,
+  isCompared: boolean,
+  facts: RunFacts,
+  report: Report,
+): Map<string, string> {
+  const sections = new Map<string, string>();
+  // A run without the other clients must not replace their figures.
+  const page = COMPARISONS.includes(part) && !isCompared ? null : PAGES[part];
+  if (page !== null) sections.set(page, figuresSectionOf(part, facts, report));
+  if (report.checks.length > 0) sections.set('gate', verdictsSectionOf(part, facts, report.checks));
+  return sections;
 }
 
 /** What a part gets for its results. */
 export interface Frame {
   /** Adds the facts of the run, and writes all to build/, so that no later failure loses it. */
   readonly keep: <T extends object>(figures: T) => Promise<T & RunFacts>;
-  /** Saves the part's section if the run is saved, and prints it unless more will follow. */
+  /** Saves the part's sections if the run is saved, and prints the report unless more will follow. */
   readonly publish: (facts: RunFacts, report: Report, isFinal?: boolean) => Promise<void>;
 }
 
@@ -68,11 +71,12 @@ export async function frameOf(part: Part, { isSaved, isCompared }: BenchOptions)
       return results;
     },
     async publish(facts, report, isFinal = true) {
-      if (isFinal) process.stdout.write(`${sectionOf(part, facts, report)}\n`);
+      if (isFinal) process.stdout.write(`${printoutOf(part, facts, report)}\n`);
       if (!isSaved) return;
-      const section = sectionOf(part, facts, savedReportOf(part, isCompared, report));
-      const file = path.join(RESULTS, pageOf(part, isCompared));
-      await writeFile(file, withSection(await readFile(file, 'utf8'), section));
+      for (const [page, section] of savedSectionsOf(part, isCompared, facts, report)) {
+        const file = path.join(RESULTS, `${page}.md`);
+        await writeFile(file, withSection(await readFile(file, 'utf8'), section));
+      }
     },
   };
 }

@@ -42,7 +42,7 @@ const CELL_HEADINGS = [
   'other cores',
 ];
 
-export function cellTable({ clients }: CellResult): string[] {
+function cellTable({ clients }: CellResult): string[] {
   const rows = clients.map(clientRow);
   const filled = (row: readonly string[]): string[] => row.filter((_, at) => rows.some((one) => one[at]));
   return table(filled(CELL_HEADINGS), rows.map(filled));
@@ -50,6 +50,8 @@ export function cellTable({ clients }: CellResult): string[] {
 
 export const cellSections = (cells: readonly CellResult[]): string[] => [
   '### All figures',
+  '',
+  'Delay is how late a timer of 1 ms fires. Work is the processor time between two turns of the event loop, which other processes cannot add to.',
   ...cells.flatMap((cell) => ['', `#### ${cell.name}`, '', ...cellTable(cell)]),
 ];
 

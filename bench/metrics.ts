@@ -72,8 +72,9 @@ export function metricsReport({ loops }: MetricsFigures): Report {
   const details = [
     `One connector reads ${MESSAGES} messages of 100 bytes from Kafka ${KAFKA} again and again, and only counts them. In each of ${ROUNDS} rounds,`,
     `the code for metrics and health is switched on once and off once, in random order. While it is on, prom-client scrapes every ${SCRAPE_MS / 1000} s.`,
-    'The figures are the mean CPU time per message, and the overhead with its standard error.',
-    '',
+    'The change of the mean CPU time per message is given with its standard error.',
+  ];
+  const raw = [
     '| Loop | Without, ns | With, ns | Overhead, % |',
     '| - | - | - | - |',
     ...loops.map(
@@ -84,6 +85,7 @@ export function metricsReport({ loops }: MetricsFigures): Report {
   return {
     summary: [`Collecting metrics changes the processor time per message by ${listText(changes)}.`],
     details,
+    raw,
     checks: loops.map(({ loop, mean }) => ({
       title: `\`${loop}\`: overhead, %`,
       target: TARGET,

@@ -141,11 +141,7 @@ export function monitorReport({ chromium, scenes }: MonitorFigures): Report {
       ({ title, paint, update }) => `| ${title} | ${spreadText(paint)} | ${spreadText(update)} |`,
     ),
   ];
-  const sentences = scenes.map(
-    ({ title, paint, update }) =>
-      `The monitor's page shows ${title} after ${Math.round(paint.median)} ms, and updates it in ${Math.round(update.median)} ms.`,
-  );
-  return { summary: [sentences.join(' ')], details, checks: scenes.flatMap(checksOf) };
+  return { summary: [], details, checks: scenes.flatMap(checksOf) };
 }
 
 function checksOf({ title, targets, paint, update }: SceneFigures): Check[] {

@@ -83,7 +83,7 @@ all clients in the two uncompressed backlogs, so "throughput" compares them ther
 out the last six parts. "monitor" needs Chromium, and a broker with 10,000 partitions needs as many open files.
 
 A part fails if a figure is past its limit or could not be measured. A full run, or one with --save, rewrites the part's
-section in bench/results/. Only --compare and --clients replace the figures of a comparison.
+sections in bench/results/. Only --compare and --clients replace the figures of a comparison.
 
 "regression" compares the working tree with the previous release (${PREVIOUS_RELEASE}). It runs each loop in three shortened cells
 until the verdict is clear, and fails if a loop's speed, processor time or peak memory is more than ${TOLERANCE * 100}% worse with

@@ -1,54 +1,63 @@
-/** The layout of the pages in results/: what a user wants to know first, and the limits last. */
+/** The layout of what a run prints, and of the smaller part that the pages in results/ keep. */
 import { failsRun, verdictOf, type Check } from './limits';
 import { cellSections, factLines, othersText, table } from './markdown';
 import { hasRedRun, type CellResult, type Report, type RunFacts } from './results';
 
-const RULE = '../../docs/internals/benchmarks.md#limits';
+/** All that a run has measured, with the limits last. */
+export function printoutOf(part: string, facts: RunFacts, report: Report): string {
+  const { raw = [], checks } = report;
+  const rows = checks.map((check) => [check.title, measuredText(check), limitText(check), resultText(check)]);
+  const limits =
+    rows.length === 0 ? [] : ['### Limits', '', ...table(['figure', 'measured', 'limit', 'result'], rows)];
+  return joined([figuresSectionOf(part, facts, report), raw.join('\n'), limits.join('\n')]);
+}
 
-export function sectionOf(part: string, facts: RunFacts, { summary, details, checks }: Report): string {
+export function figuresSectionOf(part: string, facts: RunFacts, report: Report): string {
+  const { summary, details, checks } = report;
   const isComplete = checks.every((check) => verdictOf(check) !== 'not measured');
   const opening = isComplete ? summary : ['A run failed, so some figures are missing.'];
-  const blocks = [`## ${part}`, ...opening, factLines(facts).join('\n'), details.join('\n').trim()];
-  return `${[...blocks, ...limitBlocks(checks)].filter(Boolean).join('\n\n')}\n`;
+  return joined([`## ${part}`, ...opening, factLines(facts).join('\n'), details.join('\n')]);
+}
+
+/** Without the measured values, because another run may have published the same figures. */
+export function verdictsSectionOf(part: string, facts: RunFacts, checks: readonly Check[]): string {
+  const rows = checks.map((check) => [check.title, limitText(check), resultText(check)]);
+  const verdicts = table(['figure', 'limit', 'result'], rows);
+  return joined([`## ${part}`, factLines(facts).join('\n'), verdicts.join('\n')]);
 }
 
 /** For a part that has run without the clients with which --compare compares it. Only a failure shows all figures. */
 export function gateReport(checks: readonly Check[], cells: readonly CellResult[]): Report {
   const hasFailed = checks.some(failsRun) || cells.some(hasRedRun);
-  const details =
-    cells.length === 0 ? [] : [othersText(cells), '', ...(hasFailed ? cellSections(cells) : [])];
-  return { summary: [hasFailed ? '**FAILED.**' : 'Passed.'], details, checks };
+  return {
+    summary: [hasFailed ? '**FAILED.**' : 'Passed.'],
+    details: cells.length === 0 ? [] : [othersText(cells)],
+    raw: hasFailed && cells.length > 0 ? cellSections(cells) : [],
+    checks,
+  };
 }
 
-function limitBlocks(checks: readonly Check[]): string[] {
-  if (checks.length === 0) return [];
-  const headings = ['figure', 'measured', 'limit', 'result'];
-  return [
-    '### Limits',
-    `A figure past its limit fails the run. See [how limits are set](${RULE}).`,
-    table(headings, checks.map(checkRow)).join('\n'),
-  ];
+function measuredText(check: Check): string {
+  if (verdictOf(check) === 'not measured') return '';
+  const shown = check.value.toFixed(check.digits);
+  return check.detail === undefined ? shown : `${shown} (${check.detail})`;
 }
 
-function checkRow(check: Check): string[] {
-  const { title, target, value, digits, detail } = check;
-  const verdict = verdictOf(check);
-  const limit = `${target.bound} ${target.limit}`;
-  const result = failsRun(check) ? `**FAILED: ${verdict}**` : verdict;
-  if (verdict === 'not measured') return [title, '', limit, result];
-  const shown = value.toFixed(digits);
-  return [title, detail === undefined ? shown : `${shown} (${detail})`, limit, result];
+const limitText = ({ target }: Check): string => `${target.bound} ${target.limit}`;
+
+const resultText = (check: Check): string =>
+  failsRun(check) ? `**FAILED: ${verdictOf(check)}**` : verdictOf(check);
+
+function joined(blocks: readonly string[]): string {
+  const filled = blocks.map((block) => block.trim()).filter(Boolean);
+  return `${filled.join('\n\n')}\n`;
 }
 
-/** Replaces or adds a section. Below its title, the page lists the first paragraph of each section. */
+/** Replaces the section with the same heading, or adds it at the end. */
 export function withSection(page: string, section: string): string {
-  const firstLineOf = (text: string): string => text.slice(0, text.indexOf('\n'));
-  const sections = page.split(/^(?=## )/m).slice(1);
-  const at = sections.findIndex((one) => firstLineOf(one) === firstLineOf(section));
-  sections[at < 0 ? sections.length : at] = section;
-  const overview = sections.map((one) => {
-    const name = firstLineOf(one).slice('## '.length);
-    return `- [${name}](#${name}): ${one.split('\n\n')[1] ?? ''}`;
-  });
-  return `${[firstLineOf(page), overview.join('\n'), ...sections.map((one) => one.trim())].join('\n\n')}\n`;
+  const headingOf = (text: string): string => text.slice(0, text.indexOf('\n'));
+  const blocks = page.split(/^(?=## )/m);
+  const at = blocks.findIndex((block) => headingOf(block) === headingOf(section));
+  blocks[at < 0 ? blocks.length : at] = section;
+  return joined(blocks);
 }

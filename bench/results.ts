@@ -43,9 +43,11 @@ export function hasRedRun({ clients }: CellResult): boolean {
 
 /** What a part has to say about a run. */
 export interface Report {
-  /** The main results in plain words, one paragraph each. The first is repeated at the top of the page. */
+  /** The main results in plain words, one paragraph each. */
   readonly summary: readonly string[];
-  /** The method and all figures, as lines of Markdown. */
+  /** The method and the tables, as lines of Markdown. */
   readonly details: readonly string[];
+  /** More lines that are printed, but not published. */
+  readonly raw?: readonly string[];
   readonly checks: readonly Check[];
 }

@@ -32,14 +32,12 @@ export function peersReport({ peers, sweeps, cells }: PeerFigures): Report {
       ['client', 'settings', ...sweeps.map(({ name }) => name)],
       NODE_PEERS.flatMap((peer) => sweepRows(peer, sweeps)),
     ),
-    '',
-    ...cellSections(cells),
   ];
   const leads = listText(NODE_PEERS.flatMap((peer) => leadText(peer, cells)));
   const summary = [
     `From an uncompressed backlog, \`batches()\` is ${leads}, each with the fastest settings that we found.`,
   ];
-  return { summary, details, checks: [] };
+  return { summary, details, raw: cellSections(cells), checks: [] };
 }
 
 /** The defaults count if they beat the tuned settings. */

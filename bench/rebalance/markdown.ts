@@ -51,7 +51,8 @@ export function rebalanceReport(results: RebalanceResults): Report {
     `- In one more round, the new member reads only one topic, so fewer of the same partitions move. Each of them may then cost at most ${REBALANCE_TARGETS.writes.limit} times as many writes. If writes grew with all partitions, it would be ${topics} times as many.`,
     '',
     ...writesTable(results),
-    '',
+  ];
+  const raw = [
     '### The sticky assignor',
     '',
     'One run for each shape of a group with 10,000 partitions and 1,000 members, before the cluster starts. A shape is the number of topics, how the subscriptions overlap, and what the members owned before. Heartbeats can be sent between two turns of the event loop.',
@@ -65,7 +66,7 @@ export function rebalanceReport(results: RebalanceResults): Report {
       ]),
     ),
   ];
-  return { summary: joinTexts(results), details, checks: rebalanceChecksOf(results) };
+  return { summary: joinTexts(results), details, raw, checks: rebalanceChecksOf(results) };
 }
 
 function joinTexts({ groups, plan }: RebalanceResults): string[] {

@@ -28,7 +28,7 @@ export function silenceOf(runs: readonly JoinRun[], figure: keyof JoinFigures): 
 }
 
 /** The median of the longest silence. NaN if one of the runs failed. */
-export function joinMsOf({ runs }: JoinResult, member: MemberName): number {
+function joinMsOf({ runs }: JoinResult, member: MemberName): number {
   return silenceOf(runs[member], 'joinMs')?.median ?? NaN;
 }
 

@@ -1,8 +1,8 @@
 import { TOPIC_KIND } from '../cells';
 import { isRed } from '../figures';
-import { cellTable, othersText, table } from '../markdown';
+import { cellSections, othersText, table } from '../markdown';
 import type { Report } from '../results';
-import { joinMsOf, silenceOf, targetChecksOf } from './checks';
+import { silenceOf, targetChecksOf } from './checks';
 import { JOIN, MEMBER_TITLES, MEMBERS, SPEED } from './plan';
 import type { JoinResult, JoinRun, TargetResults } from './results';
 
@@ -20,26 +20,19 @@ export function targetsReport(results: TargetResults & { readonly rounds: number
     '- Both processes are new, so the figures include loading and compiling code that runs for the first time.',
     '',
     ...joinTable(joins),
-    '',
-    '### Throughput',
+  ];
+  const raw = [
+    `### ${SPEED.title}`,
     '',
     `- Both clients read the same topic of ${TOPIC_KIND.partitions} partitions with their default settings. The connector is in a ZooKeeper group unless the table says otherwise.`,
     '- The only work for each message is to count it and add it to a checksum. A run with a wrong count or checksum is marked RED.',
     '- Messages per second are measured from the arrival of the first fetch response to the last message. A ratio is the median of the ratios in each round. "As fast as" leaves a margin for the noise between runs.',
     `- ${othersText([backlog])}`,
     '',
-    `#### ${SPEED.title}`,
-    '',
-    ...cellTable(backlog),
+    ...cellSections([backlog]),
   ];
-  const pauses = joins.map(
-    (join) =>
-      `With ${join.partitions} partitions, the pause is ${joinMsOf(join, 'connector')} ms (kafkajs: ${joinMsOf(join, 'kafkajs')} ms, Java client: ${joinMsOf(join, 'java')} ms).`,
-  );
-  const summary = [
-    ['By default, all partitions pause when a second member joins a group.', ...pauses].join(' '),
-  ];
-  return { summary, details, checks: targetChecksOf(results, rounds) };
+  const summary = ['By default, all partitions pause when a second member joins a group.'];
+  return { summary, details, raw, checks: targetChecksOf(results, rounds) };
 }
 
 function joinTable(joins: readonly JoinResult[]): string[] {

@@ -1,7 +1,8 @@
 import { PARTITIONS } from '../cells';
 import { clientNamed, type ClientName } from '../clientTable';
+import { medianOf } from '../figures';
 import { WARM_UP } from '../liveTraffic';
-import { cellSections, othersText, rough, roughRate, table } from '../markdown';
+import { cellSections, othersText, rough, roughRange, roughRate, table } from '../markdown';
 import { partOf } from '../options';
 import type { BenchResults, CellResult, Report } from '../results';
 import { MIN_ROUNDS, peerRatiosOf, throughputChecksOf } from './checks';
@@ -9,6 +10,7 @@ import { latenciesIn, medianIn, peakMib, processorTime, ratioIn, speed } from '.
 import { PEER_SETTINGS } from './peerSettings';
 import { throughputSummary } from './summary';
 
+type ThroughputFigures = Pick<BenchResults, 'peers' | 'cells'> & { readonly rounds: number };
 type Column = readonly [heading: string, client: ClientName];
 
 const PEERS: readonly Column[] = [
@@ -33,7 +35,7 @@ const CELL_TEXTS = {
   require: 'Only loads the package in a new process',
 };
 
-export function throughputReport(results: BenchResults & { readonly rounds: number }): Report {
+export function throughputReport(results: ThroughputFigures): Report {
   const { cells } = results;
   // The parts with cells share a page, which needs the legend and the method only once.
   const isFirstPart = cells.some((cell) => partOf(cell) === 'throughput');
@@ -52,7 +54,7 @@ export function throughputReport(results: BenchResults & { readonly rounds: numb
     ),
     ...section(
       '### Live latency',
-      'Milliseconds from sending to delivery, in each round. The p99 varies too much between rounds to have a limit.',
+      'Milliseconds from sending to delivery: the median of the rounds, with the best and the worst in parentheses.',
       latencyTable(cells),
     ),
     ...section(
@@ -69,10 +71,9 @@ export function throughputReport(results: BenchResults & { readonly rounds: numb
     ...(isFirstPart
       ? methodLines(results)
       : [`The [method](#method) is that of \`throughput\`. ${othersText(cells)}`]),
-    '',
-    ...cellSections(cells),
   ];
-  return { summary: throughputSummary(cells), details, checks: throughputChecksOf(cells) };
+  const checks = throughputChecksOf(cells);
+  return { summary: throughputSummary(cells), details, raw: cellSections(cells), checks };
 }
 
 /** Nothing if a partial run has no table for it. */
@@ -88,7 +89,7 @@ function cellLines(): string[] {
   );
 }
 
-function methodLines(results: BenchResults & { readonly rounds: number }): string[] {
+function methodLines(results: ThroughputFigures): string[] {
   const { cells, rounds, peers } = results;
   return [
     '### Method',
@@ -101,7 +102,7 @@ function methodLines(results: BenchResults & { readonly rounds: number }): strin
     "- The clock runs from the arrival of the first fetch response to the last message. franz-go and the other Node clients decode a whole response before they deliver from it, so their sockets tell when it arrives. The connector and Java decode as they deliver, so they are timed from their first message. Confluent's client is timed from its first message too, because Node cannot see its sockets. That favours it. Processor time is the user and system time of all of a client's threads.",
     `- With live traffic, a client first gets ${WARM_UP.messages} messages at ${WARM_UP.perSecond} per second, which do not count. Latency is the time from sending to delivery. The broker's processor time includes writing the messages, and leaves out its compiler threads.`,
     '- Java, @confluentinc/kafka-javascript, @platformatic/kafka, kafkajs and kafka-node verify no checksums here, which favours them. The last two run only with the codecs that need no native package.',
-    "- The event loop's delay is how late a timer of 1 ms fires. Work is the processor time between two turns of the loop, which other processes cannot add to. These timers run in every Node client, except with live traffic.",
+    '- Except with live traffic, every Node client also runs a timer of 1 ms that watches its event loop.',
     `- A limit applies to the ratio of two medians. A verdict needs the cell at full size, and ${MIN_ROUNDS} rounds of both clients.`,
     `- ${othersText(cells)}`,
     ...section(
@@ -131,10 +132,14 @@ function latencyTable(cells: readonly CellResult[]): string[] {
       cell.clients.map(({ client }) => [
         cell.name,
         clientNamed(client).title,
-        ...(['p50', 'p99'] as const).map((name) => latenciesIn(cell, client, name).map(rough).join(', ')),
+        ...(['p50', 'p99'] as const).map((name) => latencyText(latenciesIn(cell, client, name))),
       ]),
     );
   return rows.length === 0 ? [] : table(['cell', 'client', 'p50', 'p99'], rows);
+}
+
+function latencyText(rounds: readonly number[]): string {
+  return rounds.length === 0 ? '**RED**' : `${rough(medianOf(rounds))} (${roughRange(rounds)})`;
 }
 
 /** Leaves out empty rows and columns. */

@@ -1,9 +1,8 @@
 import { isNamed } from '../cells';
 import type { ClientName } from '../clientTable';
-import { medianOf } from '../figures';
-import { count, listText, rough, roughRange, roughRate } from '../markdown';
+import { listText, roughRange, roughRate } from '../markdown';
 import type { CellResult } from '../results';
-import { latenciesIn, medianIn, peakMib, processorTime, ratioIn, speed, type Figure } from './medians';
+import { medianIn, ratioIn, speed } from './medians';
 
 const PEERS = [
   ['java', 'the Java client'],
@@ -20,28 +19,11 @@ export function throughputSummary(cells: readonly CellResult[]): string[] {
       ...comparison('If the producer puts only two messages into each batch, `batches()`', named('tiny')),
       ...comparison('With values of 1 MB, it', named('large')),
     ],
-    [...named('backlog-100-none').flatMap(singleMessages), ...named('live').flatMap(latency)],
-    [
-      ...named('old-100-none').flatMap(backlog),
-      ...comparison('Depending on the message size and the codec, it', named('old')),
-    ],
+    named('backlog-100-none').flatMap(singleMessages),
+    comparison('From a backlog on Kafka 0.10.2.2, `batches()`', named('old')),
     comparison('From one partition with a round trip of 20 ms, `batches()`', named('distant')),
   ];
   return paragraphs.map((sentences) => sentences.join(' ')).filter((text) => text !== '');
-}
-
-/** NaN if the client did not run, or failed. */
-function median(cell: CellResult, client: ClientName, figure: Figure): number {
-  return medianIn(cell, client, figure) ?? NaN;
-}
-
-function backlog(cell: CellResult): string[] {
-  const of = (figure: Figure): number => median(cell, 'connector-batches', figure);
-  if (Number.isNaN(of(speed))) return [];
-  return [
-    `From a backlog on Kafka ${cell.kafka}, \`batches()\` reads ${roughRate(of(speed))} messages per second (${cell.sizeBytes} bytes each, uncompressed).`,
-    `It needs ${rough(of(processorTime))} µs of processor time per message, and the process peaks at ${rough(of(peakMib))} MiB.`,
-  ];
 }
 
 function comparison(subject: string, cells: readonly CellResult[]): string[] {
@@ -54,19 +36,10 @@ function comparison(subject: string, cells: readonly CellResult[]): string[] {
 }
 
 function singleMessages(cell: CellResult): string[] {
-  const [loop, forEach] = [median(cell, 'connector-await', speed), median(cell, 'connector-foreach', speed)];
+  const speedOf = (client: ClientName): number => medianIn(cell, client, speed) ?? NaN;
+  const [loop, forEach] = [speedOf('connector-await'), speedOf('connector-foreach')];
   if (Number.isNaN(loop + forEach)) return [];
   return [
     `One message at a time, \`for await\` reads ${roughRate(loop)} uncompressed messages of ${cell.sizeBytes} bytes per second, and \`forEach\` reads ${roughRate(forEach)}.`,
-  ];
-}
-
-function latency(cell: CellResult): string[] {
-  const p50 = (client: ClientName): number => medianOf(latenciesIn(cell, client, 'p50'));
-  if (Number.isNaN(p50('connector-await') + p50('franz-go'))) return [];
-  const text = (client: ClientName): string =>
-    `${rough(p50(client))} ms (p99 of the rounds: ${roughRange(latenciesIn(cell, client, 'p99'))} ms)`;
-  return [
-    `With ${count(cell.perSecond ?? 0)} live messages per second in ${cell.partitions} partitions, the median time from sending to delivery is ${text('connector-await')} with \`for await\`, and ${text('franz-go')} with franz-go.`,
   ];
 }

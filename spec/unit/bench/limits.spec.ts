@@ -1,7 +1,7 @@
-import { savedReportOf } from '../../../bench/frame';
+import { savedSectionsOf } from '../../../bench/frame';
 import { failsRun, verdictOf, type Check, type Target } from '../../../bench/limits';
-import { sectionOf, withSection } from '../../../bench/page';
-import type { RunFacts } from '../../../bench/results';
+import { figuresSectionOf, printoutOf, withSection } from '../../../bench/page';
+import type { Report, RunFacts } from '../../../bench/results';
 
 const TIME: Target = { bound: 'at most', limit: 100 };
 const SPEED: Target = { bound: 'at least', limit: 0.5 };
@@ -45,32 +45,46 @@ describe('a page of results', () => {
       loadAfter: [],
     },
   };
-  const section = (part: string, value: number): string =>
-    sectionOf(part, facts, {
-      summary: [`It took ${value} ms.`],
-      details: ['Method'],
-      checks: [check(TIME, value)],
-    });
+  const report = (value: number): Report => ({
+    summary: ['Summary'],
+    details: ['Method'],
+    raw: ['Each run'],
+    checks: [check(TIME, value)],
+  });
+  const squeezed = (text = ''): string => text.replace(/ +/g, ' ');
 
-  it('opens with the latest summary of each part, and ends with the limits', () => {
-    const sections = [section('a', 10), section('b', 75), section('a', 20)];
-    const page = sections.reduce(withSection, '# Title\n').replace(/ +/g, ' ');
-    expect(page.split('\n## ')[0]).toBe('# Title\n\n- [a](#a): It took 20 ms.\n- [b](#b): It took 75 ms.\n');
-    expect(page.split('\n').at(-2)).toBe('| pause | 75 | at most 100 | within limit |');
+  it('keeps its introduction, and only the latest section of each part', () => {
+    const sections = ['## a\n\n10 ms\n', '## b\n\n75 ms\n', '## a\n\n20 ms\n'];
+    expect(sections.reduce(withSection, '# Title\n\nIntroduction\n')).toBe(
+      '# Title\n\nIntroduction\n\n## a\n\n20 ms\n\n## b\n\n75 ms\n',
+    );
   });
 
   it.each([
-    ['all limits of the gate', 'threads', false, [75, 101, NaN]],
-    ['only the failed limits of a comparison', 'threads', true, [101, NaN]],
-    ['all limits of a part that has no section in gate.md', 'regression', true, [75, 101, NaN]],
-  ] as const)('keeps %s', (_, part, isCompared, kept) => {
-    const checks = [75, 101, NaN].map((value) => check(TIME, value));
-    const saved = savedReportOf(part, isCompared, { summary: [], details: [], checks });
-    expect(saved.checks.map(({ value }) => value)).toEqual(kept);
+    ['threads', true, ['latest', 'gate']],
+    ['threads', false, ['gate']],
+    ['admin', false, ['costs', 'gate']],
+    ['regression', false, ['gate']],
+    ['startup', false, ['gate']],
+  ] as const)('is written by "%s" (compared: %s) if it is one of %j', (part, isCompared, pages) => {
+    expect([...savedSectionsOf(part, isCompared, facts, report(75)).keys()]).toEqual(pages);
+  });
+
+  it('has either the figures or the verdicts, and raw figures are only printed', () => {
+    const saved = savedSectionsOf('admin', false, facts, report(75));
+    expect(saved.get('costs')).toMatch(/^## admin\n\nSummary\n\nMeasured .*\n\nMethod\n$/s);
+    expect(squeezed(saved.get('gate'))).toMatch(
+      /^## admin\n\nMeasured .*\| pause \| at most 100 \| within limit \|\n$/s,
+    );
+    expect(saved.get('gate')).not.toMatch(/75|Summary|Method|Each run/);
+    expect(squeezed(printoutOf('admin', facts, report(75)))).toMatch(
+      /Summary.*Method.*Each run.*\| pause \| 75 \| at most 100 \| within limit \|\n$/s,
+    );
   });
 
   it('says that a figure is missing', () => {
-    expect(section('a', NaN)).toContain('**FAILED: not measured**');
-    expect(section('a', NaN)).not.toContain('NaN');
+    expect(figuresSectionOf('a', facts, report(NaN))).toContain('some figures are missing');
+    expect(printoutOf('a', facts, report(NaN))).toContain('**FAILED: not measured**');
+    expect(printoutOf('a', facts, report(NaN))).not.toContain('NaN');
   });
 });

@@ -1,13 +1,13 @@
 import { CELLS, isMainCell, TOPIC_KIND, type Cell } from '../../../bench/cells';
 import { clientNamed, type ClientName } from '../../../bench/clientTable';
-import { pageOf } from '../../../bench/frame';
 import { verdictOf } from '../../../bench/limits';
 import { peersReport } from '../../../bench/nodePeers/markdown';
 import { fastestIn } from '../../../bench/nodePeers/measurePeers';
 import { LABELS, PEER_CELLS } from '../../../bench/nodePeers/plan';
-import { COMPARISONS, readOptions } from '../../../bench/options';
+import { readOptions } from '../../../bench/options';
 import type { ClientResult } from '../../../bench/results';
 import { peerRatiosOf, throughputChecksOf } from '../../../bench/throughput/checks';
+import { ratioText, speedText, throughputReport } from '../../../bench/throughput/markdown';
 import { clientsIn, roundsIn, withMaxRounds } from '../../../bench/throughput/plan';
 import { throughputSummary } from '../../../bench/throughput/summary';
 
@@ -52,10 +52,6 @@ describe('the release gate', () => {
         .map((result) => ({ ...result, runs: result.runs.slice(0, roundsIn(cell, gate)) })),
     }));
     expect(throughputChecksOf(cells).map(verdictOf)).toEqual(Array(3).fill('within limit'));
-  });
-
-  it('does not overwrite a comparison', () => {
-    expect(COMPARISONS.filter((part) => pageOf(part, false) === pageOf(part, true))).toEqual([]);
   });
 });
 
@@ -150,9 +146,10 @@ describe('the comparison with other clients', () => {
     expect(summary[0]).toContain('is 2.0 times as fast as kafkajs,');
   });
 
-  it('is summarized with two significant digits', () => {
-    const old = cells.map((one) => ({ ...one, name: one.name.replace('backlog', 'old') }));
-    expect(throughputSummary(old)[0]).toMatch(/ 1\.6M .* 0\.71 µs .* 150 MiB.* 0\.10 to 38 times/);
+  it('has two significant digits', () => {
+    const clients = [resultOf(cell, 'connector-batches', 1_570_000), resultOf(cell, 'franz-go', 41_645)];
+    expect(speedText({ ...cell, clients }, 'connector-batches')).toBe('1.6M, 150 MiB');
+    expect(ratioText({ ...cell, clients }, 'franz-go')).toBe('38 (1.0)');
   });
 
   it('leaves the speed of an uncompressed backlog to the part "peers"', () => {
@@ -166,6 +163,7 @@ describe('the comparison with other clients', () => {
       ...cell,
       clients: [resultOf(cell, 'connector-await', 1), resultOf(cell, 'franz-go', 1)],
     }));
-    expect(throughputSummary(live)[0]).toContain('(p99 of the rounds: 9.1 to 120 ms)');
+    const { details } = throughputReport({ peers: [], rounds: 3, cells: live });
+    expect(details.join('\n')).toContain('| 20 (9.1 to 120) |');
   });
 });
