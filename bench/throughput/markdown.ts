@@ -59,7 +59,7 @@ export function throughputReport(results: ThroughputFigures): Report {
     ),
     ...section(
       '### Compared with other clients',
-      'How many times as many messages per second `batches()` reads. In parentheses: the same for each second of processor time. Higher is better for us. A blank means that the client was not measured in that cell.',
+      'How many times as many messages per second `batches()` reads. In parentheses: the same for each second of processor time. Higher is better for us.',
       columnTable(backlogs, PEERS, ratioText),
     ),
     ...section(
@@ -103,7 +103,7 @@ function methodLines(results: ThroughputFigures): string[] {
     `- With live traffic, a client first gets ${WARM_UP.messages} messages at ${WARM_UP.perSecond} per second, which do not count. Latency is the time from sending to delivery. The broker's processor time includes writing the messages, and leaves out its compiler threads.`,
     '- Java, @confluentinc/kafka-javascript, @platformatic/kafka, kafkajs and kafka-node verify no checksums here, which favours them. The last two run only with the codecs that need no native package.',
     '- Except with live traffic, every Node client also runs a timer of 1 ms that watches its event loop.',
-    `- A limit applies to the ratio of two medians. A verdict needs the cell at full size, and ${MIN_ROUNDS} rounds of both clients.`,
+    `- A [limit](gate.md) applies to the ratio of two medians. A verdict needs the cell at full size, and ${MIN_ROUNDS} rounds of both clients.`,
     `- ${othersText(cells)}`,
     ...section(
       '### Settings of the other clients',
