@@ -21,11 +21,8 @@ interface Search {
   readonly cluster: Pick<Cluster, 'lookUpOffsets' | 'metadata'>;
   /** The value of `metadata.max.age.ms`. */
   readonly maxAgeMs: number;
-  /**
-   * True if the committed offsets may have been copied from ZooKeeper. Such copies have no leader epoch. See
-   * `OffsetStore.mayHaveCopies`.
-   */
-  readonly mayHaveCopies: boolean;
+  /** ZooKeeper stores no leader epochs, so an offset from there is no sign of kafkajs. See `omitsEpoch`. */
+  readonly mayComeFromZookeeper: boolean;
   /** At this deadline, the search returns what it has found so far. */
   readonly deadline: Deadline;
   /** Called for each partition whose leader has not responded in time. */
@@ -53,7 +50,7 @@ export async function olderThanCommits(
   const ends = await lookUp(committed, 'largest', search);
   const valid = ends.filter(({ at, offset }) => at.nextOffset <= offset).map(({ at }) => at);
   const marginMs =
-    !search.mayHaveCopies && valid.every((at) => omitsEpoch(at, search))
+    !search.mayComeFromZookeeper && valid.every((at) => omitsEpoch(at, search))
       ? 0
       : Math.max(search.maxAgeMs, MIN_UNNOTICED_MS);
 
