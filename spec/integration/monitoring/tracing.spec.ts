@@ -82,6 +82,8 @@ describe.each(['zookeeper', 'coordinator'] as const)(
         undefined,
       ]);
       expect(spans.map(({ attributes }) => attributes['messaging.kafka.offset'])).toEqual([0, 1, 2]);
+      expect(spans[0]?.attributes).toMatchObject({ 'messaging.operation.type': 'process' });
+      expect(named('commit')[0]?.attributes).toMatchObject({ 'messaging.operation.type': 'settle' });
       expect(named('query').map(({ parentSpanContext }) => parentSpanContext)).toEqual(
         spans.map((span) => span.spanContext()),
       );
@@ -105,6 +107,8 @@ describe.each(['zookeeper', 'coordinator'] as const)(
         { links, status: { code: SpanStatusCode.ERROR }, events: [{ name: 'exception' }] },
         { links, status: { code: SpanStatusCode.UNSET }, attributes: { 'messaging.batch.message_count': 3 } },
       ]);
+      const errorTypes = named('process orders').map(({ attributes }) => attributes['error.type']);
+      expect(errorTypes).toEqual(['Error', undefined]);
     });
 
     it('sets the error status on the span of a failed commit, and the commit still rejects', async () => {
