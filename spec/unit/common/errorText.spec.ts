@@ -5,6 +5,8 @@ describe('errorText', () => {
     [new Error('one'), 'one'],
     [new AggregateError([new Error('one'), new Error('two')], ''), 'one; two'],
     [new AggregateError([], 'none'), 'none'],
+    [new AggregateError([{ status: '422' }], 'refused'), 'refused'],
+    [new AggregateError([{ status: '422' }, new Error('two')], 'refused'), 'unknown error; two'],
     ['text', 'text'],
     [null, 'null'],
     [undefined, 'undefined'],

@@ -24,4 +24,14 @@ describe('the logger of the application', () => {
     logger.warn('never mind');
     expect(lines).toEqual([['hello', { a: 1 }], ['nothing more']]);
   });
+
+  it('is called once more, without the fields, if it throws', () => {
+    const lines: unknown[] = [];
+    const warn = (...line: unknown[]): void => {
+      lines.push(line);
+      throw new Error('disk full');
+    };
+    guarded({ ...silentLogger, warn }).warn('hello', { a: 1 });
+    expect(lines).toEqual([['hello', { a: 1 }], ['hello']]);
+  });
 });
