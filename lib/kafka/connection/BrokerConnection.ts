@@ -148,11 +148,9 @@ export class BrokerConnection {
     );
     try {
       // ApiVersions got no response, which can mean either an old broker or an IP address that does not work. A login
-      // confirms that a broker listens here. Without SASL, an empty ListOffsets request confirms it, but that is sent
-      // only if the host has other addresses.
+      // confirms that a broker listens here.
       await connection.#logInIfRequired(options);
-      if (options.hasAlternatives && !security.sasl)
-        await connection.request(listOffsetsRequest([], 'read_uncommitted'), { ...(signal && { signal }) });
+      if (!security.sasl) await connection.#confirmAddress(options);
     } catch (error) {
       connection.close();
       throw error;
@@ -175,14 +173,26 @@ export class BrokerConnection {
       });
       const versions =
         response === null ? BrokerVersions.assumed(broker) : BrokerVersions.reported(broker, response);
-      if (requests.isClosed) requests = await open(broker, options);
+      const mustReconnect = requests.isClosed;
+      if (mustReconnect) requests = await open(broker, options);
       if (response === null) options.memory?.markNoApiVersions(broker);
       requests.open(options.maxFrameBytes);
-      return new BrokerConnection(broker, versions, requests);
+      const connection = new BrokerConnection(broker, versions, requests);
+      if (mustReconnect) await connection.#confirmAddress(options);
+      return connection;
     } catch (error) {
       requests.close();
       throw error;
     }
+  }
+
+  /**
+   * Waits for a response on a connection that has had none yet, so that a silent address is not chosen over the host's
+   * other addresses. A fetch would reveal that only after minutes, because Kafka 0.9 also throttles by staying silent.
+   */
+  async #confirmAddress({ hasAlternatives, signal }: Route): Promise<void> {
+    if (hasAlternatives)
+      await this.request(listOffsetsRequest([], 'read_uncommitted'), { ...(signal && { signal }) });
   }
 
   /**

@@ -37,9 +37,14 @@ export class AddressProxies implements AsyncDisposable {
     }
   }
 
-  /** Cuts all connections. Addresses without a behaviour forward. */
-  become(...behaviours: readonly Behaviour[]): void {
+  /** Sets what the addresses do with new connections. Addresses without a behaviour forward. */
+  treatNewConnections(...behaviours: readonly Behaviour[]): void {
     this.#behaviours = behaviours;
+  }
+
+  /** Like `treatNewConnections`, but also cuts all open connections. */
+  become(...behaviours: readonly Behaviour[]): void {
+    this.treatNewConnections(...behaviours);
     for (const socket of this.#sockets) socket.destroy();
   }
 

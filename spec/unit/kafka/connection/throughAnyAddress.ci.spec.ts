@@ -9,7 +9,7 @@ import { ADDRESSES, AddressProxies } from '../../../support/names/AddressProxies
 import { StandInResolver, type StandInName } from '../../../support/names/StandInResolver';
 import { waitFor } from '../../../support/waitFor';
 import { failureOf } from '../support/failureOf';
-import { FakeBroker, modern } from '../support/FakeBroker';
+import { API_VERSIONS, FakeBroker, frame, modern } from '../support/FakeBroker';
 import { leavesNothing } from '../support/leavesNothing';
 import { listener, optionsFor, WRONG_PASSWORD } from '../support/logIn';
 import { SASL_HANDSHAKE } from '../support/saslListener';
@@ -17,6 +17,7 @@ import { SERVER, tlsSecurity } from '../support/tlsFixtures';
 
 /** The name in the certificate. */
 const HOST = 'localhost';
+const HEARTBEAT = 12;
 
 let resolver: StandInResolver;
 let name: StandInName;
@@ -78,6 +79,24 @@ describe('a broker whose name has several addresses', () => {
       );
       connection.close();
       expect(connection.broker.port).toBe(port);
+    });
+  });
+
+  it('is not used at an address that falls silent just after it has revealed Kafka 0.9', async () => {
+    await leavesNothing(async () => {
+      await using broker = await FakeBroker.start(({ apiKey, correlationId, socket }) => {
+        if (apiKey === API_VERSIONS) return;
+        proxies.treatNewConnections('is silent');
+        socket.write(frame(correlationId, Buffer.alloc(apiKey === HEARTBEAT ? 2 : 4)));
+      });
+      await using proxies = await AddressProxies.to(broker.endpoint, 'forwards', 'hangs up', 'hangs up');
+      const connection = await BrokerConnection.connect(
+        { host: HOST, port: proxies.port, registrationVersion: 2, kafka09: 'likely' },
+        { clientId: 'spec', timeoutMs: 600_000, maxFrameBytes: 1_000, addresses },
+      );
+      connection.close();
+      expect(connection.versions.legacy).toBe('0.9');
+      expect(connection.ipAddress).not.toBe(ADDRESSES[0]);
     });
   });
 
