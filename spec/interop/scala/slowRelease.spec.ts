@@ -10,7 +10,7 @@ import { waitFor } from '../../support/waitFor';
 
 const LIMIT_MS = 90_000;
 const PARTITIONS = 6;
-/** The JVM connector's defaults: it gives up after about 8 s. */
+/** The JVM connector's defaults: it makes its last attempt after 6 s, and throws 2 s later. */
 const DEFAULT_RETRIES = { 'zookeeper.sync.time.ms': '2000', 'rebalance.max.retries': '4' };
 const GIVEN_UP = /can't rebalance after 4 retries/;
 

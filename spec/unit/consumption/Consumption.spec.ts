@@ -1,4 +1,5 @@
 import { ConnectorError } from '../../../lib/common/errors';
+import { ALL } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { WAIT_LIMIT_MS, waitFor } from '../../support/waitFor';
 import { viewOf } from '../cluster/support/parts';
 import { brokerWith, gate, range, until } from '../fetch/support/consumption';
@@ -279,6 +280,26 @@ describe('Consumption, stopping', () => {
       code: 'NOT_OWNED',
     });
   });
+
+  it.each([
+    { drainMs: 5999, ending: /Scala members, .* must together take less than 6000 ms$/ },
+    { drainMs: 6000, ending: /raise rebalance\.drain\.timeout\.ms$/ },
+  ])(
+    'names the limit for Scala members only if the drain timeout is below it: $drainMs',
+    async ({ drainMs, ending }) => {
+      await using broker = await brokerWith(1);
+      await using member = new MemberUnderTest(clusterOf([broker]), {
+        settings: { 'rebalance.drain.timeout.ms': drainMs },
+      });
+      await member.claim([0]);
+      const loop = member.stream.messages();
+      await loop.next();
+      // The whole timeout counts as spent, so that the test need not wait for it.
+      await member.consumption.streams.drain(ALL, drainMs);
+      await loop.return?.();
+      expect(member.warnings).toEqual([expect.stringMatching(ending)]);
+    },
+  );
 
   it('does not wait for a loop that has ended, and leaves its last message unprocessed', async () => {
     await using broker = await brokerWith(5);
