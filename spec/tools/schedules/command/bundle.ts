@@ -9,6 +9,8 @@ import { edited, type Edit } from '../../mutations/mutation';
 export const ROOT = path.resolve(__dirname, '../../../..');
 
 const LIB = path.join(ROOT, 'lib');
+const ENTRY_POINTS = [LIB, path.join(LIB, 'admin')];
+const PROCESS_WIDE = path.join(__dirname, '../simulated/processWide.ts');
 
 interface Changes {
   readonly edits: readonly Edit[];
@@ -40,7 +42,10 @@ export async function bundle(program: string, outfile: string, { edits, commit }
   });
 }
 
-/** Takes the connector and `GroupAdmin` from that commit, which it unpacks into the folder. The embedded servers stay as they are. */
+/**
+ * Unpacks the commit into the folder, and takes the connector, `GroupAdmin` and the classes in `processWide.ts` from
+ * there. The embedded servers stay those of the working tree.
+ */
 function packageAt(commit: string, folder: string): Plugin {
   const archive = path.join(folder, 'lib.tar');
   execFileSync('git', ['archive', '--output', archive, commit, 'lib', 'package.json'], { cwd: ROOT });
@@ -48,13 +53,16 @@ function packageAt(commit: string, folder: string): Plugin {
   return {
     name: 'commit',
     setup(bundler) {
-      bundler.onResolve({ filter: /\/lib(\/admin)?$/ }, ({ path: wanted, resolveDir }) => {
+      bundler.onResolve({ filter: /\/lib(\/|$)/ }, async ({ path: wanted, importer, resolveDir }) => {
         const target = path.resolve(resolveDir, wanted);
-        if (!target.startsWith(LIB)) return null;
-        return bundler.resolve(`./${path.relative(LIB, target)}`, {
+        const isProcessWide = importer === PROCESS_WIDE;
+        if (!isProcessWide && !ENTRY_POINTS.includes(target)) return null;
+        const found = await bundler.resolve(`./${path.relative(LIB, target)}`, {
           kind: 'import-statement',
           resolveDir: path.join(folder, 'lib'),
         });
+        // An older commit may not have such a class yet.
+        return isProcessWide && found.errors.length > 0 ? null : found;
       });
     },
   };

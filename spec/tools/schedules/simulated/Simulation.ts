@@ -1,9 +1,7 @@
 import { EventEmitter } from 'node:events';
 
-import { ExitWarnings } from '../../../../lib/common/ExitWarnings';
-import { NameLookUps } from '../../../../lib/common/NameLookUps';
-import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import type { Routes } from '../network/redirect';
+import { EventLoopTurn, ExitWarnings, NameLookUps } from './processWide';
 import type { SimulatedNames } from './SimulatedNames';
 
 /** Taken before it is replaced. */

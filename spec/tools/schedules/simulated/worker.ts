@@ -4,9 +4,6 @@ import dns from 'node:dns';
 import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-import { ExitWarnings } from '../../../../lib/common/ExitWarnings';
-import { NameLookUps } from '../../../../lib/common/NameLookUps';
-import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { randomOf } from '../../../support/randomOf';
 import { isRetained, processListeners, recordCrashes } from '../member/processChecks';
 import { watchEventLoop } from '../member/watchEventLoop';
@@ -17,6 +14,7 @@ import { Player } from '../play/Player';
 import { serveSeeds } from '../play/serveSeeds';
 import type { World } from '../play/World';
 import { embeddedServers } from './embeddedServers';
+import { EventLoopTurn, ExitWarnings, NameLookUps } from './processWide';
 import { recordExpiry } from './recordExpiry';
 import { SimulatedMember } from './SimulatedMember';
 import { byName, listenAtBadPorts, SimulatedNames, type LookUpCallback } from './SimulatedNames';
