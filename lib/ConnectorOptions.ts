@@ -16,8 +16,7 @@ export interface ConnectorOptions {
   /** Aborting this signal has the same effect as `shutdown()`. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Decompression functions that replace the built-in ones in this connector, for example with native code, which is
-   * faster than the built-in JavaScript.
+   * Decompression functions that replace the built-in ones in this connector, for example with native code.
    *
    * They run synchronously, once per compressed batch (for snappy, once per block). If one throws, the partition stops
    * with DECODE_FAILED. Each function must respect its `maxBytes` argument; docs/reference/decoding.md has an example.
