@@ -28,6 +28,8 @@ ZooKeeper groups have the same defaults as the JVM connector (Kafka's old Scala 
 [coordinator groups](groups.md#which-kind-of-group-to-use) have mostly the same defaults as the Java consumer. You can also
 [load a properties file](../guide/production.md#load-a-properties-file) that was written for either client.
 
+Options that are objects or functions, such as a logger, go into the [constructor's second argument](api/index.md#connectoroptions).
+
 ${CONFIG_SUBJECTS.map(({ title, settings }) => `- ${title}: ${links(settings)}`).join('\n')}
 
 ## How settings are read

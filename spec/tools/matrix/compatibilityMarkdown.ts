@@ -41,8 +41,7 @@ package. What these pages say about them comes from their manuals and from publi
 - **Tested on Linux (x64):** Node.js 20, 22 and 24. The installed package runs on 20.0, and the README's demo and \`npm test\` on 20.11.
 - **Checked briefly, but not for each release:** groups, codecs, threads and \`zkconsumer\` on Node.js 26, Bun 1.5 and Deno 2.9, and
   with a read-only root file system. On Deno, [a thread's \`signal\`](threads.md) is limited.
-- **Only emulated:** the same check on arm64 (QEMU) and Windows (Wine 8, also with the demo). On Windows, TCP keep-alive,
-  Ctrl-C, \`npm ci\`, tsx and jest are untested.
+- **Only emulated:** arm64 and Windows. On Windows, TCP keep-alive, Ctrl-C, \`npm ci\`, tsx and jest are untested.
 - **Never run:** a real Mac, real Windows, Alpine (musl), and serverless hosts.
 `;
 
