@@ -7,8 +7,9 @@ import { scripts } from '../../package.json';
 import { readOptions } from '../tools/runner/options';
 import { allRuns, isInTier } from '../tools/runner/plan';
 import { COMMANDS, SLICES } from '../tools/runner/release';
+import { REPEATED_SPECS } from '../tools/runner/repeatedSpecs';
 import { idlePatterns, selectCommands, selectRuns } from '../tools/runner/select';
-import type { Tier } from '../tools/runner/tiers';
+import { REAL_IN_CI, type Tier } from '../tools/runner/tiers';
 
 const ROOT = path.resolve(__dirname, '../..');
 const LIMIT_MS = 300_000;
@@ -220,27 +221,80 @@ describe('the contributing page', () => {
   });
 });
 
-describe('a spec is repeated on real servers', () => {
-  const isRepeated = (name: string): boolean[] =>
-    RUNS.filter(({ file }) => file.startsWith(`integration/${name}.`)).map(
-      ({ clusters }) => clusters === 'real',
-    );
+describe('the list of repeated specs', () => {
+  afterEach(() => jest.dontMock('../tools/runner/repeatedSpecs'));
 
-  it.each([
-    ['passes the option itself', 'zookeeperGroup/basics'],
-    ['calls useCluster', 'zookeeperGroup/delivery'],
-    ['calls a helper that calls useCluster', 'migration/basics'],
-    ['gets the option from a helper', 'consumerProtocol/rebalances'],
-  ])('if it %s', (_, name) => {
-    expect(isRepeated(name)).toEqual([true, false]);
+  function allRunsWith(list: readonly string[]): unknown {
+    jest.resetModules();
+    jest.doMock('../tools/runner/repeatedSpecs', () => ({ REPEATED_SPECS: list }));
+    return jest.requireActual<{ allRuns: typeof allRuns }>('../tools/runner/plan').allRuns();
+  }
+
+  it('decides which specs run on real servers, and REAL_IN_CI in which tier', () => {
+    const realIn = (tier: Tier): string[] =>
+      RUNS.filter((run) => run.clusters === 'real' && isInTier(run, tier)).map(({ file }) => file);
+    expect(realIn('test')).toEqual([]);
+    expect(realIn('ci').sort()).toEqual([...REAL_IN_CI].sort());
+    expect([...realIn('ci'), ...realIn('release')].sort()).toEqual([...REPEATED_SPECS].sort());
   });
 
-  it.each(['migration/lostSessions', 'coordinatorGroup/rejoining'])(
-    'but not if it uses only other parts of such a helper: %s',
-    (name) => {
-      expect(isRepeated(name)).toEqual([false]);
-    },
-  );
+  it.each(['integration/renamed.spec.ts', 'unit/common/errorText.spec.ts'])('must not contain %s', (file) => {
+    expect(() => allRunsWith([...REPEATED_SPECS, file])).toThrow(
+      `no longer exist or are not integration specs: ${file}. Correct or remove`,
+    );
+  });
+
+  it('must contain the specs of REAL_IN_CI', () => {
+    expect(() => allRunsWith([])).toThrow(`repeatedSpecs.ts lacks: ${REAL_IN_CI.join(', ')}`);
+  });
+});
+
+describe("on: 'both'", () => {
+  const helper = (name: string): string => JSON.stringify(path.join(ROOT, 'spec/support/cluster', name));
+  const START = `require(${helper('startCluster.ts')})
+    .startCluster({ on: 'both', kafka: '3.9.1' })
+    .then((cluster) => cluster.stop())`;
+  let folder: string;
+  beforeAll(() => {
+    folder = mkdtempSync(path.join(tmpdir(), 'runner-'));
+    writeFileSync(
+      path.join(folder, 'planted.js'),
+      `it('planted call', () => ${START});
+       describe('planted', () => {
+         require(${helper('useCluster.ts')}).useCluster({ kafka: '3.9.1' });
+         it('helper', () => {});
+       });`,
+    );
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  /** Adds the two planted tests to a spec file, runs only those, and returns the report of jest. */
+  async function plantIn(file: string): Promise<unknown> {
+    const planted = `--setupFilesAfterEnv=${path.join(folder, 'planted.js')}`;
+    return JSON.parse((await npxJest(file, planted, '-t', '^planted', '--json')).lines.join('\n'));
+  }
+
+  it('fails in an integration spec that is not listed, and says how to list it', async () => {
+    const cure = "Add 'integration/example.spec.ts' to spec/tools/runner/repeatedSpecs.ts.";
+    const failure = { status: 'failed', failureMessages: [expect.stringContaining(cure)] };
+    expect(await plantIn('spec/integration/example.spec.ts')).toMatchObject({
+      success: false,
+      numRuntimeErrorTestSuites: 0,
+      testResults: [{ assertionResults: [failure, failure, { status: 'pending' }] }],
+    });
+  });
+
+  it.each([
+    ['a listed spec', 'spec/integration/zookeeperGroup/topicsInTrouble.spec.ts'],
+    ['a spec in another folder', SMALL],
+  ])('works in %s', async (_, file) => {
+    expect(await plantIn(file)).toMatchObject({ success: true, numPassedTests: 2 });
+  });
+
+  it('works outside jest', async () => {
+    const outcome = await node('--import', 'tsx', '-e', `${START}.then(() => console.log('stopped'))`);
+    expect(outcome).toMatchObject({ status: 0, lines: ['stopped'] });
+  });
 });
 
 describe('the weekly workflow', () => {

@@ -1,4 +1,7 @@
+import path from 'node:path';
+
 import { EmbeddedCluster, type EmbeddedClusterOptions } from '../../../lib/testing';
+import { REPEATED_SPECS } from '../../tools/runner/repeatedSpecs';
 import { BrokerTaps } from '../proxy/BrokerTaps';
 import { BROKER_SIZES, type BrokerAddress } from './clusterFiles';
 import { clusterKind } from './clusterKinds';
@@ -78,10 +81,25 @@ export async function startCluster({ taps: wanted, ...options }: Options & TapOp
 function startServers(options: Options): Promise<Brokers> {
   if (options.on === undefined) return EmbeddedCluster.start(options);
   const { on, kraft = false, ...others } = options;
+  if (on === 'both') assertSpecIsRepeated();
   if (on === 'real' || (on === 'both' && clusterKind() === 'real')) {
     return kraft ? KraftCluster.start(others) : RealCluster.start(others);
   }
   return kraft ? imitateKraft(others) : EmbeddedTestCluster.start(others);
+}
+
+/** An integration spec that is missing from `REPEATED_SPECS` would pass without ever running on real servers. */
+function assertSpecIsRepeated(): void {
+  // Tools and child processes run outside jest.
+  if (typeof expect === 'undefined') return;
+  const { testPath = '' } = expect.getState();
+  const file = path.relative(path.join(__dirname, '../..'), testPath).replaceAll(path.sep, '/');
+  if (!file.startsWith('integration/') || REPEATED_SPECS.includes(file)) return;
+  throw new Error(
+    "This spec starts a cluster with on: 'both', directly or through a helper such as useCluster, but the runner " +
+      `does not repeat it on real servers. Add '${file}' to spec/tools/runner/repeatedSpecs.ts. ` +
+      "If the spec cannot run on real servers, call startCluster without on: 'both'.",
+  );
 }
 
 async function imitateKraft(options: KraftClusterOptions): Promise<Brokers> {

@@ -10,13 +10,18 @@ export let zookeeper: ZookeeperAdmin;
 
 /** Calls `startCluster` for both kinds of servers before the tests of the file or describe block, and stops it after them. */
 export function useCluster(options: TestClusterOptions & TapOptions): void {
+  let hasStarted = false;
+
   beforeAll(async () => {
     cluster = await startCluster({ on: 'both', ...options });
+    hasStarted = true;
     producer = new Producer({ brokers: cluster.brokers });
     zookeeper = await cluster.zookeeper();
   });
 
   afterAll(async () => {
+    // Jest also runs this hook after a failed start. A TypeError here would distract from that failure.
+    if (!hasStarted) return;
     producer.close();
     await zookeeper.close();
     await cluster.stop();

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 import type { ClusterKind } from '../../support/cluster/clusterKinds';
-import { passesOnBoth } from './passesOnBoth';
+import { REPEATED_SPECS } from './repeatedSpecs';
 import { REAL_IN_CI, tierOf, type Tier } from './tiers';
 
 const SPEC = path.resolve(__dirname, '../..');
@@ -42,12 +42,23 @@ export function specFiles(): string[] {
     .sort((a, b) => startRank(a) - startRank(b) || a.localeCompare(b));
 }
 
-/** Every run there is: each spec file, and again on real servers each integration spec that lets the runner choose. */
+/** The runs of all tiers: one for each spec file, and a second one on real servers for each of `REPEATED_SPECS`. */
 export function allRuns(): Run[] {
   const files = specFiles();
-  const repeated = files.filter((file) => file.startsWith('integration/') && runsOnBoth(file));
-  const stale = REAL_IN_CI.filter((file) => !repeated.includes(file));
-  if (stale.length > 0) throw new Error(`No spec for these entries of tiers.ts: ${stale.join(', ')}`);
+  const repeated = files.filter((file) => file.startsWith('integration/') && REPEATED_SPECS.includes(file));
+  const stale = REPEATED_SPECS.filter((file) => !repeated.includes(file));
+  if (stale.length > 0) {
+    throw new Error(
+      'spec/tools/runner/repeatedSpecs.ts lists files that no longer exist or are not integration specs: ' +
+        `${stale.join(', ')}. Correct or remove these entries.`,
+    );
+  }
+  const unlisted = REAL_IN_CI.filter((file) => !repeated.includes(file));
+  if (unlisted.length > 0) {
+    throw new Error(
+      `REAL_IN_CI in spec/tools/runner/tiers.ts lists files that repeatedSpecs.ts lacks: ${unlisted.join(', ')}`,
+    );
+  }
   return [
     ...repeated.map((file): Run => ({ file, clusters: 'real' })),
     ...files.map((file): Run => ({ file, clusters: 'embedded' })),
@@ -66,11 +77,6 @@ export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
 export function onClusters(runs: readonly Run[], kinds: readonly ClusterKind[]): Run[] {
   const hasChoice = (file: string): boolean => runs.filter((run) => run.file === file).length > 1;
   return runs.filter(({ file, clusters }) => kinds.includes(clusters) || !hasChoice(file));
-}
-
-function runsOnBoth(file: string): boolean {
-  const [spec = '', ...helpers] = [...modulesOf(file)].map((module) => readFileSync(module, 'utf8'));
-  return passesOnBoth(spec, helpers);
 }
 
 /** The full paths of a file below spec/, and of all helpers that it imports directly or indirectly. */
