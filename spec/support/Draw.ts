@@ -8,17 +8,17 @@ export class Draw {
     this.#random = randomOf(seed);
   }
 
-  /** From 0 to `below` - 1. */
+  /** Returns an integer from 0 to `below` - 1. */
   number(below: number): number {
     return Math.floor(this.#random() * below);
   }
 
-  /** From `least` to `most`. */
+  /** Returns an integer from `least` to `most`, inclusive. */
   between(least: number, most: number): number {
     return least + this.number(most - least + 1);
   }
 
-  /** True with this probability. */
+  /** Returns true with this probability. */
   chance(share: number): boolean {
     return this.#random() < share;
   }

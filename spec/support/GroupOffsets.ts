@@ -24,7 +24,6 @@ export class GroupOffsets {
     this.#group = group;
   }
 
-  /** The group's coordinator. */
   coordinator(): Promise<Coordinator> {
     return waitFor(() => this.#findCoordinator(), {
       timeoutMs: LIMIT_MS,
@@ -32,7 +31,7 @@ export class GroupOffsets {
     });
   }
 
-  /** -1 if nothing is stored. */
+  /** Resolves with the committed offset of a partition, or with -1 if there is none. */
   stored(topic: string, partition: number): Promise<number> {
     return this.#untilRight(fetchRequest(this.#group, topic, partition));
   }
@@ -70,7 +69,7 @@ async function asked<T>(broker: BrokerAddress, request: Request<T>): Promise<T> 
   }
 }
 
-/** The result is null if the response contains an error. */
+/** Builds a FindCoordinator request. Its result is null if the response contains an error. */
 function findRequest(group: string): Request<Coordinator | null> {
   return {
     apiKey: 10,
@@ -91,7 +90,7 @@ function fetchRequest(group: string, topic: string, partition: number): Request<
     apiVersion: 1,
     body: body.toBuffer(),
     read: (response) => {
-      if (response.int32() !== 1) return null; // 3.9 omits them if it is not the coordinator
+      if (response.int32() !== 1) return null; // Kafka 3.9 lists no topics if it is not the coordinator
       response.string();
       response.int32(); // one partition
       response.int32();

@@ -30,7 +30,7 @@ export class LineProcess {
   readonly #child: ChildProcessWithoutNullStreams;
   /** The last lines of stderr, and of stdout lines that belong to the log. */
   readonly #log: string[] = [];
-  /** Kills the process if this process ends while the other one is stopped. */
+  /** A shell that kills the child if this process ends while the child is suspended. See `guard`. */
   #guard: ChildProcess | null = null;
   #end: string | null = null;
 
@@ -46,7 +46,7 @@ export class LineProcess {
       onErrorLine?.(line);
       this.#keep(line);
     });
-    // Something was written after the process had exited; `exited` reports that.
+    // A write fails if the child has already exited. `exited` reports that, so the error is ignored.
     this.#child.stdin.on('error', () => undefined);
     this.exited = new Promise((resolve) => {
       this.#child.on('error', (error) => this.#keep(String(error)));
@@ -94,8 +94,8 @@ export class LineProcess {
   }
 
   /**
-   * Call this before the process stops itself with SIGSTOP. A stopped process does not notice the end of its stdin, so
-   * a shell watches for it, and kills the process if this one ends before `resume`.
+   * Call this before the child suspends itself with SIGSTOP. A suspended child does not notice the end of its stdin, so
+   * this starts a shell that kills the child if this process ends before `resume`.
    */
   guard(): void {
     const guard = spawn('/bin/sh', ['-c', 'read line; kill -KILL "$1"', 'sh', String(this.pid)], {

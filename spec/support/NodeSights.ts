@@ -17,7 +17,7 @@ export class NodeSights implements AsyncDisposable {
   /** @param onLook - called before each request */
   constructor(admin: ZookeeperAdmin, path: string, onLook: () => void = () => undefined) {
     this.#looking = this.#run(admin, path, onLook);
-    this.#looking.catch(() => undefined); // the end of the spec reports it
+    this.#looking.catch(() => undefined); // disposing of this object rethrows the error
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

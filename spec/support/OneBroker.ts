@@ -18,24 +18,24 @@ export interface ReaderOptions {
   readonly codecs?: Partial<Codecs>;
 }
 
-/** The only member of its group. Its stream is read on after errors. */
+/** The only member of a group, with a loop that keeps reading its stream after errors. */
 export interface Reader extends AsyncDisposable {
   readonly member: LocalMember;
   readonly read: ReadOn;
   /** Resolves after this many messages, and fails if there are more. */
   untilRead(count: number): Promise<readonly Message[]>;
   untilErrors(count: number): Promise<ReadOn['errors']>;
-  /** Resolves when the position has reached this end of the log. */
+  /** Resolves when both the member's position and the high watermark that it knows are `end`. */
   untilAtEnd(end: number): Promise<void>;
 }
 
 /** One broker of a release and that release's own producers, for specs about single messages. */
 export class OneBroker implements AsyncDisposable {
   readonly cluster: RealCluster;
-  /** Looks up offsets, and writes data that no correct producer writes. */
+  /** The specs' own producer. It looks up offsets, and writes data that no correct producer writes. */
   readonly asking: Producer;
   readonly zookeeper: ZookeeperAdmin;
-  /** By their options. */
+  /** The JVM producers, by their options as JSON. */
   readonly #producers = new Map<string, Promise<JvmProducer>>();
   #topics = 0;
 
@@ -66,7 +66,7 @@ export class OneBroker implements AsyncDisposable {
     return topic;
   }
 
-  /** Returns the same producer for the same options. */
+  /** Returns a producer of the broker's release. Calls with the same options share one producer. */
   producer(options: Omit<JvmProducerOptions, 'kafka' | 'brokers'> = {}): Promise<JvmProducer> {
     const { kafka, brokers } = this.cluster;
     const name = JSON.stringify(options);
@@ -75,7 +75,7 @@ export class OneBroker implements AsyncDisposable {
     return producer;
   }
 
-  /** The only member of its group. Its streams are not read yet. */
+  /** Starts a member that is alone in its group, without reading its stream. */
   member(topic: string, { group = `group-${topic}`, ...options }: ReaderOptions = {}): Promise<LocalMember> {
     const { zookeeperConnect } = this.cluster;
     const topics = { [topic]: 1 };
@@ -92,7 +92,7 @@ export class OneBroker implements AsyncDisposable {
     return node?.data == null ? null : Number(node.data.toString());
   }
 
-  /** Stores the start position of the topic's default group. */
+  /** Stores an offset for partition 0 in ZooKeeper, so that the group starts to read there. */
   async store(topic: string, nextOffset: number, group = `group-${topic}`): Promise<void> {
     const parent = `/consumers/${group}/offsets/${topic}`;
     await this.zookeeper.mkdirp(parent);

@@ -33,7 +33,7 @@ export class RunningMonitor implements AsyncDisposable {
     this.url = command.stdout.trim();
   }
 
-  /** @param options - with the cluster's address, separated by spaces */
+  /** @param options - the command-line options, separated by spaces; they must include the cluster's address */
   static async start(options: string): Promise<RunningMonitor> {
     const port = options.includes('--port') ? '' : ' --port 0';
     const interval = options.includes('--interval') ? '' : ' --interval 0.1';
@@ -45,7 +45,7 @@ export class RunningMonitor implements AsyncDisposable {
     return new RunningMonitor(command);
   }
 
-  /** Sends the path as it is. */
+  /** Sends an HTTP request to the monitor. The path is sent as it is, without normalizing it. */
   async request(path: string, options: RequestOptions = {}): Promise<Reply> {
     const response = await this.#open(path, options);
     return { status: response.statusCode, headers: response.headers, body: await text(response) };
@@ -55,7 +55,7 @@ export class RunningMonitor implements AsyncDisposable {
     return JSON.parse((await this.request(path)).body) as T;
   }
 
-  /** Opens the events of a group, or of the list. */
+  /** Opens the stream of server-sent events for a group's page, or for the list of groups. */
   async events(group?: string): Promise<EventFeed> {
     const query = group === undefined ? '' : `?${GROUP_PARAMETER}=${encodeURIComponent(group)}`;
     const response = await this.#open(EVENTS_PATH + query, {});

@@ -6,12 +6,12 @@ import { text } from 'node:stream/consumers';
 import type { TlsOptions } from 'node:tls';
 
 export interface TokenRequest {
-  /** `id:secret` from the header. */
+  /** The decoded `id:secret` from the Authorization header. */
   readonly credentials: string;
   readonly body: string;
 }
 
-/** Undefined for no response. */
+/** Returns the status and body of the response, or undefined to leave the request unanswered. */
 type Respond = (request: TokenRequest) => readonly [status: number, body: unknown] | undefined;
 
 /** An OAuth token endpoint on loopback. */
@@ -23,7 +23,7 @@ export class TokenServer implements Disposable {
   }
 
   readonly requests: TokenRequest[] = [];
-  /** Requests that have neither a response nor been abandoned. */
+  /** The number of requests that the server has not answered and the client has not abandoned. */
   pending = 0;
   readonly #server: Server;
   readonly #scheme: string;
@@ -57,7 +57,7 @@ export class TokenServer implements Disposable {
   }
 }
 
-/** The settings of a Java client for KIP-768. */
+/** Returns the settings with which a Java client gets OAuth tokens from this endpoint (KIP-768). */
 export function tokenSettings(url: string, options: string): Record<string, string> {
   const classes = 'org.apache.kafka.common.security.oauthbearer';
   return {

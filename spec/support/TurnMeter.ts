@@ -9,7 +9,7 @@ export function holdUp(ms: number): void {
  * count has an upper limit on every machine: a slower one does less.
  */
 export class TurnMeter implements Disposable {
-  /** The maximum between two turns. */
+  /** The highest number of `add` calls between two turns of the event loop. */
   most = 0;
   #sinceTurn = 0;
   #next: NodeJS.Immediate;

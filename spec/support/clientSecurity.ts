@@ -12,7 +12,7 @@ export interface Access {
 
 const MECHANISMS: readonly SaslMechanism[] = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'];
 
-/** All combinations for brokers that support SASL. */
+/** TLS alone, and each of the `MECHANISMS` with and without TLS. These need brokers that support SASL. */
 export const ALL_ACCESSES: readonly Access[] = [
   { protocol: 'SSL' },
   ...MECHANISMS.map((mechanism) => ({ protocol: 'SASL_PLAINTEXT', mechanism }) as const),
@@ -39,7 +39,7 @@ export async function settingsFor(
   };
 }
 
-/** The certificate that brokers with `ssl.client.auth=required` ask for. */
+/** Returns the settings for a client certificate, which brokers with `ssl.client.auth=required` ask for. */
 export async function clientCertificate(): Promise<Partial<ConnectorConfig>> {
   return {
     'ssl.keystore.type': 'PKCS12',

@@ -5,7 +5,10 @@ import { Producer } from './produce/Producer';
 import { RunningMonitor } from './RunningMonitor';
 import { columnsOf, containing, zkconsumer } from './zkconsumer';
 
-/** Takes a group with `group.protocol=consumer` through the commands. The cluster has the topic `orders`, with two partitions. */
+/**
+ * Checks the `zkconsumer` commands and the monitor on a group with `group.protocol=consumer`. The cluster must have the
+ * topic `orders`, with two partitions.
+ */
 export async function expectCommandsToWork(brokers: readonly BrokerAddress[]): Promise<void> {
   const servers = brokers.map(({ host, port }) => `${host}:${port}`).join();
   const run = (line: string): ReturnType<typeof zkconsumer> =>

@@ -5,13 +5,13 @@ import { waitFor } from './waitFor';
 
 const LIMIT_MS = 90_000;
 
-/** The numbers of an ensemble's servers, from 1. */
+/** The leader and the followers of a ZooKeeper ensemble. Servers are numbered from 1. */
 export interface Roles {
   readonly leader: number;
   readonly followers: readonly number[];
 }
 
-/** Such as "leader"; undefined while the server is not serving. */
+/** Returns the mode of a ZooKeeper server, such as "leader", or undefined while the server is not serving. */
 export async function modeOf(server: ServerAddress): Promise<string | undefined> {
   return /^Mode: (\w+)$/m.exec(await fourLetterWord(server, 'srvr'))?.[1];
 }

@@ -4,8 +4,8 @@ import { connect } from 'node:net';
 const LIMIT_MS = 90_000;
 
 /**
- * The `zookeeperProperties` for specs that use more words than `srvr`, the only one that newer servers respond to by
- * default.
+ * The `zookeeperProperties` that enable the four-letter commands `cons` and `wchp`. By default, newer servers respond
+ * only to `srvr`.
  */
 export const MORE_WORDS = { '4lw.commands.whitelist': 'srvr,cons,wchp' };
 
@@ -24,7 +24,7 @@ export async function fourLetterWord(
   return Buffer.concat(chunks).toString();
 }
 
-/** The session's connections to the server. */
+/** Returns the lines of `cons` that describe this session's connections to the server. */
 export async function connectionsOf(
   server: { readonly host: string; readonly port: number },
   sessionId: string,

@@ -12,7 +12,7 @@ export function keywords(pattern: string): RegExp {
   return new RegExp(parts.join('.*'), 's');
 }
 
-/** The same for a message inside `toEqual` or `toMatchObject`. */
+/** Wraps `keywords` in a matcher for use inside `toEqual` or `toMatchObject`. */
 export function withKeywords(pattern: string): string {
   return expect.stringMatching(keywords(pattern)) as string;
 }

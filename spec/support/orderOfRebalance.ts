@@ -13,20 +13,20 @@ export const STEPS = [
   'start-fetchers',
 ] as const;
 
-/** The start and end of a rebalance, as numbers of the order. */
+/** The start and end of a rebalance, as sequence numbers from `nextInOrder`. */
 export interface Span {
   readonly from: number;
   readonly to: number;
 }
 
-/** The names sorted by their numbers, to compare them with the expected order. */
+/** Returns the keys sorted by their sequence numbers, for comparison with an expected order. */
 export function namesInOrder(at: Readonly<Record<string, number>>): string[] {
   return Object.entries(at)
     .sort(([, a], [, b]) => a - b)
     .map(([name]) => name);
 }
 
-/** The first rebalance, including all its attempts, that ends with exactly these partitions. */
+/** Finds the first rebalance after which the member owns exactly these partitions. The span covers all its attempts. */
 export function rebalanceTo(
   member: TracedMember,
   partitions: readonly number[],
@@ -45,7 +45,7 @@ export function rebalanceTo(
   return undefined;
 }
 
-/** The steps that a member reported within a span, with their numbers in the order. */
+/** Returns the rebalance steps that a member reported within a span, with their sequence numbers. */
 export function stepsIn(
   member: TracedMember,
   { from, to }: Span,
@@ -72,7 +72,7 @@ export function attemptsOf(
   return attempts;
 }
 
-/** A member's requests for one partition within a span. */
+/** A member's ZooKeeper requests for one partition within a span. */
 export class PartitionTrace {
   readonly #records: readonly ZookeeperRecord[];
   readonly #owner: string;
@@ -84,7 +84,7 @@ export class PartitionTrace {
     this.#offset = group.offset(partition);
   }
 
-  /** The only successful write of the position. */
+  /** The successful write to the offset node. Throws unless there is exactly one. */
   get commit(): ZookeeperRecord {
     return this.#only(
       'commit',
@@ -104,7 +104,7 @@ export class PartitionTrace {
     return first ?? this.release;
   }
 
-  /** The only removal of the owner node. */
+  /** The request that deletes the owner node. Throws unless there is exactly one. */
   get release(): ZookeeperRecord {
     return this.#only('release', ({ op, path }) => op === 'delete' && path === this.#owner);
   }
@@ -121,7 +121,7 @@ export class PartitionTrace {
     return claim;
   }
 
-  /** The only read of the position. */
+  /** The request that reads the offset node. Throws unless there is exactly one. */
   get read(): ZookeeperRecord {
     return this.#only('read of the offset', ({ op, path }) => op === 'getData' && path === this.#offset);
   }

@@ -12,7 +12,7 @@ export function blocksOf(page: string, heading: string, language = '[jt]s'): str
 }
 
 export function run(code: string, variables: Readonly<Record<string, unknown>>): Promise<unknown> {
-  // node:vm would compile it in another realm, whose regexes kafkajs refuses.
+  // node:vm would compile the code in another realm, and kafkajs refuses regexes from another realm.
   // eslint-disable-next-line @typescript-eslint/no-implied-eval
   const program = new Function(...Object.keys(variables), `return (async () => {${code}})()`);
   return (program as (...values: unknown[]) => Promise<unknown>)(...Object.values(variables));

@@ -1,10 +1,12 @@
 import type { BrokerAddress } from './cluster/clusterFiles';
 import { Producer } from './produce/Producer';
 
-/** Long enough for an election. */
+/** The produce timeout, which is long enough for a leader election. */
 const LIMIT_MS = 60_000;
 
-/** Writes one batch. Only the first broker is asked for the leader, as specs cut off others. */
+/**
+ * Writes the values as one batch. Only the first broker is asked for metadata, because specs may cut off the others.
+ */
 export async function produceValues(
   { brokers }: { readonly brokers: readonly BrokerAddress[] },
   topic: string,

@@ -5,7 +5,7 @@ import { withhold } from '../../lib/group/coordinator/classic/sticky/withhold';
 
 export type Partitions = ReadonlyMap<string, readonly number[]>;
 
-/** Topics with these numbers of partitions. */
+/** Builds the partition lists of topics from their partition counts. */
 export function partitionsOf(counts: Readonly<Record<string, number>>): Partitions {
   return new Map(
     Object.entries(counts).map(([topic, length]) => [topic, Array.from({ length }, (_, n) => n)]),
@@ -24,12 +24,12 @@ export function memberOf(
   return { memberId, topics: new Set(topics), owned: claims, generation };
 }
 
-/** The members as they join after they have got this plan. */
+/** Returns the members as they would rejoin the group after receiving this assignment. */
 export function owning(members: readonly ClaimingMember[], plan: Plan): ClaimingMember[] {
   return members.map((member) => ({ ...member, owned: plan.get(member.memberId) ?? [], generation: 100 }));
 }
 
-/** What a cooperative leader hands out. */
+/** Returns the assignment that the leader hands out in one round of a cooperative rebalance. */
 export async function round(members: readonly ClaimingMember[], partitions: Partitions): Promise<Plan> {
   return withhold(await stickyAssignment(members, partitions), members);
 }

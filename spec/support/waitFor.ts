@@ -2,7 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
 /**
- * The limit for anything that hangs. It does not assert speed: a busy machine takes many times as long as an idle one.
+ * The default timeout of a wait. It only detects hangs and does not assert speed, because a busy machine takes many
+ * times as long as an idle one.
  */
 export const WAIT_LIMIT_MS = 30_000;
 
@@ -15,7 +16,7 @@ export const BUSY_MS = 10_000;
 export interface WaitOptions {
   /** The wait fails after this time without a truthy value. Default: WAIT_LIMIT_MS. */
   readonly timeoutMs?: number;
-  /** What is awaited. Part of the error. */
+  /** What the caller is waiting for, for the error message. */
   readonly description: string;
   readonly intervalMs?: number;
   /** Additional information for the error, such as the last lines of a log. */

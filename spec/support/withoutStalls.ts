@@ -33,7 +33,8 @@ export function useClocksWithoutStalls(): void {
     lastMs = monotonic();
     reader = setInterval(read, READ_EVERY_MS);
     performance.now = read;
-    // Derived from the same reading, because a stall between two readings would look like a change of the system time.
+    // `Date.now()` uses the same reading as `performance.now()`, because a stall between two separate readings would
+    // look like a change of the system time.
     const originMs = wall() - lastMs;
     Date.now = () => Math.floor(originMs + read());
   });

@@ -5,10 +5,10 @@ import { PassThrough, Readable, type Writable } from 'node:stream';
 
 import { runCommandLine } from '../../lib/cli/runCommandLine';
 
-/** Specs that are not about the time limit must hold on a busy machine. */
+/** Admin options with a timeout that is long enough for a busy machine, for specs that do not test the timeout. */
 export const LONG_TIMEOUT = { timeoutMs: 120_000, logger: null } as const;
 
-/** Any command writes such lines to a log if the machine is busy enough. */
+/** Removes progress lines, which end like "(3 s)". Any command may print them if the machine is busy enough. */
 export function withoutProgress(stderr: string): string {
   return stderr.replace(/^[a-z].* \(\d+ s\)\n/gm, '');
 }
@@ -20,7 +20,7 @@ export interface Printed {
 
 export interface RunningCommand extends Printed {
   readonly exited: Promise<number>;
-  /** Like Ctrl-C. */
+  /** Interrupts the command as Ctrl-C does, and resolves with its exit code. */
   stop(): Promise<number>;
 }
 
@@ -54,7 +54,7 @@ export function startZkconsumer(
   return Object.assign(printed, { exited, stop });
 }
 
-/** Runs it to its end. */
+/** Runs a `zkconsumer` command to completion, and returns its exit code and output. */
 export async function zkconsumer(
   ...args: Parameters<typeof startZkconsumer>
 ): Promise<Printed & { readonly code: number }> {
@@ -62,7 +62,7 @@ export async function zkconsumer(
   return { code: await running.exited, stdout: running.stdout, stderr: running.stderr };
 }
 
-/** Runs it with these settings in the file of `--command-config`. */
+/** Runs a `zkconsumer` command with these settings in a temporary `--command-config` file. */
 export async function zkconsumerWith(settings: object, line: string): ReturnType<typeof zkconsumer> {
   const folder = await mkdtemp(path.join(tmpdir(), 'command-config-'));
   try {
@@ -77,7 +77,7 @@ export async function zkconsumerWith(settings: object, line: string): ReturnType
   }
 }
 
-/** The rows of a table, by the titles of its columns. */
+/** Parses a printed table into one object per row, keyed by the column titles. */
 export function rowsOf(table: string): Record<string, string>[] {
   const [titles = [], ...rows] = table
     .trim()
@@ -86,12 +86,12 @@ export function rowsOf(table: string): Record<string, string>[] {
   return rows.map((cells) => Object.fromEntries(titles.map((title, n) => [title, cells[n] ?? ''])));
 }
 
-/** These columns of each row, separated by spaces. */
+/** Returns one string for each row of the printed table: the cells of these columns, separated by spaces. */
 export function columnsOf({ stdout }: Printed, ...titles: readonly string[]): string[] {
   return rowsOf(stdout).map((row) => titles.map((title) => row[title]).join(' '));
 }
 
-/** A matcher for a field of an expected object. */
+/** `expect.stringContaining`, typed as a string so that it can be a field of an expected object. */
 export function containing(text: string): string {
   return expect.stringContaining(text) as string;
 }

@@ -6,7 +6,7 @@ import { partitionOf, type Delivered, type Excuse } from './deliveries';
 const POLL_MS = 5;
 
 interface PartitionHistory {
-  /** A gap between two versions means that a write was missed. */
+  /** The offsets that polling has seen in ZooKeeper. A gap between two versions means that it missed a write. */
   readonly stored: { readonly zxid: bigint; readonly version: number; readonly nextOffset: number }[];
   readonly claims: { readonly zxid: bigint; readonly thread: string }[];
 }
@@ -25,10 +25,10 @@ export class ClaimHistory implements AsyncDisposable {
   /** @param partitions - returns each "topic/partition" that exists at the moment */
   constructor(zookeeperConnect: string, group: string, partitions: () => readonly string[]) {
     this.#polling = this.#run(zookeeperConnect, `/consumers/${group}`, partitions);
-    this.#polling.catch(() => undefined); // reported when it is disposed
+    this.#polling.catch(() => undefined); // disposing of the history rethrows the error
   }
 
-  /** How often "topic/partition" was claimed so far. */
+  /** Returns how often the given "topic/partition" has been claimed so far. */
   countOf(partition: string): number {
     return this.#partitions.get(partition)?.claims.length ?? 0;
   }
@@ -45,7 +45,7 @@ export class ClaimHistory implements AsyncDisposable {
         if (!thread.startsWith(`${consumerId}-`)) return false;
         const at = stored.findLastIndex((one) => one.zxid < zxid);
         const [before, last, after] = [stored[at - 1], stored[at], stored[at + 1]];
-        // If a write was missed, the next one that was seen is the best known limit.
+        // If polling missed a write, the next offset that it saw is the best known upper bound.
         const isMissed = after !== undefined && last !== undefined && after.version > last.version + 1;
         return offset >= (before?.nextOffset ?? 0) && offset <= ((isMissed ? after : last)?.nextOffset ?? 0);
       });

@@ -1,4 +1,4 @@
-/** The checker of "nothing is lost, and messages are repeated only with an excuse". */
+/** Checks that no message is lost, and that each repeated message has an excuse: a known cause that the spec allows. */
 import type { TopicPartition } from '../../../lib';
 import { groupBy } from '../../../lib/common/groupBy';
 
@@ -25,13 +25,13 @@ export interface Repetition extends TopicPartition {
   readonly by: readonly string[];
 }
 
-/** Returns how many of the additional deliveries of a message it explains. */
+/** An allowed cause of duplicates. Returns how many of the additional deliveries of a message it explains. */
 export type Excuse = (repetition: Repetition) => number;
 
 export interface DeliveryReport {
   /** "topic/partition@offset" of each message that was not delivered with the right value. */
   readonly missing: readonly string[];
-  /** Those that the excuses do not explain. */
+  /** The repeated messages that the excuses do not explain. */
   readonly repeated: readonly Repetition[];
   /** Deliveries that are out of order, or that were never produced. */
   readonly wrong: readonly string[];
@@ -90,7 +90,7 @@ export function compareDeliveries(
   return { missing, repeated, wrong, takenOver: new Set(shared.map(([at]) => at)) };
 }
 
-/** Where the offsets of a partition do not increase by one from 0 on, such as "topic/partition: 5 after 3". */
+/** Lists where a partition's offsets do not count up by one from 0, such as "topic/partition: 5 after 3". */
 export function disorderOf(messages: readonly (TopicPartition & { readonly offset: number })[]): string[] {
   const last = new Map<string, number>();
   const found: string[] = [];
@@ -103,12 +103,12 @@ export function disorderOf(messages: readonly (TopicPartition & { readonly offse
   return found;
 }
 
-/** "topic/partition" */
+/** Formats a partition as "topic/partition". */
 export function partitionOf({ topic, partition }: TopicPartition): string {
   return `${topic}/${partition}`;
 }
 
-/** "topic/partition@offset" */
+/** Formats the position of a message as "topic/partition@offset". */
 export function messageOf(message: TopicPartition & { readonly offset: number }): string {
   return `${partitionOf(message)}@${message.offset}`;
 }
@@ -117,7 +117,7 @@ function valueOf(message: Produced): string {
   return `${partitionOf(message)} "${String(message.value)}"`;
 }
 
-/** A member may go back only to repeat a message. */
+/** Lists a member's out-of-order messages. Its offset may go back only to a message that is delivered twice or more. */
 function outOfOrder({ consumerId, messages }: Receiver, byMessage: ReadonlyMap<string, unknown[]>): string[] {
   const last = new Map<string, number>();
   return messages.flatMap((message) => {
@@ -128,7 +128,10 @@ function outOfOrder({ consumerId, messages }: Receiver, byMessage: ReadonlyMap<s
   });
 }
 
-/** A producer that retries may write a value twice, so only its first offset counts for the order. */
+/**
+ * Lists the received messages that were never sent, or that are not in the order of sending. A producer that retries
+ * may write a value twice, so only the first offset of a value counts for the order.
+ */
 function notProduced(receipts: readonly Receipt[], sent: readonly Produced[], end: number): string[] {
   const positions = new Map(sent.map(({ value }, position) => [value, position]));
   const seen = new Set<unknown>();

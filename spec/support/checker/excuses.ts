@@ -2,7 +2,7 @@
 import type { ConnectorEvents } from '../../../lib';
 import { messageOf, partitionOf, Receiver, type Delivered, type Excuse } from './deliveries';
 
-/** One of our members. `at` orders its events and its messages. */
+/** The recorded messages and events of a member that runs this connector. `at` puts both in one order. */
 export interface Recorded extends Receiver {
   readonly messages: readonly (Delivered & { readonly at: number })[];
   readonly events: readonly { readonly at: number; readonly event: string; readonly payload: unknown }[];
@@ -15,7 +15,9 @@ export function uncommitted(messages: readonly Delivered[], committed: ReadonlyM
   return (repetition) => Number(names.has(messageOf(repetition)));
 }
 
-/** For the messages that the member had not committed when it lost a session, each time so far. */
+/**
+ * Allows one more delivery of each message that was uncommitted when the member lost a session, for each loss so far.
+ */
 export function lostSessions(member: Recorded): Excuse {
   const losses = member.events.filter(({ event }) => event === 'session:lost').map(({ at }) => at);
   const excuses = losses.map((lostAt, n) => {

@@ -23,7 +23,7 @@ export class ClusterProcess {
     });
   }
 
-  /** Resolves the jars and compiles the classes for a release, at the first call on this machine. */
+  /** Returns the classpath for a release. The first call on a machine resolves the jars and compiles the classes. */
   static async prepare(kafka: string): Promise<string[]> {
     const jars = await kafkaJars(kafka);
     const sources = readdirSync(SOURCES).filter((name) => name.endsWith('.java'));
@@ -70,7 +70,7 @@ export class ClusterProcess {
     return this.#jvm.command(line, COMMAND_LIMIT_MS);
   }
 
-  /** Ends the JVM immediately. This also removes the folder. */
+  /** Ends the JVM immediately. The JVM removes the cluster's folder as it exits. */
   async stop(): Promise<void> {
     await this.#jvm.end();
   }

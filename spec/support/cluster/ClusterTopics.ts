@@ -5,12 +5,12 @@ import { isTopicUnknown, roundRobin, whatTopicLacks, writeMorePartitions, writeT
 
 const LIMIT_MS = 90_000;
 
-/** The cluster that has the topics. */
+/** The cluster whose topics `ClusterTopics` manages. */
 interface TopicPlace {
   readonly cluster: Pick<TestCluster, 'brokers' | 'zookeeper'>;
   /** The brokers that run at this moment. */
   readonly runningBrokers: () => readonly BrokerAddress[];
-  /** Included in the error when a wait fails. */
+  /** Returns the cluster's log, for the error message when a wait times out. */
   readonly log?: () => string;
 }
 

@@ -11,7 +11,9 @@ import type {
 } from './TestCluster';
 import { ZookeeperAdmin } from './ZookeeperAdmin';
 
-/** Settings that lift limits which the embedded ZooKeeper does not have. */
+/**
+ * ZooKeeper settings that are not passed to the embedded server, because it does not have the limits that they lift.
+ */
 const ONLY_FOR_REAL = ['4lw.commands.whitelist', 'maxClientCnxns'];
 
 /** The releases that the embedded cluster can imitate. */

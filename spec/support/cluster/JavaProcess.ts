@@ -4,7 +4,10 @@ import { pathToFileURL } from 'node:url';
 import { LineProcess, type LineProcessOptions } from '../LineProcess';
 import { findJavaTool } from './javaTools';
 
-/** Small and quick to start. This is enough for a broker, and specs run several of them. */
+/**
+ * Flags for a JVM that uses little memory and starts quickly, because specs run several JVMs. They suffice for a
+ * broker.
+ */
 const JVM_FLAGS = [
   ...['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData', '-Xss256k', '-Xms16m'],
   ...['-Djava.net.preferIPv4Stack=true', '-Djava.awt.headless=true'],

@@ -16,7 +16,7 @@ export class JvmCommands {
   readonly #what: string;
   /** The command that waits for a response. */
   #pending: PendingResponse | null = null;
-  /** The items of that response so far. */
+  /** The items that have arrived so far in response to the pending command. */
   #items: string[] = [];
   /** Settles with the response to the last command. */
   #last: Promise<unknown> = Promise.resolve();
@@ -52,7 +52,7 @@ export class JvmCommands {
     return this.#ask(lines, timeoutMs);
   }
 
-  /** Ends the JVM by closing its stdin, or by force. */
+  /** Ends the JVM by closing its stdin, and kills it if it does not exit. */
   async end(): Promise<void> {
     await this.#jvm.stop();
   }

@@ -15,9 +15,9 @@ import { isTopicUnknown, roundRobin, whatTopicLacks } from './topics';
 const TOPIC_LIMIT_MS = 90_000;
 
 export interface KraftClusterOptions {
-  /** As in RealClusterOptions, from 3.3 on. */
+  /** A Kafka release that has a folder in jars/. It must be 3.3 or later. */
   readonly kafka: string;
-  /** Default 1. */
+  /** The number of brokers. Default: 1. */
   readonly brokers?: number;
   readonly jvmFlags?: readonly string[];
   readonly brokerProperties?: NonNullable<TestClusterOptions['brokerProperties']>;
@@ -26,9 +26,9 @@ export interface KraftClusterOptions {
 /** A whole cluster without ZooKeeper in one JVM, which ends with this process. Broker 1 is also the controller. */
 export class KraftCluster implements AsyncDisposable {
   readonly kafka: string;
-  /** Ids count from 1. */
+  /** The brokers, whose ids start at 1. */
   readonly brokers: readonly BrokerAddress[];
-  /** Everything that the cluster stores; removed when it stops. */
+  /** The folder with all data of the cluster. It is removed when the cluster stops. */
   readonly directory: string;
   readonly #process: ClusterProcess;
 
@@ -79,7 +79,7 @@ export class KraftCluster implements AsyncDisposable {
     return this.#process.pid;
   }
 
-  /** Resolves with how the JVM ended, by `stop` or by itself. */
+  /** Resolves with the exit code or signal when the JVM has ended, whether or not `stop` was called. */
   get ended(): Promise<string> {
     return this.#process.ended;
   }
@@ -172,7 +172,7 @@ function createTopicRequest(
   timeoutMs: number,
 ): Request<number> {
   const body = new ByteWriter().int32(1).string(topic);
-  body.int32(-1).int16(-1); // the assignment determines both counts
+  body.int32(-1).int16(-1); // partition count and replication factor: -1, because the assignment gives both
   body.array([...assignment.entries()], ([partition, replicas]) => {
     body.int32(partition).array(replicas, (id) => body.int32(id));
   });
@@ -190,13 +190,13 @@ function deleteTopicRequest(topic: string, timeoutMs: number): Request<number> {
   return { apiKey: 20, apiVersion: 1, body, read: errorOfTopic };
 }
 
-/** Both requests that add partitions end alike. */
+/** Completes a CreateTopics or CreatePartitions request. Both end with the same two fields. */
 function topicRequest(
   api: Pick<Request<number>, 'apiKey' | 'apiVersion'>,
   body: ByteWriter,
   timeoutMs: number,
 ): Request<number> {
-  body.int32(timeoutMs).int8(0); // not only to validate
+  body.int32(timeoutMs).int8(0); // validate_only: false
   return { ...api, body: body.toBuffer(), read: errorOfTopic };
 }
 

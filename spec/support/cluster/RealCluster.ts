@@ -24,9 +24,9 @@ import { ZookeeperAdmin } from './ZookeeperAdmin';
 
 /** Additional options of real servers. */
 export interface RealClusterOptions extends TestClusterOptions {
-  /** A release with a folder in jars/. */
+  /** A Kafka release that has a folder in jars/. */
   readonly kafka: string;
-  /** Default: directly. */
+  /** Routes the connections between the ZooKeeper servers, for example through proxies. By default they are direct. */
   readonly quorumRoute?: QuorumRoute;
   /** Creates data in ZooKeeper, below the chroot, before brokers start for the first time. */
   readonly beforeBrokers?: (zookeeper: ZookeeperAdmin) => Promise<void>;
@@ -40,7 +40,7 @@ export class RealCluster implements TestCluster {
   readonly zookeeperConnect: string;
   readonly zookeeperServers: readonly ServerAddress[];
   readonly brokers: readonly BrokerAddress[];
-  /** All data of the cluster. Removed when it stops. */
+  /** The folder with all data of the cluster. It is removed when the cluster stops. */
   readonly directory: string;
   readonly #process: ClusterProcess;
   readonly #brokers: BrokerAddress[];
@@ -96,7 +96,7 @@ export class RealCluster implements TestCluster {
   }
 
   shortenLog(): Promise<void> {
-    return Promise.resolve(); // retention does this
+    return Promise.resolve(); // real brokers shorten the log themselves, according to retention.bytes
   }
 
   async stopBroker(id: number): Promise<void> {
@@ -211,7 +211,10 @@ function brokersMakeChroot(kafka: string): boolean {
   return !kafka.startsWith('0.8.1.');
 }
 
-/** Brokers create the chroot at their start from 0.8.2 on. Before that, or without brokers, it is missing. */
+/**
+ * Creates the chroot. Brokers create it when they start, but only from 0.8.2 on, and some specs need it without
+ * brokers.
+ */
 async function createChroot(hosts: string, chroot: string): Promise<void> {
   if (chroot === '') return;
   await using zookeeper = await ZookeeperAdmin.connect(hosts);
@@ -226,7 +229,7 @@ async function prepareZookeeper(
   await prepare(zookeeper);
 }
 
-/** Servers write ids without leading zeros. */
+/** Formats a session id as ZooKeeper servers do: in lower case, without leading zeros. */
 function normalizeSessionId(id: string): string {
   return `0x${id.replace(/^0x/i, '').replace(/^0+/, '').toLowerCase()}`;
 }

@@ -10,10 +10,10 @@ import { RealCluster, type RealClusterOptions } from './RealCluster';
 
 const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
 
-/** By user. DIGEST-MD5 encodes a password differently if it has characters beyond Latin-1. */
+/** The password of each user. DIGEST-MD5 encodes a password differently if it has characters beyond Latin-1. */
 export const PASSWORDS = { app: 'app-secret', latin: 'grüße, "quoted"', unicode: 'grüße-€' };
 
-/** The server's JAAS entry for these users. */
+/** The server's JAAS entry for the users in `PASSWORDS`. */
 export const DIGEST_USERS = `${DIGEST_MODULE} required ${Object.entries(PASSWORDS)
   .map(([user, password]) => `user_${user}=${JSON.stringify(password)}`)
   .join(' ')};`;
@@ -29,7 +29,7 @@ export function digestEntry(user: keyof typeof PASSWORDS, password = PASSWORDS[u
 export interface SecuredZookeeperOptions extends RealClusterOptions {
   /** The server's JAAS entry; without it, there is no SASL. */
   readonly login?: string;
-  /** The certificate of an additional port with TLS. Needs a single server, 3.5 or later. */
+  /** Opens an additional TLS port with this certificate. This needs a single server of ZooKeeper 3.5 or later. */
   readonly certificate?: 'server' | 'elsewhere';
 }
 
@@ -96,7 +96,7 @@ export class SecuredZookeeper implements AsyncDisposable {
     };
   }
 
-  /** The setting for a client with this JAAS entry. */
+  /** Writes a JAAS file with this client entry, and returns the setting that points to the file. */
   async login(entry: string): Promise<Partial<ConnectorConfig>> {
     const file = path.join(this.#folder, `client-${++this.#fileCount}.conf`);
     await writeFile(file, `Client { ${entry} };`);

@@ -3,15 +3,15 @@ import type { ZookeeperAdmin } from './ZookeeperAdmin';
 
 export type BrokerProperties = Readonly<Record<string, string>>;
 
-/** The options of both kinds of clusters. Specs set only what matters to them. */
+/** The options of both real and embedded clusters. Specs set only what matters to them. */
 export interface TestClusterOptions {
   /** A release such as "0.8.2.2". */
   readonly kafka: string;
-  /** Default 1. With 0, only ZooKeeper runs. */
+  /** The number of brokers. Default: 1. With 0, only ZooKeeper runs. */
   readonly brokers?: number;
-  /** Default 1. Three form an ensemble. */
+  /** The number of ZooKeeper servers. Default: 1. Use 3 for an ensemble. */
   readonly zookeepers?: number;
-  /** Default "/kafka"; "" for no chroot. */
+  /** The ZooKeeper chroot, or "" for none. Default: "/kafka". */
   readonly chroot?: string;
   /** The properties of all brokers, or a function that is called for each broker before its first start. */
   readonly brokerProperties?: BrokerProperties | ((broker: BrokerAddress) => Promise<BrokerProperties>);
@@ -36,14 +36,17 @@ export interface TopicOptions {
 }
 
 export interface ZookeeperSession {
-  /** Such as "0x15c0ffee", as in the servers' log and in ZookeeperAdmin. */
+  /** The session id, such as "0x15c0ffee". The servers' log and ZookeeperAdmin use the same format. */
   readonly id: string;
   readonly timeoutMs: number;
-  /** Full paths, with the chroot. */
+  /** The full paths of the session's ephemeral nodes, including the chroot. */
   readonly ephemerals: readonly string[];
 }
 
-/** What all clusters have in common, with or without ZooKeeper. Await each result. */
+/**
+ * What all clusters have in common, with or without ZooKeeper. A method that returns `unknown` may return a promise, so
+ * await its result.
+ */
 export interface Brokers extends AsyncDisposable {
   readonly kafka: string;
   readonly brokers: readonly BrokerAddress[];
@@ -55,7 +58,7 @@ export interface Brokers extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
-/** Enough for a group. Brokers of other makes, such as kfake, offer no more. */
+/** The operations that a `TestGroup` needs. Other implementations of Kafka, such as kfake, offer no more than these. */
 export type BasicCluster = Pick<Brokers, 'kafka' | 'brokers' | 'createTopic' | 'addPartitions' | 'stop'>;
 
 /** The operations that specs need, on real and embedded clusters with ZooKeeper. */
@@ -65,10 +68,13 @@ export interface TestCluster extends AsyncDisposable {
   /** "host:port[,host:port]/chroot", as in the setting zookeeper.connect. */
   readonly zookeeperConnect: string;
   readonly zookeeperServers: readonly ServerAddress[];
-  /** Ids start at 1. Stopped brokers are included. This is always the same list, with the current addresses. */
+  /**
+   * All brokers, including stopped ones, with ids from 1. The array is updated in place when a broker's address
+   * changes.
+   */
   readonly brokers: readonly BrokerAddress[];
 
-  /** A client that starts at the chroot. The caller closes it. */
+  /** Connects a ZooKeeper client whose paths are relative to the chroot. The caller must close it. */
   zookeeper(): Promise<ZookeeperAdmin>;
 
   /** Resolves when every running broker knows all leaders, and the leaders respond. */
@@ -87,12 +93,15 @@ export interface TestCluster extends AsyncDisposable {
   shortenLog(topic: string, partition: number, kept: number): Promise<void>;
 
   stopBroker(id: number): Promise<void>;
-  /** Keeps the data, the port and the properties. */
+  /** Restarts a stopped broker with the same data, port and properties. */
   startBroker(id: number): Promise<void>;
-  /** Keeps the data, but uses another port, and these properties instead of the cluster's. */
+  /**
+   * Restarts a stopped broker with the same data, but on another port, and with these properties instead of the
+   * cluster's.
+   */
   startBrokerOn(port: number, id: number, properties?: BrokerProperties): Promise<void>;
 
-  /** Servers are numbered from 1, the default. */
+  /** Stops a ZooKeeper server, by default the first. Servers are numbered from 1. */
   stopZookeeper(server?: number): Promise<void>;
   startZookeeper(server?: number): Promise<void>;
 

@@ -8,8 +8,8 @@ import { withDeadline } from '../waitFor';
 const LIMIT_MS = 90_000;
 
 /**
- * Such as "digest user:hash: 31" or "world anyone: 1". Permissions are the sum of 1 read, 2 write, 4 create, 8 delete,
- * 16 admin.
+ * An ACL entry as text, such as "digest user:hash: 31" or "world anyone: 1". The number is the sum of the permissions:
+ * 1 read, 2 write, 4 create, 8 delete, 16 admin.
  */
 export type AclText = string;
 
@@ -34,12 +34,12 @@ export class ZookeeperAcls implements AsyncDisposable {
     return new ZookeeperAcls(client);
   }
 
-  /** Sorted. */
+  /** Returns the ACL entries of a node, sorted. */
   async get(path: string): Promise<AclText[]> {
     const response = new Promise<AclText[]>((resolve, reject) => {
       this.#client.getACL(path, (error: unknown, acls) => {
         if (error instanceof Error) reject(error);
-        // The typings use another name for this field.
+        // The library's typings have another name for the field `permission`.
         else resolve((acls as unknown as { permission: number; id: AclId }[]).map(textOf).sort());
       });
     });

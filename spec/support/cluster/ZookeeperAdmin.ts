@@ -11,7 +11,7 @@ export interface ZookeeperNodeState {
   /** A session id such as "0x15c0ffee", or "0x0" for a persistent node. */
   readonly ephemeralOwner: string;
   readonly version: number;
-  /** The number of changes to its list of children. */
+  /** The number of changes to the node's list of children. */
   readonly childrenVersion: number;
   readonly childrenCount: number;
   /** The transaction that created the node. Later transactions of the ensemble have higher numbers. */
@@ -19,7 +19,7 @@ export interface ZookeeperNodeState {
   readonly modifiedZxid: bigint;
 }
 
-/** Exceptions are errors, although their typings do not say so. */
+/** A callback of node-zookeeper-client. Its `Exception` is an `Error`, although the typings do not say so. */
 type Callback<T> = (error: Error | Exception | null, value: T) => void;
 
 /** Access to ZooKeeper that is independent of the code under test: promises with deadlines, and no watches. */
@@ -65,7 +65,7 @@ export class ZookeeperAdmin implements AsyncDisposable {
     return (await this.get(path)) !== null;
   }
 
-  /** Sorted; empty for a missing node. */
+  /** Returns the sorted names of a node's children, or an empty list if the node does not exist. */
   async children(path: string): Promise<string[]> {
     const names = await this.#unlessMissing([], `children of ${path}`, (done: Callback<string[]>) =>
       this.#client.getChildren(path, done),
@@ -73,7 +73,10 @@ export class ZookeeperAdmin implements AsyncDisposable {
     return names.sort();
   }
 
-  /** Retried after a lost connection, so NODE_EXISTS may mean that the first attempt succeeded. */
+  /**
+   * Creates a node. The request is retried after a lost connection, so NODE_EXISTS may mean that the first attempt
+   * succeeded.
+   */
   async create(
     path: string,
     data: Buffer | string | null = null,
@@ -174,8 +177,9 @@ export class ZookeeperAdmin implements AsyncDisposable {
 }
 
 /**
- * Ends a client that is not connected. Its own close() would fail on the response to a connection that is just being
- * opened. Instead, it is prevented from connecting again, and a connection that is opened nevertheless is closed.
+ * Ends a client that is not connected. After the library's close(), the client would fail on the response to a connect
+ * request in flight. So this function prevents new connection attempts instead, and closes the client if it connects
+ * anyway.
  */
 function abandon(client: Client): void {
   const { connectionManager } = client as unknown as {

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { waitFor } from '../waitFor';
 import { isRunning } from './isRunning';
 
-/** The maximum duration of a build: Maven with an empty repository on a slow line. */
+/** How long to wait for another process's build. The slowest is Maven with an empty repository on a slow network. */
 const BUILD_LIMIT_MS = 600_000;
 
 /**

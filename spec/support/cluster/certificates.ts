@@ -7,21 +7,21 @@ import { runJavaTool } from './javaTools';
 import { CACHE } from './kafkaJars';
 
 /**
- * Paths of certificates. Their keys are in PKCS12 files with STORE_PASSWORD. keytool creates them at the first call on
- * this machine.
+ * The paths of the test certificates. Their keys are in PKCS12 files with the password STORE_PASSWORD. keytool creates
+ * them when `certificates` is first called on a machine.
  */
 export interface Certificates {
   /** The authority that signed all other certificates, as PEM. */
   readonly authority: string;
-  /** An authority that signed none of them, as PEM. */
+  /** An authority that signed none of the other certificates, as PEM. */
   readonly stranger: string;
   /** The authority, as a trust store for the JVM. */
   readonly trustStore: string;
-  /** For localhost and 127.0.0.1. */
+  /** The key store of a server, with a certificate for localhost and 127.0.0.1. */
   readonly server: string;
-  /** For a host name that no broker has. */
+  /** The key store of a server, with a certificate for a host name that no broker has. */
   readonly elsewhere: string;
-  /** For a client. */
+  /** The key store with a client certificate. */
   readonly client: string;
 }
 

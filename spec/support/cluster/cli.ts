@@ -34,7 +34,10 @@ interface Settings {
   readonly brokerProperties: Readonly<Record<string, string>>;
 }
 
-/** The maximum delay between the JVM and this process in receiving a signal from the terminal. */
+/**
+ * Ctrl-C reaches both the JVM and this process. If the JVM exits first, this process waits this long for its own signal
+ * before it reports a crash.
+ */
 const SIGNAL_MS = 500;
 
 /** An invalid argument. The message is meant for the user. */
@@ -103,7 +106,7 @@ async function run(settings: Settings): Promise<void> {
     : KraftCluster.start(settings);
   const early = await Promise.race([starting.then(() => false), interrupted.then(() => true)]);
   if (early) {
-    // The JVM also receives the signal of a terminal, so starting may fail now. The folder is removed in any case.
+    // Ctrl-C also reaches the JVM, so the start may fail now. The cluster's folder is removed in any case.
     await starting.then((cluster) => cluster.stop()).catch(() => undefined);
     return;
   }
@@ -116,7 +119,7 @@ async function run(settings: Settings): Promise<void> {
   const servers = zookeeper === null ? '' : `ZooKeeper ${zookeeper}, `;
   process.stderr.write(`Kafka ${kafka}: ${servers}brokers ${ports}. Ctrl-C stops it.\n`);
   const end = await Promise.race([interrupted, cluster.ended]);
-  // The JVM also receives the signal of a terminal, perhaps first.
+  // Ctrl-C also reaches the JVM, which may exit before this process gets the signal.
   const how = end === null ? null : await Promise.race([interrupted, delay(SIGNAL_MS, end)]);
   if (how !== null) throw new Error(`The JVM of the cluster ended unexpectedly with ${how}:\n${cluster.log}`);
 }

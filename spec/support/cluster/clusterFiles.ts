@@ -23,14 +23,18 @@ export type QuorumRoute = (from: number, to: number, ports: ZookeeperPorts) => P
 
 export const HOST = '127.0.0.1';
 
-/** The address of a server. Everything else has the server's default value, as in most installations. */
+/**
+ * Makes a ZooKeeper server listen only on HOST, without its admin server. Other settings keep their defaults, as in
+ * most installations.
+ */
 const ZOOKEEPER_PLACE = { clientPortAddress: HOST, 'admin.enableServer': 'false' };
 
-/** Required to start an ensemble. The values are those of ZooKeeper's zoo_sample.cfg. */
+/** An ensemble does not start without these settings. The values are those of ZooKeeper's zoo_sample.cfg. */
 export const ENSEMBLE_LIMITS = { initLimit: '10', syncLimit: '5' };
 
 /**
- * Small buffers, and few partitions and replicas of internal topics. Everything else has the broker's default value.
+ * Broker settings for small buffers, and for few partitions and replicas of the internal topics. Other settings keep
+ * their defaults.
  */
 export const BROKER_SIZES = {
   'log.cleaner.dedupe.buffer.size': '2097152',

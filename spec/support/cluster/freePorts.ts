@@ -3,15 +3,17 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
 /**
- * Below the range that operating systems use for outgoing connections. A client's connection could otherwise take the
- * port of a stopped broker, which could then not be started again.
+ * Ports are chosen below the range that operating systems use for outgoing connections. A client's connection could
+ * otherwise take the port of a stopped broker, which could then not be started again.
  */
 const FIRST_PORT = 12_000;
 const END_PORT = 32_000;
 
 const START_TRIES = 3;
 
-/** Retries with other ports if another process has taken one of the ports in the meantime. */
+/**
+ * Calls `start`, which chooses free ports, and calls it again if another process has taken one of them in the meantime.
+ */
 export async function startOnFreePorts<T>(start: () => Promise<T>): Promise<T> {
   for (let left = START_TRIES - 1; ; left--) {
     try {
@@ -22,7 +24,7 @@ export async function startOnFreePorts<T>(start: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Different ports of 127.0.0.1 that are free at this moment. */
+/** Returns `count` distinct ports of 127.0.0.1 that are free at this moment. */
 export async function freePorts(count: number): Promise<number[]> {
   const held: { port: number; server: Server }[] = [];
   try {

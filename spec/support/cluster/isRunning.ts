@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs';
 
-/** Also false for a zombie: a process that has exited, but whose parent has not read its exit status yet. */
+/**
+ * Whether a process is running. A zombie, which has exited but has not been reaped by its parent, counts as not
+ * running.
+ */
 export function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -8,7 +11,7 @@ export function isRunning(pid: number): boolean {
     return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
   try {
-    // "pid (name) state ...". The name may contain anything.
+    // The file reads "pid (name) state ...", where the name may contain any character. The states Z and X mean exited.
     return !/\) [ZX] [^)]*$/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
   } catch {
     // This system has no /proc.

@@ -29,7 +29,7 @@ export function findJavaTool(tool: JavaTool, env: NodeJS.ProcessEnv = process.en
   );
 }
 
-/** Why real clusters cannot run here, and what to install; null if they can. */
+/** Returns a message that says which Java tool is missing and what to install, or null if real clusters can run. */
 export function whatJavaLacks(env: NodeJS.ProcessEnv = process.env): string | null {
   try {
     for (const tool of TOOLS) findJavaTool(tool, env);
@@ -39,7 +39,6 @@ export function whatJavaLacks(env: NodeJS.ProcessEnv = process.env): string | nu
   }
 }
 
-/** Whether a program of that name exists. */
 export function isInPath(program: string, env: NodeJS.ProcessEnv = process.env): boolean {
   return findInPath(program, env) !== undefined;
 }
@@ -63,7 +62,10 @@ function isExecutable(file: string): boolean {
   }
 }
 
-/** Runs a tool until it exits, but no longer than this process runs. Errors contain its output. */
+/**
+ * Runs a tool until it exits, and kills it if this process exits first. If the tool fails, the error contains its
+ * output.
+ */
 export async function runJavaTool(tool: JavaTool, args: readonly string[], timeoutMs: number): Promise<void> {
   const file = findJavaTool(tool);
   let stop = (): void => undefined;

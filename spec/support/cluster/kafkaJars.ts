@@ -11,7 +11,8 @@ const POMS = path.join(__dirname, 'jars');
 export const CACHE = path.resolve(__dirname, '../../../.cluster');
 
 /**
- * The possible versions of a cluster: Kafka releases, some also with another ZooKeeper. Each has a folder with a pom.
+ * Returns the versions that a real cluster can run: Kafka releases, some also with a different ZooKeeper. Each has a
+ * folder with a pom in jars/.
  */
 export function kafkaVersions(): string[] {
   return readdirSync(POMS)
@@ -19,7 +20,7 @@ export function kafkaVersions(): string[] {
     .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 }
 
-/** Those that run with ZooKeeper. */
+/** Returns the versions from `kafkaVersions` that can run with ZooKeeper. */
 export function zookeeperVersions(): string[] {
   return kafkaVersions().filter(usesZookeeper);
 }

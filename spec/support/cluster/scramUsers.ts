@@ -3,9 +3,9 @@ import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 import type { ZookeeperAdmin } from './ZookeeperAdmin';
 
 const HASHES = { 'SCRAM-SHA-256': ['sha256', 32], 'SCRAM-SHA-512': ['sha512', 64] } as const;
-/** The minimum that brokers accept. */
+/** The lowest iteration count that brokers accept. */
 const ITERATIONS = 4096;
-/** Any value works. A fixed one makes runs reproducible. */
+/** Any salt works. A fixed one makes runs reproducible. */
 const SALT = Buffer.from('salt of the specs');
 
 /** Creates a SCRAM user or changes the password, like kafka-configs.sh. Brokers read it when they start. */

@@ -15,7 +15,7 @@ import type { BrokerProperties } from './TestCluster';
 /** This user can log in with any mechanism. */
 export const USER = { name: 'alice', password: 'alice-secret' };
 
-/** Brokers before 1.0 read their logins only from a file, and later ones still support it. */
+/** The brokers' JAAS configuration. Brokers before 1.0 read it only from a file, and later ones still support that. */
 const LOGINS = `KafkaServer {
   org.apache.kafka.common.security.plain.PlainLoginModule required user_${USER.name}="${USER.password}";
   org.apache.kafka.common.security.scram.ScramLoginModule required;
@@ -23,9 +23,11 @@ const LOGINS = `KafkaServer {
 `;
 
 export interface SecuredBrokersOptions {
-  /** One listener for each. The first one uses the broker's port, and brokers use it among themselves. */
+  /**
+   * Each protocol gets a listener. The first listener uses the broker's port, and also carries inter-broker traffic.
+   */
   readonly protocols: readonly SecurityProtocol[];
-  /** Replace the defaults: all mechanisms, and no client certificates. */
+  /** Broker properties that override the defaults, which enable PLAIN and SCRAM and ask for no client certificate. */
   readonly properties?: BrokerProperties;
 }
 
@@ -73,7 +75,10 @@ async function tlsProperties(): Promise<BrokerProperties> {
   };
 }
 
-/** Not in the cluster's folder, because the JVM needs the path before that folder exists. */
+/**
+ * Writes the JAAS file and returns its path. The file is in the cache, because the JVM flags need the path before the
+ * cluster's folder exists.
+ */
 async function loginsFile(): Promise<string> {
   const name = `logins-${createHash('sha256').update(LOGINS).digest('hex').slice(0, 12)}`;
   const folder = await buildOnce(path.join(CACHE, 'logins', name), (output) =>

@@ -38,7 +38,9 @@ export async function writeTopic(
   await zookeeper.create(`/brokers/topics/${topic}`, JSON.stringify({ version: 1, partitions }));
 }
 
-/** Extends the topic's assignment and returns it. Existing partitions keep theirs. */
+/**
+ * Adds partitions to the topic's assignment in ZooKeeper, and returns `total`. Existing partitions keep their replicas.
+ */
 export async function writeMorePartitions(
   zookeeper: ZookeeperAdmin,
   topic: string,
@@ -95,7 +97,6 @@ async function whatBrokerLacks(
   });
 }
 
-/** Whether the broker does not know the topic. */
 export async function isTopicUnknown(broker: BrokerAddress, topic: string): Promise<boolean> {
   return withConnection(broker, async (connection) => {
     const { topics } = await connection.ask(metadataRequest([]));

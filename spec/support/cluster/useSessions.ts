@@ -11,7 +11,7 @@ export interface Sessions {
   /** The paths whose watches have fired in this test. */
   readonly fired: readonly string[];
   readonly open: (settings: object) => Promise<ZookeeperSession>;
-  /** The code and message of the error that opening must fail with. */
+  /** Opens a session that is expected to fail, and resolves with "code: message" of the error, or with "no error". */
   readonly failureOf: (settings: object) => Promise<string>;
 }
 
@@ -41,8 +41,8 @@ export function useSessions(): Sessions {
 }
 
 /**
- * Creates an ephemeral node, and writes it on the next connection. That needs the same session, and with
- * `zookeeper.set.acl` the same identity.
+ * Creates an ephemeral node, disconnects, and writes to the node after the reconnect. The write succeeds only in the
+ * same session and, with `zookeeper.set.acl`, with the same identity.
  */
 export async function writeAfterReconnect(
   session: ZookeeperSession,

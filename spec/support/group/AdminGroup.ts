@@ -35,24 +35,24 @@ export class AdminGroup<C extends Cluster = Cluster> extends TestGroup<C> {
     return group;
   }
 
-  /** Where groups of this kind commit by default. */
+  /** The store to which a group of this kind commits its offsets by default. */
   get store(): OffsetsStorage {
     return this.membership === 'zookeeper' ? 'zookeeper' : 'kafka';
   }
 
-  /** The option that names the cluster. */
+  /** The command-line option that gives `zkconsumer` the cluster's address. */
   get address(): string {
     return this.membership === 'zookeeper'
       ? `--zookeeper ${this.zookeeperConnect}`
       : `--bootstrap-server ${this.bootstrapServers}`;
   }
 
-  /** Runs a command for the group. */
+  /** Runs a `zkconsumer` command for this group. */
   run(line: string): ReturnType<typeof zkconsumer> {
     return zkconsumer(`${line} ${this.address} --group ${this.name}`);
   }
 
-  /** Stores the offsets of the first partitions, without the code under test. */
+  /** Stores `offsets[n]` as the committed offset of partition n, without using the code under test. */
   async commit(offsets: readonly number[], store = this.store): Promise<void> {
     for (const [partition, offset] of offsets.entries()) {
       if (store === 'kafka') await this.#inKafka.store(this.topic, partition, offset);

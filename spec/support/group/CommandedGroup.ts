@@ -8,7 +8,7 @@ import type { Cluster, JoinOptions } from './TestGroup';
 
 /** A migrating group `g` without load, on an embedded cluster, for specs of `zkconsumer`. It reads the topic `t`. */
 export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends MigratingGroup<C> {
-  /** Both partitions have three messages. */
+  /** Creates the topic with two partitions, and writes three messages to each. */
   static override async on<C extends Cluster>(
     cluster: C & EmbeddedCluster,
     { properties }: Pick<MigratingGroupOptions, 'properties'> = {},
@@ -27,12 +27,12 @@ export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends
     return group;
   }
 
-  /** The paths of all its nodes in ZooKeeper. */
+  /** The paths of all of the group's nodes in ZooKeeper. */
   get nodes(): string[] {
     return [...this.cluster.znodes('/').keys()].filter((path) => path.startsWith(this.paths.root));
   }
 
-  /** Each offset in Kafka with its metadata. */
+  /** The offsets committed to Kafka, as "offset metadata", in partition order. */
   get inKafka(): string[] {
     const offsets = this.cluster.committedOffsets(this.name).get(this.topic) ?? [];
     return [...offsets]
@@ -61,14 +61,17 @@ export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends
     return this.admin.migrationStatus(this.name);
   }
 
-  /** A member that has read and committed the first messages of both partitions. */
+  /** Adds a member, and resolves when it has read and committed the three messages of each partition. */
   async joinAndCommit(options?: JoinOptions): Promise<LocalMember> {
     const member = await this.join(options);
     await this.#commit(member, 3);
     return member;
   }
 
-  /** Such a member after the switch. It reads at the coordinator, and has committed two more messages there. */
+  /**
+   * Like `joinAndCommit`, but then switches the group to the coordinator, where the member reads and commits two more
+   * messages of each partition.
+   */
   async joinAndSwitch(): Promise<LocalMember> {
     const member = await this.joinAndCommit();
     await this.admin.switchToCoordinator(this.name, { waitMs: 90_000 });
@@ -78,12 +81,12 @@ export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends
     return member;
   }
 
-  /** A member with `group.membership=coordinator`. */
+  /** Adds a member with `group.membership=coordinator`, which takes no part in the migration. */
   joinStranger(): Promise<LocalMember> {
     return this.join({ name: 'stranger', properties: { 'group.membership': 'coordinator' } });
   }
 
-  /** The registration of a member that cannot migrate, until this session is closed. */
+  /** Registers a fake member that cannot migrate. It stays in the group until the returned client is closed. */
   async registerOldMember(): Promise<ZookeeperAdmin> {
     const zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
     const registration = { version: 1, subscription: { t: 1 }, pattern: 'static', timestamp: '1' };

@@ -1,18 +1,20 @@
 import { Receiver, type Delivered } from '../checker/deliveries';
 import type { MemberSubscription } from '../members/subscription';
 
-/** Who manages a group, as in the setting `group.membership`. */
+/** Whether ZooKeeper or the coordinator manages a group, as in the setting `group.membership`. */
 export type GroupKind = 'coordinator' | 'zookeeper';
 
 /** A member of a group, whatever its client. Disposing of it ends it, even if the cluster is gone. */
 export interface Member extends Receiver, AsyncDisposable {
   readonly messages: readonly (Delivered & { readonly threadId?: string })[];
-  /** Each "topic/partition" that it believes to own, with the thread id if it reports one. */
+  /** Each "topic/partition" that the member believes it owns, with the thread id if the member reports one. */
   readonly owned: readonly string[] | ReadonlyMap<string, string>;
-  /** The thread ids of the whole group by "topic/partition", if it reports what it has computed. */
+  /**
+   * The whole group's assignment (thread id by "topic/partition") as this member has computed it, if it reports that.
+   */
   readonly assigned?: ReadonlyMap<string, string> | null;
   readonly errors: readonly unknown[];
-  /** For error messages. */
+  /** The member's recent activity, for error messages. */
   readonly log: string;
   /** Commits and leaves the group. */
   stop(): Promise<unknown>;
@@ -22,7 +24,9 @@ export interface Member extends Receiver, AsyncDisposable {
 export interface Reading extends MemberSubscription {
   /** The topics that the filter matches. Default: all topics of the group. */
   readonly matches?: readonly string[];
-  /** Whether the member claims partitions, but cannot read from these brokers. */
+  /**
+   * True for a member that claims partitions but cannot fetch from this cluster's brokers, and so receives no messages.
+   */
   readonly isSilent?: boolean;
 }
 
@@ -32,7 +36,7 @@ export function streamsOf({ topics = {}, filter, matches }: Reading, topic: stri
   return (matches?.includes(topic) ?? true) ? (filter.streams ?? 1) : 0;
 }
 
-/** Each "topic/partition" that a member believes to own. */
+/** Returns each "topic/partition" that a member believes it owns. */
 export function ownedBy({ owned }: Member): readonly string[] {
   return 'get' in owned ? [...owned.keys()] : owned;
 }

@@ -15,12 +15,13 @@ export const STORES = {
   both: { 'offsets.storage': 'kafka', 'dual.commit.enabled': true },
 } as const;
 
-/** The shortest session that brokers allow by default. */
+/** The shortest session timeout that brokers allow by default, with a heartbeat interval to match. */
 const SHORT_SESSION = { 'session.timeout.ms': 6_000, 'heartbeat.interval.ms': 500 };
 
 /**
- * A group under load that starts in ZooKeeper. Its members have `group.membership=migrating`, unless they get another value.
- * `settle`, `kill` and `end` expect the group on the side where `untilPhase` has seen it last.
+ * A group under load that starts in ZooKeeper. Its members have `group.membership=migrating`, unless the spec sets
+ * another value. `settle`, `kill` and `end` treat it as a ZooKeeper group or a coordinator group, depending on the
+ * phase that `untilPhase` waited for last.
  */
 export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
   readonly admin = new GroupAdmin(
@@ -42,13 +43,16 @@ export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
     return new MigratingGroup(cluster, { load: true, ...options, properties }).setUp();
   }
 
-  /** Resolves like `untilPhase`, when the members know that the group is at the coordinator. `settle` waits until they read. */
+  /**
+   * Switches the group to the coordinator, and waits until the members report that phase (see `untilPhase`). Call
+   * `settle` to wait until they consume again.
+   */
   async switch(...members: readonly Member[]): Promise<void> {
     await this.admin.switchToCoordinator(this.name);
     await this.untilPhase('coordinator', ...members);
   }
 
-  /** The same for the way back. */
+  /** Switches the group back to ZooKeeper, and waits until the members report that phase. */
   async back(...members: readonly Member[]): Promise<void> {
     await this.admin.switchToZookeeper(this.name);
     await this.untilPhase('zookeeper', ...members);
@@ -59,7 +63,10 @@ export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
     await this.untilPhase('finished', ...members);
   }
 
-  /** Resolves when this is the latest phase of these members; by default, of all migrating ones that are present. */
+  /**
+   * Resolves when these members report this phase as their latest. The default is all migrating members that are
+   * present.
+   */
   async untilPhase(phase: MigrationPhase, ...members: readonly Member[]): Promise<void> {
     const migrating = members.length > 0 ? members : this.present.filter((one) => phasesOf(one).length > 0);
     await this.until(`the phase ${phase}`, () => migrating.every((one) => phasesOf(one).at(-1) === phase));
@@ -67,7 +74,9 @@ export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
   }
 }
 
-/** The phases that a member has reported, in order. None unless it is a migrating one. */
+/**
+ * Returns the migration phases that a member has reported, in order. The list is empty if the member is not migrating.
+ */
 export function phasesOf(member: Member): MigrationPhase[] {
   if (!(member instanceof LocalMember || member instanceof NodeMember)) return [];
   return member.eventsOf('migration:changed').map(({ phase }) => phase);

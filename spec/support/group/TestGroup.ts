@@ -23,7 +23,7 @@ import { BUSY_MS, waitFor } from '../waitFor';
 import { agreeWith, expectedOwners, isShared, type GroupState, type Strategy } from './assignments';
 import { ownedBy, type GroupKind, type Member, type Reading } from './Member';
 
-/** Enough for a busy machine, but over before the connector's regular check, which repairs much. */
+/** The timeout of each wait. It is long enough for a busy machine. */
 const LIMIT_MS = 90_000;
 
 /** What a group needs from a real or embedded cluster. */
@@ -40,28 +40,34 @@ export interface Cluster {
 export type Topics = Readonly<Record<string, number | TopicOptions>>;
 
 export interface TestGroupOptions {
-  /** Default: a new one. */
+  /** The group id. Default: a new, unique name. */
   readonly name?: string;
   /** Default: 'zookeeper'. */
   readonly membership?: GroupKind;
   /** Default: 'range'. */
   readonly strategy?: Strategy;
-  /** Default: one new topic with `partitions`, which default to 4. */
+  /** The topics to create. Default: one new topic, whose number of partitions is `partitions`, or 4. */
   readonly topics?: Topics;
   readonly partitions?: number;
   /** Whether the topics get a steady load from the start. */
   readonly load?: boolean | Pick<SteadyLoadOptions, 'pauseMs' | 'attemptMs'>;
-  /** An offset to store in ZooKeeper for each partition, so that no member looks up and stores a first one. */
+  /**
+   * An offset to store in ZooKeeper for each partition of the first topic, so that no member has to look up and store a
+   * start offset.
+   */
   readonly startAt?: number;
-  /** Default: that of the cluster. */
+  /** The `zookeeper.connect` of the members. Default: the cluster's. */
   readonly zookeeperConnect?: string;
   /** Whether a member's client.id is its whole consumer id, so that a tap can tell the members of several groups apart. */
   readonly uniqueClientIds?: boolean;
-  /** For all of our members. */
+  /** Connector settings for all members that `join`, `prepare` and `joinProcess` create. */
   readonly properties?: LocalMemberOptions['properties'];
 }
 
-/** By default a member has one stream of the group's first topic. Its name is its consumer.id and client.id. */
+/**
+ * The options of a new member. By default it has one stream of the group's first topic. `name` becomes its consumer.id
+ * and client.id.
+ */
 export type JoinOptions<Options = LocalMemberOptions> = Partial<Omit<Options, 'group'>> &
   Reading & { readonly name?: string };
 
@@ -77,7 +83,10 @@ export interface Flaws extends Omit<DeliveryReport, 'takenOver'> {
 
 export const FLAWLESS: Flaws = { missing: [], repeated: [], wrong: [], errors: [] };
 
-/** For a member in a process, so that a spec sees what a rebalance or shutdown forgets to commit. */
+/**
+ * Delays auto-commits beyond the end of a test. Pass it to `joinProcess`, so that a spec notices if a rebalance or
+ * shutdown fails to commit.
+ */
 export const NO_AUTO_COMMIT = { 'auto.commit.interval.ms': 600_000 };
 
 let created = 0;
@@ -86,7 +95,7 @@ let created = 0;
 export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   readonly cluster: C;
   readonly name: string;
-  /** Who manages the group at the moment. */
+  /** Whether ZooKeeper or the coordinator manages the group at the moment. */
   membership: GroupKind;
   readonly strategy: Strategy;
   readonly zookeeperConnect: string;
@@ -135,7 +144,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return [...this.#topics.keys()][0] ?? '';
   }
 
-  /** Those of the first topic. */
+  /** The partition numbers of the first topic. */
   get partitions(): number[] {
     return Array.from({ length: this.#topics.get(this.topic) ?? 0 }, (_, partition) => partition);
   }
@@ -152,7 +161,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return [...this.#readings.keys()];
   }
 
-  /** Those that have not left through `leave` or `kill`. */
+  /** The members that have not left through `leave` or `kill`. */
   get present(): Member[] {
     return [...this.#present];
   }
@@ -172,7 +181,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return this.paths.owner(this.topic, partition);
   }
 
-  /** The path of its offset. */
+  /** The path of the offset node of a partition of the first topic. */
   offset(partition: number): string {
     return this.paths.offset(this.topic, partition);
   }
@@ -188,7 +197,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     }
   }
 
-  /** Under load, resolves when the new partitions have their first messages. */
+  /** Grows a topic to `total` partitions. Under load, resolves when the last partition has its first message. */
   async addPartitions(total: number, topic = this.topic): Promise<void> {
     await this.cluster.addPartitions(topic, total);
     this.#topics.set(topic, total);
@@ -197,12 +206,15 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     await this.until('messages in the new partitions', () => load?.countOf([total - 1]) !== 0);
   }
 
-  /** A load from another producer, whose messages the group must receive. */
+  /** Adds a load from another producer. The group must receive its messages too. */
   addLoad(load: Load): void {
     this.#loads.push(load);
   }
 
-  /** The group need not receive what was produced so far, as with `auto.offset.reset=latest`. Nothing is produced during `first`. */
+  /**
+   * Stops expecting the messages produced so far, as a spec with `auto.offset.reset=latest` needs. The load is stopped
+   * while `first` runs, and then starts again.
+   */
   async countFromNow(first?: () => Promise<void>): Promise<void> {
     await this.#stopLoad();
     await first?.();
@@ -210,7 +222,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     this.#startLoad();
   }
 
-  /** Does the work while nothing is produced, and no message is on its way to a member. */
+  /** Stops the load, waits until the members have received all messages, runs `work`, and starts the load again. */
   async whileQuiet(work: () => Promise<void>): Promise<void> {
     await this.#drain();
     await work();
@@ -219,7 +231,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
 
   // Members
 
-  /** One of our members, in this process. Resolves when it has its streams. */
+  /** Starts a connector in this process as a member of the group. Resolves when the member has its streams. */
   join(options?: JoinOptions): Promise<LocalMember> {
     return this.prepare(options).start();
   }
@@ -230,14 +242,14 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return this.add(new LocalMember(all), all);
   }
 
-  /** One of our members in a process that can be paused and killed. It also commits at short intervals. */
+  /** Starts a member in a child process, which can be paused and killed. By default it auto-commits every 500 ms. */
   async joinProcess(options: JoinOptions<NodeMemberOptions> = {}): Promise<NodeMember> {
     const all = this.#withDefaults(options);
     const properties = { 'auto.commit.interval.ms': 500, ...all.properties };
     return this.add(await NodeMember.start({ ...all, properties }), all);
   }
 
-  /** A member of any client that has joined the group. */
+  /** Tracks a member that the spec has started itself, with any client. */
   add<M extends Member>(member: M, reading: Reading = { topics: { [this.topic]: 1 } }): M {
     this.#readings.set(member, reading);
     this.#present.add(member);
@@ -249,7 +261,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     await member.stop();
   }
 
-  /** The messages that it has not committed may then be repeated. */
+  /** Kills a member, and allows the messages that it had not committed to be delivered again. */
   async kill(member: Member & Partial<Pick<Recorded, 'events'>> & { kill(): Promise<void> }): Promise<void> {
     this.#present.delete(member);
     const committed = this.membership === 'zookeeper' ? await this.stored() : new Map<string, number>();
@@ -264,7 +276,9 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
 
   // Waiting
 
-  /** Resolves with the first truthy value; the error says what the members did last. */
+  /**
+   * Polls the condition, and resolves with its first truthy value. On a timeout, the error includes the members' logs.
+   */
   until<T>(description: string, condition: () => T | Promise<T>): ReturnType<typeof waitFor<T>> {
     const details = (): string => this.members.map(({ log }) => log).join('\n');
     return waitFor(condition, { timeoutMs: LIMIT_MS, description, details });
@@ -322,7 +336,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
 
   // Checking
 
-  /** Allows the repeated messages that it explains. */
+  /** Allows the repeated messages that this excuse explains. */
   excuse(excuse: Excuse): void {
     this.#excuses.push(excuse);
   }
@@ -369,14 +383,14 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return this.flaws(ends);
   }
 
-  /** Runs when the group is disposed of, after its members have ended. */
+  /** Registers a clean-up that runs when the group is disposed of, after its members have ended. */
   defer(cleanUp: () => unknown): this {
     this.#cleanUps.push(cleanUp);
     return this;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // `flaws` reports their errors.
+    // Errors of the loads and of the claim history are ignored here, because `flaws` and `end` report them.
     await Promise.allSettled([...this.#loads, this.#claims].map(async (one) => one?.[Symbol.asyncDispose]()));
     const ended = await Promise.allSettled(this.members.map(async (one) => one[Symbol.asyncDispose]()));
     for (const cleanUp of this.#cleanUps) await cleanUp();

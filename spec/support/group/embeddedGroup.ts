@@ -27,7 +27,9 @@ export function memberIdsOf({ cluster, name }: EmbeddedGroup): string[] {
   return cluster.describeGroup(name).members.map(({ memberId }) => memberId);
 }
 
-/** Waits until the members have received as many different values as these, in any order. */
+/**
+ * Waits until the members together have received as many distinct values as `values` has. Only the count is compared.
+ */
 export async function untilReceived(
   members: readonly LocalMember[],
   values: readonly string[],
@@ -42,7 +44,7 @@ export function valuesOf(members: readonly LocalMember[]): (string | null)[] {
   return members.flatMap(({ messages }) => messages.map(({ value }) => value));
 }
 
-/** "0" to "count - 1", with a prefix. */
+/** Returns the numbers from 0 to `count` - 1 as strings, each with the prefix. */
 export function numbered(count: number, prefix = ''): string[] {
   return Array.from({ length: count }, (_, n) => `${prefix}${n}`);
 }

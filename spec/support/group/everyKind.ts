@@ -1,4 +1,4 @@
-/** Members of every kind of group that go through the same fault side by side, each alone in its group. */
+/** Helpers that put one member of each kind through the same fault at the same time. Each member has its own group. */
 import type { ConnectorEvents } from '../../../lib';
 import type { LocalMember } from '../members/LocalMember';
 import { waitFor } from '../waitFor';
@@ -25,21 +25,24 @@ export const SETTINGS = {
   groupless: { 'group.membership': 'none' },
 } as const;
 
-/** The first three are eager ZooKeeper members, by the place of their offsets. */
+/**
+ * A kind of member. `zookeeper`, `dual` and `kafka` are members of eager ZooKeeper groups, named after where they store
+ * their offsets.
+ */
 export type Kind = keyof typeof SETTINGS;
 
-/** Before Kafka 4, `consumer` falls back to the classic protocol. */
+/** All kinds of member. Before Kafka 4, the kind `consumer` falls back to the classic protocol. */
 export const EVERY_KIND = Object.keys(SETTINGS) as Kind[];
-/** One for each place of the offsets. */
+/** One kind of member for each way to store offsets. */
 export const EVERY_STORE: readonly Kind[] = ['zookeeper', 'dual', 'kafka', 'coordinator'];
 export const BOTH_MEMBERSHIPS: readonly Kind[] = ['zookeeper', 'coordinator'];
 export const IN_ZOOKEEPER: readonly Kind[] = ['zookeeper', 'dual', 'kafka'];
 export const WITH_OFFSETS_IN_KAFKA: readonly Kind[] = ['dual', 'kafka', 'coordinator'];
 
-/** What a member has received, and what it has said about its positions. */
+/** The values that a member has received, and the errors and position changes that it has reported. */
 export interface Outcome {
   readonly values: readonly (string | null)[];
-  /** Those that ended a loop. */
+  /** The errors that ended a loop over a stream. */
   readonly errors: readonly string[];
   readonly outOfRange: readonly { readonly from: number | null; readonly to: number }[];
   readonly truncated: readonly ConnectorEvents['partition:truncated'][];
@@ -49,7 +52,10 @@ export interface Outcome {
 
 const UNEVENTFUL = { errors: [], outOfRange: [], truncated: [], recreated: [], replaced: [] };
 
-/** Joins the group "NAME-KIND" for each kind, on the cluster and the topics of `group`, which disposes of the members. */
+/**
+ * Starts one member of each kind, each in its own group "NAME-KIND". They use the cluster and topics of `group`, which
+ * also disposes of them.
+ */
 export function joinEach(
   group: TestGroup,
   kinds: readonly Kind[],
@@ -59,7 +65,7 @@ export function joinEach(
   return Promise.all(kinds.map((kind) => joinAs(group, kind, name, options)));
 }
 
-/** The same for one kind. */
+/** Starts one member of this kind in the group "NAME-KIND". See `joinEach`. */
 export function joinAs(
   group: TestGroup,
   kind: Kind,
@@ -77,14 +83,14 @@ export function joinAs(
   return group.join({ ...options, properties });
 }
 
-/** Where a `TestGroup` looks for the owners of such members. */
+/** Returns the `membership` option for a `TestGroup` whose members are of this kind. */
 export function membershipOf(kind: Kind): GroupKind {
   return ['zookeeper', 'migrating'].includes(SETTINGS[kind]['group.membership'])
     ? 'zookeeper'
     : 'coordinator';
 }
 
-/** Migrating members need it, although their group is in ZooKeeper. */
+/** Returns the `bootstrap.servers` setting. Migrating members need it even while their group is in ZooKeeper. */
 export function addressOf({ brokers }: Pick<Cluster, 'brokers'>): { 'bootstrap.servers': string } {
   return { 'bootstrap.servers': brokers.map(({ host, port }) => `${host}:${port}`).join() };
 }
@@ -104,7 +110,10 @@ export async function untilEach(
   await waitFor(() => members.every(condition), { timeoutMs: LIMIT_MS, description, details });
 }
 
-/** For members that lack the offset of one partition. `createMessageStreams` waits only 5 s for its start position. */
+/**
+ * Waits until each member has looked up the start offset of a partition that has no committed offset.
+ * `createMessageStreams` waits only 5 s for that look-up.
+ */
 export function untilPositioned(members: readonly LocalMember[]): Promise<void> {
   return untilEach(members, 'the start position', (member) => member.eventsOf('offset:reset').length > 0);
 }
@@ -116,7 +125,10 @@ export function untilValue(members: readonly LocalMember[], value: string): Prom
   });
 }
 
-/** By consumer id, once each member has received the value `last`. Compare them with `alike`. */
+/**
+ * Waits until each member has received the value `last`, and returns their outcomes by consumer id. Compare the result
+ * with that of `alike`.
+ */
 export async function outcomesOf(
   members: readonly LocalMember[],
   last: string,
@@ -125,7 +137,10 @@ export async function outcomesOf(
   return Object.fromEntries(members.map((member) => [member.consumerId, outcomeOf(member)]));
 }
 
-/** The same outcome for each member. What is not mentioned must not happen. */
+/**
+ * Returns the expected result of `outcomesOf` if all members have this outcome. Omitted fields are expected to be
+ * empty.
+ */
 export function alike(
   members: readonly LocalMember[],
   outcome: Pick<Outcome, 'values'> & Partial<Outcome>,

@@ -1,4 +1,7 @@
-/** What happens to a group under load. After each step, every member has its share and receives messages from it. */
+/**
+ * Scenarios for a group under load. After each step, every member must own its share of the partitions and receive
+ * messages.
+ */
 import type { Member } from './Member';
 import type { TestGroup } from './TestGroup';
 
@@ -47,8 +50,8 @@ export async function replacePairs(
 }
 
 /**
- * The other client leads a coordinator group, then ours, and then the other one again: whoever joins an empty group
- * leads it until it leaves.
+ * Makes another client the leader of a coordinator group, then this connector, and then the other client again. The
+ * member that joins an empty group leads it until it leaves.
  */
 export async function leadInTurn(group: TestGroup, joinOther: Join): Promise<void> {
   const other = await joinOther();

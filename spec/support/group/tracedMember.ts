@@ -5,10 +5,13 @@ import type { JoinOptions, TestGroup } from './TestGroup';
 
 const DEFAULTS = { 'zookeeper.session.timeout.ms': 10_000, 'rebalance.backoff.ms': 300 } as const;
 
-/** A member whose requests to ZooKeeper are recorded in one order with its events, see `nextInOrder`. */
+/**
+ * A member whose ZooKeeper requests are recorded. Its requests and events are numbered in one sequence by
+ * `nextInOrder`.
+ */
 export type TracedMember = LocalMember & { readonly name: string; readonly zookeeper: ZookeeperTap };
 
-/** Such a member that has not started yet. */
+/** Creates a traced member, but does not start it. */
 export async function tracedMember(
   group: TestGroup<TestCluster>,
   name: string,
@@ -21,7 +24,7 @@ export async function tracedMember(
   return Object.assign(member, { name, zookeeper });
 }
 
-/** Resolves when such a member has its streams. */
+/** Starts a traced member, and resolves when it has its streams. */
 export async function joinTraced(...args: Parameters<typeof tracedMember>): Promise<TracedMember> {
   return (await tracedMember(...args)).start();
 }

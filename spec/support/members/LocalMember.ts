@@ -21,8 +21,8 @@ import { subscribe, type MemberSubscription } from './subscription';
 const LIMIT_MS = 90_000;
 
 /**
- * Automatic commits come too seldom to hide a bug, so that a spec sees what a rebalance or shutdown forgets
- * to commit.
+ * The default settings. The auto-commit interval is longer than a test, so that a spec notices if a rebalance or
+ * shutdown fails to commit.
  */
 const DEFAULTS = {
   'zookeeper.session.timeout.ms': 6000,
@@ -40,26 +40,25 @@ export type LocalMemberOptions<K = Buffer, V = Buffer> = MemberSubscription & {
   readonly logger?: Logger;
   readonly codecs?: Partial<Codecs>;
   readonly sasl?: SaslLogin;
-  /** Default true: a loop over each stream collects its messages. */
+  /** Whether `start` runs a loop over each stream, which collects its messages. Default: true. */
   readonly consume?: boolean;
-  /** Awaited by the loop of a stream before it asks for the next message. */
+  /** Called with each message. The loop over the stream awaits the result before it asks for the next message. */
   readonly handle?: (message: CollectedMessage) => unknown;
 };
 
 export interface CollectedMessage extends TopicPartition {
-  /** Its place in the order of everything, see `nextInOrder`. */
+  /** A sequence number from `nextInOrder`, which orders all messages, events and requests of this process. */
   readonly at: number;
-  /** `performance.now()` when the loop got it. */
+  /** `performance.now()` when the loop received the message. */
   readonly atMs: number;
   readonly threadId: string;
   readonly offset: number;
-  /** As text. */
   readonly value: string | null;
 }
 
 export type EmittedEvent = {
   [E in keyof ConnectorEvents]: {
-    /** Its place in the order of everything, see `nextInOrder`. */
+    /** A sequence number from `nextInOrder`, which orders all messages, events and requests of this process. */
     readonly at: number;
     readonly atMs: number;
     readonly event: E;
@@ -75,18 +74,18 @@ let made = 0;
  */
 export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
   readonly connector: ZookeeperConsumerConnector;
-  /** Number of streams per topic; none for one with a filter. */
+  /** The number of streams per topic. Empty if the member subscribes with a filter. */
   readonly topics: Readonly<Record<string, number>>;
-  /** In the order in which they were delivered. */
+  /** The messages of all streams, in the order of delivery. */
   readonly messages: CollectedMessage[] = [];
-  /** What ended a loop other than shutdown. */
+  /** The errors that ended a loop over a stream. */
   readonly errors: unknown[] = [];
   readonly events: EmittedEvent[] = [];
-  /** What it has logged, unless it was given a logger. */
+  /** The warnings and errors that the connector has logged. They stay empty if the options have a `logger`. */
   readonly logged: Readonly<Record<'warnings' | 'errors', string[]>> = { warnings: [], errors: [] };
   /** Threads whose loop has ended. */
   readonly endedThreads = new Set<string>();
-  /** By topic, or by the regex of a filter; set when there are streams. */
+  /** The streams by topic, or by the regex of the filter. Empty until `start` has created them. */
   streams: ReadonlyMap<string, readonly KafkaStream<K, V>[]> = new Map();
   readonly #options: LocalMemberOptions<K, V>;
   readonly #loops: Promise<void>[] = [];
@@ -97,7 +96,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.connector = new ZookeeperConsumerConnector(
       {
         ...DEFAULTS,
-        // A new coordinator group warns about this setting.
+        // A member of a coordinator group without offsets logs a warning if `zookeeper.connect` is set.
         ...(options.properties?.['group.membership'] !== 'coordinator' && {
           'zookeeper.connect': options.zookeeperConnect,
         }),
@@ -122,7 +121,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  /** Resolves when the member has its streams. One that cannot start is shut down. */
+  /** Creates and starts a member, and resolves when it has its streams. If the start fails, the member is shut down. */
   static async start<K = Buffer, V = Buffer>(options: LocalMemberOptions<K, V>): Promise<LocalMember<K, V>> {
     const member = new LocalMember<K, V>(options);
     try {
@@ -144,7 +143,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     return this.connector.consumerId;
   }
 
-  /** "topic/partition", in order of topic and partition. */
+  /** Each "topic/partition" that the member owns, sorted as text. */
   get owned(): string[] {
     return this.connector
       .ownedPartitions()
@@ -152,13 +151,13 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
       .sort();
   }
 
-  /** Thread ids by "topic/partition". */
+  /** The thread id of each "topic/partition" that the member owns. */
   get threads(): Map<string, string> {
     const owned = this.connector.ownedPartitions();
     return new Map(owned.map(({ topic, partition, threadId }) => [`${topic}/${partition}`, threadId]));
   }
 
-  /** What it owns and its last events, for error messages. */
+  /** The member's partitions and last events, for error messages. */
   get log(): string {
     const last = this.events
       .slice(-12)
@@ -167,26 +166,26 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     return `${this.consumerId} ${state}${last.join('')}`;
   }
 
-  /** Stream of thread n of a topic, or of the regex of a filter. */
+  /** Returns stream n of a topic, or of a filter's regex. The default is the first stream of the first topic. */
   stream(topic = [...this.streams.keys()][0] ?? '', n = 0): KafkaStream<K, V> {
     const stream = this.streams.get(topic)?.[n];
     if (stream === undefined) throw new Error(`There is no stream ${n} of ${topic}`);
     return stream;
   }
 
-  /** Starts the loops that collect; by default over all streams. */
+  /** Starts a loop that collects the messages of each of these streams. The default is all streams. */
   consume(streams: readonly KafkaStream<K, V>[] = [...this.streams.values()].flat()): void {
     for (const stream of streams) this.#loops.push(this.#collect(stream));
   }
 
-  /** Their payloads. */
+  /** Returns the payloads of all events with this name so far. */
   eventsOf<E extends keyof ConnectorEvents>(event: E): ConnectorEvents[E][] {
     return this.events
       .filter((one) => one.event === event)
       .map(({ payload }) => payload as ConnectorEvents[E]);
   }
 
-  /** The same with their times. */
+  /** Returns all events with this name so far, with their times and sequence numbers. */
   timedEventsOf<E extends keyof ConnectorEvents>(event: E): Extract<EmittedEvent, { event: E }>[] {
     return this.events.filter((one): one is Extract<EmittedEvent, { event: E }> => one.event === event);
   }
@@ -200,7 +199,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     });
   }
 
-  /** Shuts down and waits for the ends of the loops. */
+  /** Shuts the connector down, and waits until all loops have ended. */
   async stop(): Promise<void> {
     await this.connector.shutdown();
     await Promise.all(this.#loops);
@@ -232,12 +231,15 @@ function textOf(value: unknown): string | null {
   return Buffer.isBuffer(value) ? value.toString() : JSON.stringify(value);
 }
 
-/** The member's current session. */
+/** Returns the id of the member's latest ZooKeeper session. */
 export function sessionOf(member: Pick<LocalMember, 'eventsOf'>): string {
   return member.eventsOf('session:connected').at(-1)?.sessionId ?? '';
 }
 
-/** Rebalances with a specific trigger, and those that changed something whatever their trigger was. */
+/**
+ * Counts a member's rebalances. `caused` counts the attempts that the periodic check did not trigger. `changed` counts
+ * the rebalances that changed something, whatever triggered them.
+ */
 export function rebalancesOf(member: LocalMember): { readonly caused: number; readonly changed: number } {
   return {
     caused: member.eventsOf('rebalance:started').filter(({ trigger }) => trigger !== 'interval').length,

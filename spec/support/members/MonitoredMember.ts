@@ -13,7 +13,7 @@ export const SPLIT_ORDERS = {
   topics: { orders: { assignment: [[1], [2]] }, __consumer_offsets: { assignment: [[1]] } },
 };
 
-/** A member of the group `billing`, which reads `orders`. Network faults are healed before it shuts down. */
+/** Starts a member of the group `billing` that reads `orders`. Disposing of it heals all network faults first. */
 export async function monitoredMember(
   cluster: EmbeddedCluster,
   kind: GroupKind,

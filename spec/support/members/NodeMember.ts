@@ -11,8 +11,8 @@ const SCRIPT = path.join(__dirname, 'memberProcess.ts');
 const LIMIT_MS = 90_000;
 
 /**
- * Automatic commits come too seldom to hide a bug, so that a spec sees what a rebalance or shutdown forgets
- * to commit.
+ * The default settings. The auto-commit interval is longer than a test, so that a spec notices if a rebalance or
+ * shutdown fails to commit.
  */
 const DEFAULTS = {
   'zookeeper.session.timeout.ms': '4000',
@@ -29,18 +29,21 @@ export type NodeMemberOptions = MemberSubscription & {
   readonly properties?: Partial<ConnectorConfig>;
   /** Whether to leave out the `DEFAULTS` of this file. */
   readonly hasConnectorDefaults?: boolean;
-  /** How long each message takes; default 0. */
+  /** The processing time of each message. Default: 0. */
   readonly workMs?: number;
-  /** Default: memberProcess.ts of this working tree. */
+  /** The script that the process runs. Default: memberProcess.ts of this working tree. */
   readonly script?: string;
   /** The network namespace of the process. */
   readonly namespace?: string;
-  /** Gets the connector's log at all levels, its events and its messages. */
+  /** A file to which the process writes the connector's log at all levels, its events and its deliveries. */
   readonly logFile?: string;
 };
 
 export interface NodeMessage {
-  /** Number of its line: the lines are in the order in which things happened there. */
+  /**
+   * The number of the output line that reported the message. Lines are in the order in which things happened in the
+   * process.
+   */
   readonly at: number;
   readonly threadId: string;
   readonly topic: string;
@@ -48,14 +51,14 @@ export interface NodeMessage {
   readonly offset: number;
   readonly key: string | null;
   readonly value: string | null;
-  /** `Date.now()` at the delivery. The scripts of 1.2 and before do not report it. */
+  /** `Date.now()` at the delivery. The member scripts of version 1.2 and earlier do not report it. */
   readonly timeMs: number;
-  /** `performance.now()` of this process, when it was read. */
+  /** `performance.now()` in the spec's process when it read the line. */
   readonly readMs: number;
 }
 
 export interface NodeMemberEvent<E extends keyof ConnectorEvents = keyof ConnectorEvents> {
-  /** Number of its line. */
+  /** The number of the output line that reported the event. */
   readonly at: number;
   readonly event: E;
   readonly payload: ConnectorEvents[E];
@@ -66,20 +69,20 @@ let started = 0;
 
 /** The connector under test as a member of a group, in a separate process that can be killed or stopped. */
 export class NodeMember implements AsyncDisposable {
-  /** In the order in which they were delivered. */
+  /** The messages of all streams, in the order of delivery. */
   readonly messages: NodeMessage[] = [];
   readonly events: NodeMemberEvent[] = [];
   readonly errors: { readonly code: string | null; readonly message: string }[] = [];
-  /** "group_consumer.id", as in /consumers/G/ids. */
+  /** The `group.id` and `consumer.id`, joined by "_", as in /consumers/G/ids. */
   readonly consumerId: string;
-  /** Lines that the process has printed so far. */
+  /** The number of lines that the process has printed so far. */
   lineCount = 0;
   readonly #process: LineProcess;
   #owned: ReadonlyMap<string, string> = new Map();
   #lastLine: MemberProcessLine['line'] | null = null;
   #isStarted = false;
   #isKilled = false;
-  /** `performance.now()` when it reported the end of its shutdown. */
+  /** `performance.now()` when the member reported that its shutdown had finished. */
   #closedMs: number | null = null;
 
   private constructor(options: MemberProcessOptions, consumerId: string, script: string, namespace?: string) {
@@ -145,7 +148,7 @@ export class NodeMember implements AsyncDisposable {
     }
   }
 
-  /** Thread id by "topic/partition", as it reported last. */
+  /** The thread id of each "topic/partition" that the member owns, according to its last report. */
   get owned(): ReadonlyMap<string, string> {
     return this.#owned;
   }
@@ -163,7 +166,7 @@ export class NodeMember implements AsyncDisposable {
     return this.#process.end;
   }
 
-  /** Its errors, last events and last lines of stderr, for error messages. */
+  /** The member's errors, last events and last lines of stderr, for error messages. */
   get log(): string {
     const events = this.events.slice(-12).map((event) => JSON.stringify(event));
     const errors = this.errors.map((error) => JSON.stringify(error));
@@ -176,14 +179,14 @@ export class NodeMember implements AsyncDisposable {
       .map(({ payload }) => payload as ConnectorEvents[E]);
   }
 
-  /** Rebalances that went through all their steps. */
+  /** The number of finished rebalances that changed something. */
   get rebalances(): number {
     return this.eventsOf('rebalance:finished').filter(({ changed }) => changed).length;
   }
 
   /**
-   * Shuts the connector down and waits for the process to end by itself; resolves with how long that took
-   * after.
+   * Shuts the connector down, and waits for the process to exit by itself. Resolves with the milliseconds between the
+   * end of the shutdown and the exit.
    */
   async stop(): Promise<number> {
     if (this.hasExited) throw new Error(`The member has already exited. ${this.log}`);
@@ -199,7 +202,10 @@ export class NodeMember implements AsyncDisposable {
     }
   }
 
-  /** Like a crash: nothing is committed, and the session remains until it times out. Also ends a suspended process. */
+  /**
+   * Kills the process, even if it is suspended. As in a crash, nothing is committed, and the session remains until it
+   * times out.
+   */
   async kill(): Promise<void> {
     this.#isKilled = true;
     await this.#process.kill();
@@ -210,7 +216,7 @@ export class NodeMember implements AsyncDisposable {
     this.#process.pause();
   }
 
-  /** Suspends it at a known point. Resolves when it has printed its last line. */
+  /** Makes the process suspend itself at this place. Resolves when it has printed its last line before that. */
   async pauseAt(place: StopPlace): Promise<void> {
     this.#process.guard();
     this.#process.writeLine(place);
@@ -225,7 +231,7 @@ export class NodeMember implements AsyncDisposable {
     this.#process.resume();
   }
 
-  /** Does not wait for a clean shutdown: the cluster may be gone already. */
+  /** Kills the process instead of waiting for a clean shutdown, because the cluster may already be gone. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.hasExited ? Promise.resolve() : this.kill();
   }

@@ -1,4 +1,4 @@
-/** A script for `NodeMember` whose messages each block the event loop for `workMs`. It runs until it is killed. */
+/** A script for `NodeMember` that blocks the event loop for `workMs` after each message. It runs until it is killed. */
 import { ZookeeperConsumerConnector } from '../../../lib';
 import { EVENT_NAMES } from '../../../lib/common/events';
 import { blockEventLoop } from '../blockEventLoop';

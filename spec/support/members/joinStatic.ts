@@ -1,6 +1,6 @@
 import { LocalMember } from './LocalMember';
 
-/** A static member that reads `orders`, in the group that has the name of its protocol. */
+/** Starts a static member that reads `orders`. The name of the protocol is also its group id. */
 export function joinStatic(
   servers: string,
   protocol: 'classic' | 'consumer',

@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ZookeeperConsumerConnector, type ConnectorConfig, type KafkaStream } from '../../../lib';
 
 /**
- * The first argument, as JSON. The first stream reads one message per second for some seconds, until the others have
- * read `count` messages at full speed.
+ * The options of this script, passed as JSON in its first argument. The first stream reads one message per second,
+ * until a few seconds after the others have read `count` messages at full speed.
  */
 export interface LoadOptions {
   readonly config: ConnectorConfig;
@@ -18,7 +18,7 @@ export interface MemoryReading {
   readonly arrayBuffers: number;
 }
 
-/** One line on stdout, at the end. */
+/** The result, which the script prints as one line of JSON before it exits. */
 export interface LoadReport {
   /** One reading before the streams are created, then one per second after the slow stream gets its first message. */
   readonly memory: readonly MemoryReading[];
@@ -28,7 +28,10 @@ export interface LoadReport {
 }
 
 const SLOW_SECONDS = 5;
-/** Response buffers are kept for a second, and freed by the next fetch or timer after that. */
+/**
+ * How long to keep measuring after the fast streams have finished. Response buffers are kept for a second, and freed by
+ * the next fetch or timer after that.
+ */
 const SECONDS_AFTER_FAST = 3;
 
 function memory(): MemoryReading {
@@ -37,7 +40,7 @@ function memory(): MemoryReading {
   return { heapUsed, arrayBuffers };
 }
 
-/** Measures this process while a connector in it is under load. */
+/** Measures the memory of this process while its connector is under load. */
 async function run({ config, topics, count }: LoadOptions): Promise<LoadReport> {
   const connector = new ZookeeperConsumerConnector(config);
   const readings = [memory()];

@@ -14,7 +14,7 @@ import {
 import { EVENT_NAMES } from '../../../lib/common/events';
 import { subscribe, type MemberSubscription } from './subscription';
 
-/** The first argument, as JSON. */
+/** The options of this script, passed as JSON in its first argument. */
 export type MemberProcessOptions = MemberSubscription & {
   readonly config: ConnectorSettings;
   /** The processing time of each message. */
@@ -23,12 +23,12 @@ export type MemberProcessOptions = MemberSubscription & {
 };
 
 /**
- * Where the process can stop itself: between a message and the request for the next one, in a separate turn
- * of the event loop, or as soon as it learns of a phase of its migration.
+ * Where the process can suspend itself: after it receives a message and before it asks for the next, between two turns
+ * of the event loop, or as soon as it learns of a migration phase.
  */
 export type StopPlace = 'in the loop body' | 'between two turns' | `in the phase ${MigrationPhase}`;
 
-/** One line on stdout. */
+/** A report to the parent process, printed as one line of JSON on stdout. */
 export type MemberProcessLine =
   | { readonly line: 'started'; readonly consumerId: string }
   | { readonly line: 'event'; readonly event: keyof ConnectorEvents; readonly payload: unknown }

@@ -13,7 +13,7 @@ const ROOT = path.resolve(__dirname, '../../..');
  * use the packages that are installed now.
  */
 export function sourcesOf(commit: string): Promise<string> {
-  // The linter skips folders that are named "build".
+  // The folder is named "build" so that the linter skips these sources.
   return buildOnce(path.join(CACHE, 'build', commit), async (folder) => {
     const archive = path.join(folder, 'sources.tar');
     await runCommand('git', [
@@ -32,7 +32,7 @@ export function sourcesOf(commit: string): Promise<string> {
   });
 }
 
-/** The program of a `NodeMember` with the connector of an earlier commit. */
+/** Returns the `script` for a `NodeMember` that runs the connector of an earlier commit. */
 export async function memberScriptOf(commit: string): Promise<string> {
   const support = path.join(await sourcesOf(commit), 'spec/support');
   const members = path.join(support, 'members');

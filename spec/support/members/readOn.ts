@@ -1,10 +1,10 @@
 import { ConnectorError, type Message } from '../../../lib';
 import type { LocalMember } from './LocalMember';
 
-/** The messages and errors of a stream that is read on after errors. */
+/** The messages and errors that `readOn` has collected from a stream. */
 export interface ReadOn {
   readonly messages: Message[];
-  /** Each of them ended a loop. */
+  /** The errors that the stream has thrown. Each ended one loop. */
   readonly errors: ConnectorError[];
   /** Resolves when the connector is shut down. */
   readonly ended: Promise<void>;

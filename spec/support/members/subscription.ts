@@ -19,12 +19,12 @@ export interface MemberSubscription {
   readonly filter?: MemberFilter;
 }
 
-/** Returns only these fields of a member's options. */
+/** Extracts the subscription from a member's options. */
 export function subscriptionOf({ topics = {}, filter }: MemberSubscription): MemberSubscription {
   return filter === undefined ? { topics } : { filter };
 }
 
-/** The connector's streams by topic, or by the regex of the filter. */
+/** Creates the streams of a subscription, and returns them by topic, or by the regex of the filter. */
 export async function subscribe<K = Buffer, V = Buffer>(
   connector: ZookeeperConsumerConnector,
   { topics = {}, filter }: MemberSubscription,

@@ -1,7 +1,7 @@
 import type { BrokerAddress, ServerAddress } from '../cluster/clusterFiles';
 import { KafkaTap, type MetadataRequest } from './KafkaTap';
 
-/** A tap in front of each broker of a cluster. */
+/** Holds a `KafkaTap`, a proxy that records and changes traffic, for each broker of a cluster. */
 export class BrokerTaps implements AsyncDisposable {
   readonly #byId = new Map<number, KafkaTap>();
   readonly #kafka: string;
@@ -32,7 +32,7 @@ export class BrokerTaps implements AsyncDisposable {
     return tap;
   }
 
-  /** The requests to all brokers, broker by broker. */
+  /** The Metadata requests to all brokers, grouped by broker. */
   get metadataRequests(): MetadataRequest[] {
     return this.all.flatMap(({ metadataRequests }) => metadataRequests);
   }

@@ -12,20 +12,23 @@ export interface CorruptorOptions {
   readonly target: ServerAddress;
   readonly seed: number;
   readonly corruptions: readonly Corruption[];
-  /** The share of such responses that is corrupted. */
+  /** Returns the probability, from 0 to 1, that this response is corrupted. */
   readonly share: (response: Response) => number;
-  /** Whether a response belongs to a request. Both include their lengths. */
+  /** Whether `frame` is the response to `request`. Both include their length prefix. */
   readonly isResponse: (request: Buffer, frame: Buffer) => boolean;
   /** Returns a response to corrupt when the server closes the connection without one. */
   readonly instead?: (request: Buffer) => Buffer;
 }
 
-/** Matches the responses of ZooKeeper. A connect request and its response begin with the same version. */
+/**
+ * Matches a ZooKeeper response to its request by xid. A connect request and its response have no xid, but they match
+ * too, because both have the same protocol version in its place.
+ */
 export function byXid(request: Buffer, frame: Buffer): boolean {
   return request.readInt32BE(XID_AT) === frame.readInt32BE(XID_AT);
 }
 
-/** Matches the responses of Kafka. Its requests begin with the API key and version. */
+/** Matches a Kafka response to its request by correlation id. In a request, that id follows the API key and version. */
 export function byCorrelationId(request: Buffer, frame: Buffer): boolean {
   return request.readInt32BE(CORRELATION_AT.request) === frame.readInt32BE(CORRELATION_AT.response);
 }
@@ -37,14 +40,14 @@ interface Carried {
   /** Requests without a response, oldest first. */
   readonly requests: Buffer[];
   previous: Buffer | null;
-  /** Sent after the next response. */
+  /** A response that is held back, to be sent after the next one. */
   held: { readonly kind: string; readonly bytes: Buffer } | null;
 }
 
 /** Corrupts the responses that pass a proxy in front of a ZooKeeper or Kafka server. */
 export class Corruptor implements AsyncDisposable {
   readonly proxy: FaultProxy;
-  /** Initially false: all responses pass unchanged. */
+  /** Whether responses are corrupted. Until a spec sets this, they all pass unchanged. */
   isCorrupting = false;
   /** The number of responses so far. */
   passedCount = 0;

@@ -5,10 +5,10 @@ import { HeldPort } from '../../../lib/testing/network/HeldPort';
 import { HOST, type ServerAddress } from '../cluster/clusterFiles';
 import { Link, type Direction, type Faults } from './Link';
 
-/** Passes on the data of a new connection, and its end. */
+/** Called for each new connection, to forward its data and its close in both directions. */
 export type Carrier = (link: Link) => void;
 
-/** Passes on everything unchanged. */
+/** A carrier that forwards all bytes unchanged. */
 export const passBytes: Carrier = (link) => {
   link.client.on('data', (chunk: Buffer) => link.pass('requests', () => link.server.write(chunk)));
   link.server.on('data', (chunk: Buffer) => link.pass('responses', () => link.client.write(chunk)));
@@ -16,12 +16,12 @@ export const passBytes: Carrier = (link) => {
 };
 
 /**
- * A network that can fail, between clients and a server on this machine. It knows no protocol: its carrier can read,
- * hold back or change the frames.
+ * A TCP proxy that injects network faults between clients and a server on this machine. The proxy knows no protocol,
+ * but its `Carrier` can read, hold back or change frames.
  */
 export class FaultProxy implements Faults, AsyncDisposable {
   readonly host = HOST;
-  /** Where new connections go. */
+  /** The server to which new connections are forwarded. */
   target: ServerAddress;
   /** `performance.now()` when each connection was accepted. */
   readonly acceptedAtMs: number[] = [];
@@ -34,7 +34,9 @@ export class FaultProxy implements Faults, AsyncDisposable {
   /** Keeps the port while new connections are refused. Another program could take it otherwise. */
   #heldPort: HeldPort | null = null;
 
-  /** A carrier's owner needs the proxy before it listens. Others use `to`. */
+  /**
+   * Creates a proxy that does not listen yet, for classes that create it in their constructor. Other callers use `to`.
+   */
   constructor(target: ServerAddress, carry: Carrier) {
     this.target = target;
     this.#carry = carry;
@@ -86,7 +88,7 @@ export class FaultProxy implements Faults, AsyncDisposable {
     this.#server.close();
   }
 
-  /** After `refuse`: listens on the same port again. */
+  /** Undoes `refuse`, and listens on the same port again. */
   async accept(): Promise<void> {
     await this.#releasePort();
     this.#server = this.#createServer();
@@ -124,7 +126,7 @@ export class FaultProxy implements Faults, AsyncDisposable {
       for (const socket of [client, link.server])
         socket.on('close', () => link.isClosed && this.#links.delete(link));
       this.#carry(link);
-      if (!this.#server.listening) link.reset(); // accepted just before the end of the proxy
+      if (!this.#server.listening) link.reset(); // accepted just before the proxy stopped listening
     });
   }
 }

@@ -18,23 +18,26 @@ import type { Link } from './Link';
 
 /** A response that is held back. */
 export interface HeldResponse {
-  /** Resolves when the broker has sent it. */
+  /** Resolves when the broker has sent the response. */
   readonly arrived: Promise<void>;
-  /** Lets it pass; with an error code, as a response with that error. */
+  /** Forwards the response to the client. If an error code is given, sends a response with that error instead. */
   release(errorCode?: number): void;
 }
 
 /** A request that is still on its way to the broker. */
 export interface DelayedRequest {
-  /** Resolves when the client has sent it. */
+  /** Resolves when the client has sent the request. */
   readonly sent: Promise<void>;
-  /** Lets it arrive. Resolves when the broker has responded, which the client never learns. */
+  /**
+   * Sends the request to the broker on a new connection, and resolves when the broker responds. The client gets no
+   * response.
+   */
   deliver(): Promise<void>;
 }
 
 /** A rule that changes responses. */
 export interface Rewrite {
-  /** How many it has changed. */
+  /** The number of responses that the rule has changed. */
   readonly count: number;
   stop(): void;
 }
@@ -45,7 +48,7 @@ export type Tampered = Buffer | { readonly last: Buffer; readonly isReset?: bool
 export interface MetadataRequest {
   readonly clientId: string;
   readonly topics: readonly string[];
-  /** `performance.now()` when it arrived. */
+  /** `performance.now()` when the request reached the tap. */
   readonly atMs: number;
 }
 
@@ -59,14 +62,17 @@ interface Hold extends Rule {
   readonly released: Promise<number | undefined>;
 }
 
-/** Reads the connections of a proxy in front of a broker: records requests, and holds back or changes frames. */
+/** A proxy in front of a broker that records requests, and can delay, drop or change requests and responses. */
 export class KafkaTap implements AsyncDisposable {
   readonly proxy: FaultProxy;
-  /** Called with each response to a fetch, including its length. */
+  /** Called with each Fetch response, including its length prefix. Returns what the client receives instead. */
   tamper: (response: Buffer) => Tampered = (response) => response;
   /** Whether connections are reset at their next request. */
   isRefusing = false;
-  /** Whether ApiVersions is kept from the broker. A real one of 0.9 does not respond to it, and loses other requests over it. */
+  /**
+   * Whether to drop ApiVersions requests. A real Kafka 0.9 broker never responds to them, and they can make it lose
+   * other requests.
+   */
   dropsApiVersions = false;
   readonly #clients: string;
   readonly #seen: { readonly request: KafkaRequest; readonly link: Link; readonly atMs: number }[] = [];
@@ -111,7 +117,9 @@ export class KafkaTap implements AsyncDisposable {
     });
   }
 
-  /** The fetched partitions of each connection of this client that has fetched, as sorted and joined text. */
+  /**
+   * Returns one string for each connection on which this client has fetched: its sorted partitions, such as "t/0 t/1".
+   */
   fetchersOf(clientId: string, which: 'open' | 'all' = 'open'): string[] {
     const fetched = new Map<Link, Set<string>>();
     for (const { request, link } of this.#seen) {
@@ -125,7 +133,10 @@ export class KafkaTap implements AsyncDisposable {
     return Array.from(fetched.values(), (partitions) => [...partitions].sort(compare).join(' ')).sort();
   }
 
-  /** For each connection that this client has opened: its requests after the first two, which check the broker. */
+  /**
+   * Returns the API names of the requests on each connection of this client. The first two requests of a connection are
+   * left out, because they only check the broker.
+   */
   workOf(clientId: string): KafkaRequest['api'][][] {
     const own = this.#seen.filter(({ request }) => request.header.clientId === clientId);
     const connections = groupBy(own, ({ link }) => link).values();
@@ -168,7 +179,10 @@ export class KafkaTap implements AsyncDisposable {
     return rewrite;
   }
 
-  /** Keeps the next request of this kind from the broker, also after the client has given up its connection. */
+  /**
+   * Holds back the next request of this kind until `deliver` is called, even if the client closes its connection
+   * meanwhile.
+   */
   delay(api: ApiName, clientId: string): DelayedRequest {
     const frame = new Promise<Buffer>((keep) => this.#delays.push({ api, clientId, keep }));
     return {
@@ -183,7 +197,7 @@ export class KafkaTap implements AsyncDisposable {
     };
   }
 
-  /** Keeps all requests of this kind from the broker, until the returned function is called. */
+  /** Drops all requests of this kind, until the returned function is called. */
   drop(api: ApiName, clientId: string): () => void {
     const rule = { api, clientId };
     this.#drops.add(rule);
@@ -195,7 +209,7 @@ export class KafkaTap implements AsyncDisposable {
   }
 
   #carry(link: Link): void {
-    /** Brokers respond in the order of the requests. */
+    /** The requests in flight, oldest first. Brokers respond in this order. */
     const pending: { readonly request: KafkaRequest; readonly hold: Hold | undefined }[] = [];
     link.isSpared = this.#clients !== '';
     link.onFrames('requests', (frame) => {
@@ -248,7 +262,7 @@ function matches({ api, clientId }: Rule, request: KafkaRequest): boolean {
   return api === request.api && (clientId === undefined || clientId === request.header.clientId);
 }
 
-/** Removes the first rule for this request. */
+/** Removes and returns the first rule that matches this request. */
 function take<R extends Rule>(rules: R[], request: KafkaRequest): R | undefined {
   const index = rules.findIndex((rule) => matches(rule, request));
   return index < 0 ? undefined : rules.splice(index, 1)[0];

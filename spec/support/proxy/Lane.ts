@@ -13,7 +13,7 @@ export class Lane {
     if (this.#waiting.length === 1) this.flush();
   }
 
-  /** Lets frames that were held back arrive after this time, as TCP does when it sends them again. */
+  /** Delivers the waiting frames after this time, like a TCP retransmission. */
   resumeIn(ms: number): void {
     if (this.#waiting.length === 0) return;
     this.#timer ??= setTimeout(() => {
@@ -28,7 +28,7 @@ export class Lane {
     this.#timer = undefined;
   }
 
-  /** Lets the frames arrive that are due, unless the lane is silent. */
+  /** Delivers the frames that are due, unless the lane is silenced. */
   flush(): void {
     for (let next = this.#waiting[0]; next !== undefined && !this.#isSilent(); next = this.#waiting[0]) {
       const waitMs = next.dueMs - performance.now();

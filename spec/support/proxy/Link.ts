@@ -21,7 +21,7 @@ export class Link {
   isMuted = false;
   /** If set, the faults of the proxy do not affect this connection. */
   isSpared = false;
-  /** Whether this connection alone is silent at the moment. */
+  /** Returns true while this one connection is black-holed in that direction, in addition to the proxy's faults. */
   isSilent: (direction: Direction) => boolean = () => false;
   readonly lanes = { requests: this.#newLane('requests'), responses: this.#newLane('responses') };
   readonly #faults: Faults;
@@ -37,19 +37,22 @@ export class Link {
     return this.client.destroyed && this.server.destroyed;
   }
 
-  /** Kafka and ZooKeeper both prefix each frame with its length, which the listener does not get. */
+  /** Calls the listener with each frame, without the length prefix that both Kafka and ZooKeeper use. */
   onFrames(direction: Direction, listener: (frame: Buffer) => void): void {
     const splitter = new FrameSplitter();
     const from = direction === 'requests' ? this.client : this.server;
     from.on('data', (chunk: Buffer) => splitter.push(chunk).forEach((frame) => listener(frame)));
   }
 
-  /** Acts after everything that was passed before in that direction: at once, or after latency and silence. */
+  /**
+   * Calls `arrive` after the proxy's latency, once that direction is not silenced. Calls in one direction keep their
+   * order.
+   */
   pass(direction: Direction, arrive: () => void): void {
     this.lanes[direction].send(this.isSpared ? 0 : this.#faults.delayMs, arrive);
   }
 
-  /** Lets each side see the end of the other side's connection. */
+  /** Forwards the close of either socket to the other one. */
   passEnds(): void {
     for (const [direction, from, to] of [
       ['requests', this.client, this.server],

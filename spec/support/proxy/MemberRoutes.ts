@@ -16,18 +16,18 @@ export class MemberRoutes implements AsyncDisposable {
     return { 'advertised.listeners': `PLAINTEXT://${proxy.address}` };
   };
 
-  /** Nothing of this client arrives any more, in either direction, and nobody is notified. */
+  /** Holds back all traffic of this client in both directions, without closing its connections. */
   blackHole(clientId: string): void {
     this.#silent.add(clientId);
   }
 
-  /** Everything sent in the meantime arrives. */
+  /** Ends the client's black hole, and delivers everything that was sent in the meantime. */
   heal(clientId: string): void {
     this.#silent.delete(clientId);
     for (const { lanes } of this.#linksOf(clientId)) for (const lane of Object.values(lanes)) lane.flush();
   }
 
-  /** Resets its connections. */
+  /** Resets the connections of this client. */
   cut(clientId: string): void {
     for (const link of this.#linksOf(clientId)) link.reset();
   }

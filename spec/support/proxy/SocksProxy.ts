@@ -11,11 +11,14 @@ const HOST_UNREACHABLE = 4;
 
 const reply = (status: number): Buffer => Buffer.from([VERSION, status, 0, 1, 0, 0, 0, 0, 0, 0]);
 
-/** A SOCKS 5 proxy that looks up nothing and connects only to loopback, where its short messages arrive in one piece. */
+/**
+ * A minimal SOCKS 5 proxy. It does no DNS look-ups and connects only to loopback, so it assumes that each short SOCKS
+ * message arrives in one chunk.
+ */
 export class SocksProxy implements Disposable {
-  /** The local port for each `host:port`. */
+  /** The loopback port to which the proxy connects for each `host:port`. Other targets are unreachable. */
   readonly routes = new Map<string, number>();
-  /** Each `host:port` that was asked for. */
+  /** Each `host:port` that clients have asked the proxy to connect to. */
   readonly asked = new Set<string>();
   /** The sockets that `socketFactory` has opened. */
   readonly opened: Socket[] = [];
@@ -44,7 +47,7 @@ export class SocksProxy implements Disposable {
       const [response] = (await once(socket, 'data')) as [Buffer];
       if (response[1] !== SUCCEEDED) throw new Error(`the proxy cannot reach ${host}`);
     }
-    // As the package socks leaves it.
+    // The npm package `socks` also returns a paused socket.
     return socket.pause();
   };
 

@@ -22,17 +22,17 @@ import {
 /** One request with its response, or one watch event (which has no request). */
 export interface ZookeeperRecord {
   readonly op: ZookeeperOp;
-  /** Without the chroot; null if there is none. For a transaction, its first path. */
+  /** The node's path without the chroot, or null if the request has no path. For a transaction, its first path. */
   readonly path: string | null;
   /** The data that create, recreate and setData write, or that getData returned. */
   data: string | null;
   /** Whether a read asked for a watch. */
   readonly watch: boolean;
   readonly ephemeral: boolean;
-  /** When the request arrived from the client, or the event from the server. */
+  /** The sequence number (`nextInOrder`) at which the request arrived from the client, or the event from the server. */
   readonly sentAt: number;
   readonly sentMs: number;
-  /** When the response was passed to the client; Infinity until then. */
+  /** The sequence number at which the response was passed to the client; Infinity until then. */
   respondedAt: number;
   respondedMs: number;
   /** 0 for success, else ZooKeeper's error code; null until the server has responded. */
@@ -43,7 +43,7 @@ export interface ZookeeperRecord {
 export interface Hold {
   /** Resolves with the first response that is held back. */
   readonly held: Promise<ZookeeperRecord>;
-  /** Passes them on; later ones are not held back. */
+  /** Forwards the held responses, and stops holding back later ones. */
   release(): void;
 }
 
@@ -52,10 +52,10 @@ interface Rule {
   readonly until: (record: ZookeeperRecord) => Promise<unknown>;
 }
 
-/** Reads the connections of a proxy in front of a ZooKeeper server: records requests, and holds responses back. */
+/** A proxy in front of a ZooKeeper server that records requests, and can hold back responses. */
 export class ZookeeperTap implements AsyncDisposable {
   readonly proxy: FaultProxy;
-  /** In the order in which they were sent. */
+  /** All requests and watch events, in the order in which they were sent. */
   readonly records: ZookeeperRecord[] = [];
   /** Every session that the server has opened or resumed here, by its id as ZooKeeper writes it. */
   readonly sessions = new Map<string, SessionKey>();
@@ -67,7 +67,7 @@ export class ZookeeperTap implements AsyncDisposable {
     this.#chroot = chroot;
   }
 
-  /** In front of one server of the cluster; they count from 1. */
+  /** Starts a tap in front of one ZooKeeper server of the cluster. Servers are numbered from 1. */
   static async start(
     { zookeeperServers, zookeeperConnect }: Pick<TestCluster, 'zookeeperServers' | 'zookeeperConnect'>,
     server = 1,
@@ -79,7 +79,7 @@ export class ZookeeperTap implements AsyncDisposable {
     return tap;
   }
 
-  /** For `zookeeper.connect`. */
+  /** The value of `zookeeper.connect` for a client that connects through this tap. */
   get connectString(): string {
     return `${this.proxy.address}${this.#chroot}`;
   }
@@ -108,7 +108,7 @@ export class ZookeeperTap implements AsyncDisposable {
     };
   }
 
-  /** From now on, responses that match arrive this much later; the returned function ends it. */
+  /** Delays each matching response by `ms`, until the returned function is called. */
   delay(matches: (record: ZookeeperRecord) => boolean, ms: number): () => void {
     return this.#addRule(matches, () => new Promise((resolve) => setTimeout(resolve, ms)));
   }
@@ -193,7 +193,10 @@ export class ZookeeperTap implements AsyncDisposable {
   }
 }
 
-/** Responses come in the order of the requests, except for those with fixed numbers, such as pings. */
+/**
+ * Removes and returns the oldest pending request with this xid. Responses come in the order of the requests, except for
+ * those with a fixed xid, such as pings.
+ */
 function takeBy(
   pending: { readonly xid: number | null; readonly record: ZookeeperRecord }[],
   xid: number | null,

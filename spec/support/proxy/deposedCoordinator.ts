@@ -2,8 +2,9 @@ import { errorCodeOf, NONE } from '../../../lib/testing/kafka/protocol/errorCode
 import type { KafkaRequest } from './kafkaFrames';
 
 /**
- * What a real coordinator responds after it has been replaced without knowing: it accepts heartbeats, but cannot
- * replicate commits. An isolated embedded broker resigns instead. Null for other requests.
+ * Returns the response of a real coordinator that has been replaced but does not know it: it accepts heartbeats, but
+ * cannot replicate commits. Returns null for other requests. Specs need this because an isolated embedded broker
+ * resigns instead.
  */
 export function responseOfDeposed(request: KafkaRequest, kafka: string): Buffer | null {
   if (request.api === 'Heartbeat') return request.writeResponse('Heartbeat', { errorCode: NONE });

@@ -4,7 +4,7 @@ import type { Carrier } from './FaultProxy';
 /** When a connection ends: after this many bytes of the server's responses, or this long after it was accepted. */
 export type Flap = { readonly afterBytes: number } | { readonly afterMs: number };
 
-/** Soon ends every connection. `next` is called for each. */
+/** Returns a carrier that cuts every connection. It calls `next` for each new connection, to decide when. */
 export function flapping(next: () => Flap): Carrier {
   return (link) => {
     const { client, server } = link;
@@ -15,7 +15,7 @@ export function flapping(next: () => Flap): Carrier {
       if (client.destroyed) return;
       const part = chunk.subarray(0, left);
       left -= part.length;
-      // A reset would overtake bytes that were written and have not been read.
+      // Close instead of resetting, because a reset would discard bytes that the client has not read yet.
       client.write(part, () => left === 0 && client.destroy());
     });
     link.passEnds();

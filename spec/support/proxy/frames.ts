@@ -15,7 +15,7 @@ export class FrameSplitter {
   }
 }
 
-/** Adds the length at the start. */
+/** Prefixes a frame with its length. */
 export function withLength(frame: Buffer): Buffer {
   const length = Buffer.alloc(4);
   length.writeInt32BE(frame.length);

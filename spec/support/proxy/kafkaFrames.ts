@@ -1,4 +1,4 @@
-/** Reads Kafka's requests and responses with their layouts. Frames come without their lengths. */
+/** Decodes and encodes Kafka requests and responses for the proxies. Frames here have no length prefix. */
 import { ByteReader } from '../../../lib/kafka/protocol/encoding/ByteReader';
 import { NO_UUID } from '../../../lib/kafka/protocol/encoding/types';
 import { hasTaggedResponseHeader, type Layout, type ResponseOf } from '../../../lib/kafka/protocol/wire';
@@ -16,16 +16,16 @@ import { CLIENT_APIS, type ClientApiName } from './clientApis';
 export type ApiName = keyof typeof HANDLERS;
 export type Fields<A extends ApiName> = RequestOf<(typeof HANDLERS)[A]['api']>;
 export type ResponseFields<A extends ClientApiName> = ResponseOf<(typeof CLIENT_APIS)[A]>;
-/** Fields that are left out get their defaults. */
+/** The fields of a response to write. Fields that are left out get their defaults. */
 export type ChangedResponse<A extends ClientApiName> = Parameters<
   (typeof CLIENT_APIS)[A]['response']['write']
 >[1];
 
 const FIRST_WITH_TOPIC_IDS = 10;
-/** By id, the topics that brokers have told clients about. Ids are unique, so all clusters can share this. */
+/** The topic names by topic id, from Metadata responses. Ids are unique, so all clusters can share this map. */
 const TOPIC_NAMES = new Map<string, string>();
 
-/** Undefined until `learnFrom` has seen the id. */
+/** Returns the name of the topic with this id, or undefined if `learnFrom` has not seen the id. */
 export function topicNameOf(id: string): string | undefined {
   return TOPIC_NAMES.get(id);
 }
@@ -49,7 +49,7 @@ function withTopicNames<M extends object>(message: M): M {
 export class KafkaRequest {
   readonly frame: Buffer;
   readonly header: RequestHeader;
-  /** Undefined for those that only brokers send to each other. */
+  /** The name of the request's API; undefined for requests that only brokers send to each other. */
   readonly api: ApiName | undefined;
   readonly #body: Buffer;
   #fields: unknown;
@@ -94,11 +94,11 @@ export class KafkaRequest {
     return writeResponse(layout, this.header, fields as never);
   }
 
-  /** A response with this error. */
+  /** Encodes a response that fails this request with the error code. */
   refusal(errorCode: number): Buffer {
     const { header } = this;
     const handler = this.#handler;
-    // The errors of these requests do not depend on the state of a cluster.
+    // The context needs only the header, because these error responses do not depend on the state of a cluster.
     return writeResponse(
       handler.api,
       header,

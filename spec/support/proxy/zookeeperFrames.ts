@@ -1,4 +1,4 @@
-/** The requests of the connector. Others are named by their number. */
+/** The ZooKeeper operations that the connector uses. Any other operation is named by its opcode. */
 export type ZookeeperOp =
   | 'connect'
   | 'create'
@@ -17,10 +17,10 @@ export type ZookeeperOp =
   | `op ${number}`;
 
 export interface DecodedRequest {
-  /** Null in a connect request. */
+  /** The request id; null in a connect request, which has none. */
   readonly xid: number | null;
   readonly op: ZookeeperOp;
-  /** With the chroot; null if there is none. For a transaction, its first path. */
+  /** The node's path including the chroot, or null if the request has no path. For a transaction, its first path. */
   readonly path: string | null;
   /** The data that create, recreate and setData write. */
   readonly data: string | null;
@@ -33,7 +33,6 @@ export interface DecodedReply {
   readonly xid: number;
   /** 0 for success, else ZooKeeper's error code. */
   readonly error: number;
-  /** What follows the header. */
   readonly body: Buffer;
 }
 
@@ -85,15 +84,15 @@ export function decodeReply(frame: Buffer): DecodedReply {
   return { xid, error: cursor.int32(), body: cursor.rest() };
 }
 
-/** A client with these values can take over the session. */
+/** The id and password of a session. A client that knows them can take over the session. */
 export interface SessionKey {
-  /** In ZooKeeper's notation: "0x15c0ffee". */
+  /** The session id in ZooKeeper's notation, such as "0x15c0ffee". */
   readonly name: string;
   readonly id: Buffer;
   readonly password: Buffer;
 }
 
-/** The first frame of a server: version, timeout, id, password. */
+/** Decodes a connect response, the server's first frame: protocol version, timeout, session id and password. */
 export function sessionOf(frame: Buffer): SessionKey {
   const id = frame.subarray(8, 16);
   const length = frame.readInt32BE(16);

@@ -1,8 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  What the spec suite's clusters run on. One folder beside this file per Kafka release, or release with another
-  ZooKeeper than its own, each with a small pom that has this one as its parent; a folder is all it takes to add one
-  (see ../kafkaJars.ts). Its name begins with the Kafka release.
+  The parent pom for the jars of real test clusters. Each folder beside this file has a small pom for one Kafka release,
+  or for a Kafka release with a different ZooKeeper. To add a release, add a folder whose name begins with the Kafka
+  version (see ../kafkaJars.ts).
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>

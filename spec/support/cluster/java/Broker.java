@@ -7,9 +7,9 @@ import java.util.Properties;
  * contain process.roles, it is a kafka.server.KafkaRaftServer.
  */
 final class Broker {
-  /** The settings. They are read at each start. */
+  /** The broker's properties file, which is read at each start. */
   private final File file;
-  /** Null while stopped. A stopped server cannot be restarted, so each start creates a new one. */
+  /** The running server; null while stopped. A stopped server cannot be restarted, so each start creates a new one. */
   private Object server;
 
   Broker(File file) {
@@ -61,7 +61,7 @@ final class Broker {
 
   private static Object argumentOf(String type, Properties properties) throws Exception {
     switch (type) {
-      // Whether to forward requests to a KRaft controller.
+      // The boolean parameter says whether to forward requests to a KRaft controller.
       case "boolean": return Boolean.valueOf(properties.getProperty("zookeeper.metadata.migration.enable"));
       case "scala.Option": return Class.forName("scala.Option").getMethod("empty").invoke(null);
       case "scala.collection.Seq": return scalaObject("scala.collection.immutable.Nil$");

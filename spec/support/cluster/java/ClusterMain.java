@@ -55,7 +55,7 @@ public final class ClusterMain {
     for (ZookeeperNode node : zookeepers.values()) node.awaitServing();
   }
 
-  /** In parallel: brokers spend most of their start waiting for ZooKeeper and the disk. */
+  /** Starts all brokers in parallel, because they spend most of their start waiting for ZooKeeper and the disk. */
   private void startBrokers(File directory) throws Exception {
     for (File file : files(directory, "broker")) brokers.put(number(file), new Broker(file));
     ExecutorService threads = Executors.newCachedThreadPool();
@@ -92,13 +92,13 @@ public final class ClusterMain {
     return member;
   }
 
-  /** In a separate thread, so that the end of stdin is noticed even while a command hangs. */
+  /** Reads commands in a separate thread, so that the end of stdin is noticed even while a command hangs. */
   private static void readCommands(BlockingQueue<String> commands, Path directory) {
     Thread reader = new Thread(() -> {
       try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
         for (String line; (line = in.readLine()) != null; ) commands.add(line);
       } catch (IOException broken) {
-        // A broken pipe means the same as its end.
+        // A broken pipe is treated like the end of stdin.
       }
       remove(directory);
       Runtime.getRuntime().halt(0);

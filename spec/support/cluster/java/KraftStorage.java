@@ -7,7 +7,7 @@ import java.util.Base64;
 final class KraftStorage {
   private KraftStorage() {}
 
-  /** Does nothing if the folder is already formatted, with whatever cluster id. */
+  /** Formats the broker's data folder, unless it is already formatted with any cluster id. */
   static void format(File settings) throws Exception {
     if (new File(ClusterMain.load(settings).getProperty("log.dirs"), "meta.properties").exists()) return;
     String[] arguments = {"format", "--config", settings.getPath(), "--cluster-id", clusterId(settings)};
@@ -17,7 +17,10 @@ final class KraftStorage {
     if (!code.equals(0)) throw new IllegalStateException("the storage tool ended with " + code);
   }
 
-  /** 16 bytes in base64url. The brokers of a cluster share a folder, and clients must tell two clusters apart. */
+  /**
+   * Returns a cluster id: 16 bytes in base64url. It is a hash of the cluster's folder, so all brokers of a cluster get
+   * the same id, and clients can tell two clusters apart.
+   */
   private static String clusterId(File settings) throws Exception {
     byte[] bytes = MessageDigest.getInstance("MD5").digest(settings.getAbsoluteFile().getParent().getBytes("UTF-8"));
     bytes[0] = 0; // an id that starts with a dash would be taken for an option

@@ -19,7 +19,7 @@ final class Responses {
     }
   }
 
-  /** Marks the line, because brokers and clients write to the same stream. */
+  /** Prints a response line with the prefix "> ", because brokers and clients also write to stdout. */
   static void say(String line) {
     synchronized (System.out) {
       System.out.println("> " + line);

@@ -5,7 +5,9 @@ import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 
-/** ZooKeeper's connections. The servers of this JVM register them as management beans. */
+/**
+ * Lists and ends ZooKeeper sessions through the JMX beans that the servers of this JVM register for their connections.
+ */
 final class Sessions {
   private static final MBeanServer BEANS = ManagementFactory.getPlatformMBeanServer();
 
@@ -48,7 +50,7 @@ final class Sessions {
     }
   }
 
-  /** The beans of connections have names that end with the session id. */
+  /** Returns the beans of all connections: those that are named below "Connections" and have a session id. */
   private static List<ObjectName> beans() throws JMException {
     List<ObjectName> connections = new ArrayList<>();
     for (ObjectName name : BEANS.queryNames(new ObjectName("org.apache.ZooKeeperService:*"), null)) {

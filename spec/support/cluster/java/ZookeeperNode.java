@@ -71,7 +71,7 @@ final class ZookeeperNode {
     }
   }
 
-  /** An open port is not enough: the server opens it before it can process requests. */
+  /** Whether the server processes requests. It opens its port earlier, so this sends the command "srvr". */
   private boolean serves() {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress("127.0.0.1", port), 500);

@@ -15,7 +15,7 @@
       <artifactId>kafka_2.10</artifactId>
       <version>0.8.1.1</version>
       <exclusions>
-        <!-- Needed by no broker, and nowhere to be had any more. -->
+        <!-- Brokers do not need these artifacts, which can no longer be downloaded. -->
         <exclusion>
           <groupId>com.sun.jdmk</groupId>
           <artifactId>jmxtools</artifactId>
@@ -30,13 +30,16 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Its own 3.3.4 has no transactions (multi), which members need to prove their session. -->
+    <!--
+      Kafka 0.8.1.1 comes with ZooKeeper 3.3.4, which lacks the transactions (multi) that members need to prove that
+      their session is alive.
+    -->
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
       <version>3.4.6</version>
     </dependency>
-    <!-- Its own 1.0.5 fails on a Java of today at every snappy message. -->
+    <!-- Kafka 0.8.1.1 comes with snappy-java 1.0.5, which fails on every snappy message under current Java. -->
     <dependency>
       <groupId>org.xerial.snappy</groupId>
       <artifactId>snappy-java</artifactId>

@@ -15,13 +15,13 @@
       <artifactId>kafka_2.13</artifactId>
       <version>2.8.2</version>
     </dependency>
-    <!-- Instead of the 3.5.9 that this release brings. -->
+    <!-- Replaces ZooKeeper 3.5.9, which comes with this Kafka release. -->
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
       <version>3.6.4</version>
     </dependency>
-    <!-- The server's, which it does not bring by itself. -->
+    <!-- The ZooKeeper server needs this library, but Maven does not add it automatically. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>

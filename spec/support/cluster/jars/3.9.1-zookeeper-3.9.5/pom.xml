@@ -15,7 +15,7 @@
       <artifactId>kafka_2.13</artifactId>
       <version>3.9.1</version>
     </dependency>
-    <!-- Instead of the 3.8.4 that this release brings. -->
+    <!-- Replaces ZooKeeper 3.8.4, which comes with this Kafka release. -->
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
