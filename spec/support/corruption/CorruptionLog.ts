@@ -6,7 +6,7 @@ const SHOWN = 12;
 interface Entry {
   readonly kind: string;
   readonly link: LoggedLink;
-  /** The position of its first byte in the data sent on the connection. */
+  /** The position of the response's first byte in the data sent on the connection. */
   readonly atByte: number;
   readonly corrupted: Corrupted;
   isRead: boolean;
@@ -21,8 +21,8 @@ export interface LoggedLink {
 }
 
 /**
- * The corrupted responses that were sent. A response counts as delivered only if the process under test has read at
- * least its first byte. It reports how many bytes it has read from each connection.
+ * Records the corrupted responses that were sent. A response counts as delivered only if the process under test has
+ * read at least its first byte. That process reports how many bytes it has read from each connection.
  */
 export class CorruptionLog {
   /** The number of delivered responses, by kind. */
@@ -30,7 +30,7 @@ export class CorruptionLog {
   deliveredCount = 0;
   readonly #seed: number;
   readonly #entries: Entry[] = [];
-  /** By the client's port, oldest first: the system may reuse a port. */
+  /** The connections by client port, oldest first. A port can have several, because the OS reuses ports. */
   readonly #links = new Map<number, LoggedLink[]>();
   #linkCount = 0;
 
@@ -48,7 +48,7 @@ export class CorruptionLog {
     this.#entries.push({ kind, link, atByte: link.sentBytes, corrupted, isRead: false });
   }
 
-  /** The process under test has closed its connection from that port after reading this many bytes. */
+  /** Called when the process under test has closed its connection from `port`, after reading this many bytes. */
   wasRead(port: number, bytes: number): void {
     const link = this.#links.get(port)?.shift();
     for (const entry of this.#entries) {
@@ -59,7 +59,7 @@ export class CorruptionLog {
     }
   }
 
-  /** For error messages: the seed to repeat the run, and the last responses. */
+  /** Describes the run for an error message: the seed that repeats it, and the last corrupted responses. */
   describe(): string {
     const last = this.#entries.slice(-SHOWN).map(({ kind, link, corrupted: { bytes, then } }) => {
       const hex = bytes.subarray(0, SHOWN_BYTES).toString('hex') + (bytes.length > SHOWN_BYTES ? '…' : '');

@@ -6,23 +6,23 @@ import { waitFor } from '../waitFor';
 import type { CorruptionLog } from './CorruptionLog';
 import type { SubjectLine, Vitals } from './subject';
 
-/** The heap is limited, so that unlimited growth soon ends the process. */
+/** Node's flags for the process. The heap is limited, so that a memory leak soon crashes the process. */
 const FLAGS = ['--expose-gc', '--max-old-space-size=256', '--require', 'tsx/cjs'];
 const MIB = 1024 * 1024;
-/** The process reports five times a second that it is alive. */
+/** The process counts as hung after this long without a report. It normally reports five times a second. */
 const MAX_SILENCE_MS = 30_000;
 const MAX_WORK_MS = 1000;
 const MAX_MS_WITHOUT_PROGRESS = 90_000;
 
-/** The limits of a process whose network corrupts responses. */
+/** Memory limits for the process under test: the size of a single buffer, and the growth of its RSS. */
 export interface SubjectLimits {
   readonly largestBytes: number;
   readonly growthBytes: number;
 }
 
 /**
- * The process under test. If anything is wrong with it, the next wait fails with an error that contains the last
- * responses.
+ * Runs a script as the process under test. If the process crashes, hangs, reports a failure or exceeds a limit, the
+ * next wait fails with an error that lists the last corrupted responses.
  */
 export class SubjectProcess implements AsyncDisposable {
   readonly #process: LineProcess;
@@ -31,7 +31,7 @@ export class SubjectProcess implements AsyncDisposable {
   readonly #failures: string[] = [];
   readonly #results: unknown[] = [];
   #aliveMs = Infinity;
-  /** The values before the corruptions. */
+  /** The baseline: the measurements from before the first corrupted response. */
   #base: Vitals | null = null;
   #peak: Vitals = { rssBytes: 0, usedBytes: 0, workMs: 0, largestBytes: 0 };
   #last: Vitals = this.#peak;
@@ -49,7 +49,7 @@ export class SubjectProcess implements AsyncDisposable {
     });
   }
 
-  /** The highest values, in MiB and milliseconds. */
+  /** The peak measurements, and the memory before and after the run. Memory is in MiB, except for `largestBytes`. */
   get figures(): Readonly<Record<string, number>> {
     const mib = (bytes: number): number => Math.round(bytes / MIB);
     return {
@@ -63,14 +63,14 @@ export class SubjectProcess implements AsyncDisposable {
     };
   }
 
-  /** Resolves with the result of the command. */
+  /** Runs one of the script's commands (see `runSubject`), and resolves with its result. */
   async command(name: string, timeoutMs: number): Promise<unknown> {
     this.#process.writeLine(name);
     await this.#until(() => this.#results.length > 0, `the end of "${name}"`, timeoutMs);
     return this.#results.shift();
   }
 
-  /** Compares the memory with its current size from now on. */
+  /** Takes the current memory usage as the baseline, and starts to enforce the limits. */
   startCounting(): void {
     this.#base = this.#last;
     this.#peak = { ...this.#last, workMs: 0 };
@@ -92,7 +92,7 @@ export class SubjectProcess implements AsyncDisposable {
     if (this.#trouble !== null) throw new Error(`${this.#trouble}\n${this.#describe()}`);
   }
 
-  /** Waits for the process to exit. Nothing keeps it alive any more, so it must exit without help. */
+  /** Tells the process to stop reading commands, and waits for it to exit by itself. A leaked handle prevents that. */
   async end(): Promise<void> {
     this.check();
     this.#process.writeLine('end');
@@ -119,7 +119,7 @@ ${this.#describe()}`);
     this.check();
   }
 
-  /** What is wrong; null if nothing is. */
+  /** Describes what is wrong with the process. Null if it is healthy. */
   get #trouble(): string | null {
     const silentMs = performance.now() - this.#aliveMs;
     if (this.#failures.length > 0)

@@ -5,7 +5,7 @@ import { recordCorruptions } from './recordCorruptions';
 
 const API_VERSIONS = 18;
 const FETCH = 1;
-/** These have message formats 0, 1 and 2. */
+/** Older Fetch versions that a broker may claim as its highest. Together they cover message formats 0, 1 and 2. */
 const OLDER_VERSIONS = [0, 2, 3, 4, 8, 11];
 const APIS_AT = 14;
 const API_BYTES = 6;
@@ -52,7 +52,7 @@ export const newerBrokerCorruptions: readonly Corruption[] = [
     weight: 2,
     apply({ frame, request }, chance) {
       if (apiOf(request) !== API_VERSIONS) return null;
-      // The error and the count, followed by entries with the key, the lowest and the highest version.
+      // After its error code and count, an ApiVersions response lists each API's key, lowest and highest version.
       for (let at = APIS_AT; at + API_BYTES <= frame.length; at += API_BYTES) {
         if (frame.readInt16BE(at) !== FETCH) continue;
         return goOn(changed(frame, (copy) => copy.writeInt16BE(chance.of(OLDER_VERSIONS), at + 4)));

@@ -14,10 +14,13 @@ import { scanMessageSet } from '../../../lib/kafka/records/messageSet';
 import { BUSY_MS } from '../waitFor';
 import { reportFailure, runSubject, settled, type Outcomes } from './subject';
 
-/** Some corruptions are valid sets that inflate to more than the largest buffer that the spec allows. */
+/**
+ * The limit for decompression. Some corruptions are valid message sets that would otherwise inflate beyond the largest
+ * buffer that the spec allows.
+ */
 const MAX_INFLATED_BYTES = 1024 * 1024;
 
-/** The first argument, as JSON. */
+/** The options of this script, passed as JSON in its first argument. */
 export interface BrokerSubjectOptions {
   readonly broker: BrokerEndpoint;
   readonly topic: string;
@@ -27,25 +30,28 @@ export interface BrokerSubjectOptions {
   readonly slots: number;
 }
 
-/** With less, a busy machine abandons most connections before their first response. */
+/**
+ * The timeout for connections and requests. With a shorter one, most connections on a busy machine time out before
+ * their first response.
+ */
 const TIMEOUT_MS = 600;
 const WAIT_MS = 30;
 const MAX_BYTES = 100_000;
 const ROUNDS = 5;
 const GROUP = 'subject';
-/** More than any response of this size can contain. */
+/** No response of the requested size holds this many messages, so a cursor that returns more is in an endless loop. */
 const MAX_MESSAGES = 100_000;
 
-/** The possible errors of a message. */
+/** The error codes that `MessageCursor` may throw for a damaged message. */
 const CURSOR_CODES = ['MESSAGE_CORRUPT', 'MESSAGE_TOO_LARGE', 'CODEC_UNSUPPORTED', 'FORMAT_UNSUPPORTED'];
 
 const options = JSON.parse(process.argv[2] ?? '{}') as BrokerSubjectOptions;
 const outcomes: Outcomes = {};
 let isStopping = false;
-/** When a connection last ended before a timeout could have passed, which shows that the proxy keeps up. */
+/** The last time that a connection ended in less than `TIMEOUT_MS`, which shows that the proxy was keeping up. */
 let keptUpAtMs = performance.now();
 
-/** Reads a response like a fetcher and a stream do. Returns the number of messages. */
+/** Reads a fetched partition as a fetcher and a stream would. Returns the number of messages. */
 function readAll(
   { topic, partition, records, abortedTransactions }: FetchedPartition,
   fromOffset = 0,
@@ -96,7 +102,7 @@ const fetching = (maxWaitMs: number, from: readonly number[] = []): ReturnType<t
     })),
   });
 
-/** The requests of a group to its coordinator. */
+/** Builds the requests that find a group's coordinator, and commit and fetch its offsets. */
 function ofGroup(): KafkaRequest<unknown>[] {
   const positions = [{ topic: options.topic, partition: 0, nextOffset: 5 }];
   return [
@@ -130,7 +136,7 @@ async function round(connection: BrokerConnection): Promise<void> {
 async function live(): Promise<void> {
   while (!isStopping) {
     const startedMs = performance.now();
-    // There are at most three waits: for the connection, for the versions, and for the connection to an old broker.
+    // Up to three timeouts apply: to connect, to get ApiVersions, and to reconnect if the broker is too old for that.
     const connection = await settled('connect', 3 * TIMEOUT_MS + BUSY_MS, open, { outcomes });
     for (let n = 0; n < ROUNDS && connection?.closed === false; n += 1) await round(connection);
     connection?.close();
@@ -145,7 +151,7 @@ async function checkHealthy(): Promise<unknown> {
   const { topics } = await connection.request(metadataRequest([options.topic]));
   let count = 0;
   const nexts = Array.from({ length: options.partitions }, () => 0);
-  // Newer brokers convert only a part of a partition.
+  // Fetch several times, because newer brokers down-convert only a part of a partition per fetch.
   for (let left = ROUNDS; left > 0; left -= 1) {
     const { partitions } = await connection.request(fetching(WAIT_MS, nexts));
     for (const part of partitions) {

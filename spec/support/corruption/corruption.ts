@@ -2,7 +2,7 @@ import { randomOf } from '../randomOf';
 
 /** A server's original response. */
 export interface Response {
-  /** Includes the length. */
+  /** The response's bytes, including the length prefix. */
   readonly frame: Buffer;
   /** The request, including its length; null if there is none, as for watch events. */
   readonly request: Buffer | null;
@@ -13,18 +13,21 @@ export interface Response {
 /** The replacement for a response. */
 export interface Corrupted {
   readonly bytes: Buffer;
-  /** What happens next on the connection. `hold`: the next response is sent first, then these bytes. */
+  /**
+   * What the proxy does with the connection after sending the bytes. With `hold`, it holds the bytes back, and sends
+   * them after the next response.
+   */
   readonly then: 'go-on' | 'end' | 'silence' | 'hold';
 }
 
 /** One way to damage a response. */
 export interface Corruption {
   readonly kind: string;
-  /** How often it is used per round; default 1. */
+  /** How many times the corruption is used in each round of a `Deck`. Default: 1. */
   readonly weight?: number;
   /** Whether the changed value may look valid, so that no client can detect it. */
   readonly isPlausible?: boolean;
-  /** Returns null if it cannot be applied to this response. */
+  /** Returns the corrupted response, or null if this corruption does not apply to the response. */
   apply(response: Response, chance: Chance): Corrupted | null;
 }
 
@@ -36,7 +39,7 @@ export class Chance {
     this.#next = randomOf(seed);
   }
 
-  /** From 0 to `end` - 1. */
+  /** Returns a random integer from 0 to `end` - 1. */
   below(end: number): number {
     return Math.floor(this.#next() * end);
   }
@@ -78,7 +81,7 @@ export class Deck {
     this.#chance = chance;
   }
 
-  /** Uses the first card that can be applied to this response. The cards before it stay for the next ones. */
+  /** Applies the first corruption in the deck that fits this response. Skipped ones stay for later responses. */
   deal(response: Response): { readonly kind: string; readonly corrupted: Corrupted } | null {
     for (let round = 0; round < 2; round += 1) {
       for (const [index, card] of this.#cards.entries()) {
@@ -93,7 +96,7 @@ export class Deck {
   }
 }
 
-/** Changes a copy, so that the original response is kept. */
+/** Returns a changed copy of the frame, and leaves the original intact. */
 export function changed(frame: Buffer, change: (copy: Buffer) => void): Buffer {
   const copy = Buffer.from(frame);
   change(copy);
@@ -106,7 +109,7 @@ export function ints(...values: readonly number[]): Buffer {
   return bytes;
 }
 
-/** Adds the right length. */
+/** Joins the parts into a frame with the correct length prefix. */
 export function framed(...parts: readonly Buffer[]): Buffer {
   const body = Buffer.concat(parts);
   return Buffer.concat([ints(body.length), body]);

@@ -2,7 +2,7 @@ import { KafkaRequest, type ResponseFields } from '../proxy/kafkaFrames';
 import { framed, goOn, type Chance, type Corrupted, type Response } from './corruption';
 
 const LENGTH_BYTES = 4;
-/* Places in a request. Its length comes first. */
+/* Byte positions in a request, which starts with its length prefix. */
 const API_AT = 4;
 const CLIENT_ID_AT = 12;
 
@@ -20,8 +20,8 @@ export function clientIdOf(request: Buffer | null): string | null {
 }
 
 /**
- * Changes fields of one partition in a response to Fetch, whose layout stays valid. Null for other responses, and if `change`
- * returns null for all partitions.
+ * Changes fields of one partition in a Fetch response, and keeps the layout valid. Returns null for other responses, or
+ * if `change` returns null for all partitions.
  */
 export function withChangedPart(
   { frame, request }: Response,

@@ -7,7 +7,7 @@ export const EXTREMES: readonly number[] = [
 ];
 
 const HTTP = Buffer.from('HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n');
-/** An alert, and the start of a handshake. */
+/** What a TLS server might send: an alert, or the start of a handshake. */
 const TLS = [Buffer.from('15030300020228', 'hex'), Buffer.from('160303007a02000076', 'hex')];
 const LENGTH_BYTES = 4;
 
@@ -20,13 +20,13 @@ function flipped(frame: Buffer, count: number, from: number, end: number, chance
   });
 }
 
-/** The frame's bytes after the length, and a random place among them. */
+/** Returns the frame without its length prefix, and a random position in those bytes. */
 function opened(frame: Buffer, chance: Chance): { readonly body: Buffer; readonly at: number } {
   const body = frame.subarray(LENGTH_BYTES);
   return { body, at: chance.below(body.length + 1) };
 }
 
-/** Writes this many numbers in a row, at a place where numbers often start. */
+/** Overwrites `count` consecutive int32s with extreme values, usually at a position that is a multiple of four. */
 function withInts(frame: Buffer, count: number, chance: Chance): Buffer | null {
   const room = frame.length - LENGTH_BYTES * (1 + count);
   if (room < 0) return null;
@@ -40,7 +40,7 @@ function withInts(frame: Buffer, count: number, chance: Chance): Buffer | null {
 const orNull = (bytes: Buffer | null): ReturnType<Corruption['apply']> =>
   bytes === null ? null : goOn(bytes);
 
-/** Corruptions that work for any response with a length, whatever its content. */
+/** Corruptions that apply to any length-prefixed response, whatever its content. */
 export const frameCorruptions: readonly Corruption[] = [
   {
     kind: 'a flipped bit',

@@ -5,7 +5,7 @@ import { LocalMember } from '../members/LocalMember';
 import { readOn, type ReadOn } from '../members/readOn';
 import { reportFailure, runSubject, settled } from './subject';
 
-/** The first argument, as JSON. */
+/** The options of this script, passed as JSON in its first argument. */
 export interface MemberSubjectOptions {
   readonly zookeeperConnect: string;
   readonly topic: string;
@@ -20,9 +20,9 @@ const RETRY_MS = 100;
 interface Reader {
   readonly member: LocalMember;
   readonly read: ReadOn;
-  /** What `deliveredTo` has taken from `read` so far. */
+  /** The values of the delivered messages by "partition@offset". `deliveredTo` moves them here from `read`. */
   readonly delivered: Map<string, string>;
-  /** Partitions that have stopped until a seek. */
+  /** The partitions that have failed. They deliver nothing until a seek. */
   readonly failed: Set<number>;
 }
 
@@ -48,7 +48,10 @@ async function start(group: number): Promise<void> {
   readers.push(reader);
 }
 
-/** The delivered messages, by partition and offset. Looks only at new ones, so that a long run does not slow itself down. */
+/**
+ * Returns the values of the delivered messages by "partition@offset". Each call processes only the new messages, so
+ * that a long run does not slow down.
+ */
 function deliveredTo({ read, delivered }: Reader): Map<string, string> {
   for (const { partition, offset, value } of read.messages.splice(0))
     delivered.set(`${partition}@${offset}`, String(value));
@@ -77,9 +80,9 @@ async function heal(reader: Reader): Promise<void> {
 
 runSubject({
   start: () => Promise.all(Array.from({ length: options.groups }, (_, group) => start(group))),
-  /** The number of different messages that each member has received. */
+  /** Returns the number of distinct messages that each member has received. */
   counts: () => Promise.resolve(readers.map((reader) => deliveredTo(reader).size)),
-  /** All of these messages, as [place, value]. */
+  /** Returns the distinct messages of each member, as pairs of "partition@offset" and value. */
   messages: () => Promise.resolve(readers.map((reader) => [...deliveredTo(reader)])),
   heal: () => {
     isHealing = true;

@@ -6,7 +6,7 @@ import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/Zo
 import { BUSY_MS } from '../waitFor';
 import { reportFailure, runSubject, settled, type Outcomes } from './subject';
 
-/** The first argument, as JSON. */
+/** The options of this script, passed as JSON in its first argument. */
 export interface SessionSubjectOptions {
   readonly servers: string;
   readonly chroot: string;
@@ -18,10 +18,14 @@ export interface SessionSubjectOptions {
 /** Sessions are closed after this time, even if requests are still pending. */
 const LIFE_MS = 3000;
 const OPEN_MS = 1000;
-/** The extra time that `open` may take beyond its timeout, and the total time for `close`. */
+/** The extra time that `open` may take beyond its timeout. */
 const ABANDON_MS = 500;
+/** The total time that `close` may take. */
 const CLOSE_MS = 2000;
-/** No server grants sixty times the requested timeout. With such a timeout, nobody would notice a silent server. */
+/**
+ * The longest session timeout that the client may accept: sixty times the requested one, which no real server grants.
+ * With a longer timeout, the client would not notice a silent server.
+ */
 const MAX_GRANTED_MS = 60_000;
 
 const options = JSON.parse(process.argv[2] ?? '{}') as SessionSubjectOptions;
@@ -103,7 +107,7 @@ async function live(slot: number): Promise<void> {
   }
 }
 
-/** Opens a new session on an undisturbed connection. */
+/** Checks that a new session works once the responses are no longer corrupted. Returns the results of its requests. */
 async function checkHealthy(): Promise<unknown> {
   const session = await ZookeeperSession.open(sessionOptions());
   const path = '/corrupted/sound';

@@ -7,12 +7,12 @@ import { inspect } from 'node:util';
 import { ConnectorError } from '../../../lib';
 import { cpuMs } from '../cpuMs';
 
-/** The state of the process since its last report. */
+/** The measurements that the process under test sends in each report. */
 export interface Vitals {
   readonly rssBytes: number;
-  /** Heap and buffers. */
+  /** The memory used by the heap and by buffers. */
   readonly usedBytes: number;
-  /** The longest processor time between two turns of the event loop. */
+  /** The longest CPU time between two turns of the event loop, since the previous report. */
   readonly workMs: number;
   /** The largest buffer requested since the start. */
   readonly largestBytes: number;
@@ -36,10 +36,13 @@ export function reportFailure(what: string, error?: unknown): void {
   print({ line: 'failure', what: error === undefined ? what : `${what}: ${inspect(error)}` });
 }
 
-/** How requests ended: `right`, or the code of their error. */
+/** The number of requests by outcome: `right` for a success, or else the error code. */
 export type Outcomes = Record<string, number>;
 
-/** Waits for `work`. It must settle in time, with a result of the promised type or with a ConnectorError. */
+/**
+ * Waits for `work`, and reports a failure unless it settles within `limitMs`, either with a result that `isRight`
+ * accepts or with a ConnectorError. Resolves with undefined if `work` rejects.
+ */
 export async function settled<T>(
   what: string,
   limitMs: number,
@@ -74,7 +77,7 @@ function watchSockets(): void {
     const { socket } = message as { readonly socket: Socket };
     let port = 0;
     socket.once('connect', () => (port = socket.localPort ?? 0));
-    // Events do not work here: a connection that is abandoned loses its listeners.
+    // Wrap `_destroy` instead of listening for 'close', because an abandoned connection loses its listeners.
     const destroy = socket._destroy.bind(socket);
     socket._destroy = (error, callback) => {
       const done = (failure: Error | null): void => {
@@ -88,7 +91,7 @@ function watchSockets(): void {
 
 let largestBytes = 0;
 
-/** A response of a few bytes must not make the process allocate gigabytes. */
+/** Tracks the largest buffer allocation. A response of a few bytes must not make the process allocate gigabytes. */
 function watchBuffers(): void {
   for (const name of ['alloc', 'allocUnsafe', 'allocUnsafeSlow'] as const) {
     const original = Buffer[name].bind(Buffer) as (sizeBytes: number, ...rest: unknown[]) => Buffer;
@@ -126,9 +129,9 @@ function watchTime(): void {
 }
 
 /**
- * Turns this process into a subject. It reports its state and runs the commands on stdin one after the other. After
- * `end`, it exits because nothing keeps it alive. If stdin ends before that, it exits immediately. Uncaught errors are
- * not handled, so they end the process.
+ * Makes this the process under test of a `SubjectProcess`. The process reports its measurements, and runs the commands
+ * that are named on stdin one after the other. After `end`, it exits as soon as nothing keeps it alive. If stdin ends
+ * before that, it exits immediately. Uncaught errors are not handled, so they end the process.
  */
 export function runSubject(commands: Readonly<Record<string, () => Promise<unknown>>>): void {
   watchSockets();

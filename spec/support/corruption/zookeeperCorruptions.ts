@@ -1,16 +1,16 @@
 import { changed, framed, goOn, ints, type Response, type Chance, type Corruption } from './corruption';
 import { EXTREMES, frameCorruptions } from './frameCorruptions';
 
-/* Places in a response after its length: xid, an 8-byte transaction id, the error code, the body. */
+/* Byte positions in a response. After the length come the xid, the 8-byte zxid, the error code and the body. */
 const XID_AT = 4;
 const ZXID_AT = 8;
 const ERROR_AT = 16;
 const BODY_AT = 20;
-/* In a connect response: version, timeout, session id, length of the password, password. */
+/* Byte positions in a connect response, which has a version, timeout, session id, password length and password. */
 const TIMEOUT_AT = 8;
 const SESSION_AT = 12;
 const PASSWORD_AT = 20;
-/** In a request, after its length and xid. */
+/** The position of the operation type in a request, after the length and the xid. */
 const TYPE_AT = 8;
 
 const CREATE = 1;
@@ -19,11 +19,11 @@ const CHILDREN = [8, 12];
 const MULTI = 14;
 const EVENT_XID = -1;
 const FIXED_XIDS = [-1, -2, -4, -8, 0, 1, 0x7fff_ffff, -0x8000_0000];
-/** Access or credentials were rejected. These errors make a member stop for good. */
+/** The error codes for denied access or rejected credentials. They make a member stop for good. */
 const REFUSALS = [-102, -114, -115, -124];
 const CODES = Array.from({ length: 130 }, (_, n) => -1 - n).filter((code) => !REFUSALS.includes(code));
 
-/** Zero, negative, shorter than requested, and far longer than any server grants. */
+/** Wrong session timeouts, such as zero, negative, shorter than requested, or far longer than any server grants. */
 const TIMEOUTS = [0, -1, -0x8000_0000, 1, 5, 100, 900, 2000, 0x4000_0000, 0x7fff_ffff];
 
 const isConnect = ({ previous }: Response): boolean => previous === null;
@@ -32,7 +32,7 @@ function typeOf({ request, previous }: Response): number | null {
   return request === null || previous === null ? null : request.readInt32BE(TYPE_AT);
 }
 
-/** Corrupts only connect responses. Puts a number at that place. */
+/** Creates a corruption that writes one of `values` at position `at` of a connect response. */
 function ofConnect(kind: string, at: number, values: readonly number[], isPlausible = false): Corruption {
   return {
     kind,
@@ -44,7 +44,7 @@ function ofConnect(kind: string, at: number, values: readonly number[], isPlausi
   };
 }
 
-/** Corrupts successful responses to some requests. They get that body. */
+/** Creates a corruption that turns the response to a request of these types into a successful one with this body. */
 function ofBody(
   kind: string,
   types: readonly number[],
@@ -73,7 +73,7 @@ function event(type: number, chance: Chance): Buffer {
   return framed(ints(EVENT_XID, 0, 1, 0, type, chance.of([3, 0, -112, 7]), length), path);
 }
 
-/** Uses each of these codes in turn. */
+/** Creates a corruption that replaces the error code of a response, with each of `codes` in turn. */
 function errorCodes(kind: string, weight: number, codes: readonly number[], isPlausible = false): Corruption {
   let turn = 0;
   return {
@@ -135,7 +135,7 @@ export function zookeeperCorruptions(): readonly Corruption[] {
     ofConnect('another timeout', TIMEOUT_AT, TIMEOUTS),
     ofConnect('another session id', SESSION_AT, [0, -1, 1, 0x7fff_ffff], true),
     ofConnect('another length of the password', PASSWORD_AT, EXTREMES),
-    // Each number is valid, but together they may keep a reader in an endless loop.
+    // Each count and length looks valid by itself, but together they may send a parser into an endless loop.
     ofBody('endless children', CHILDREN, (chance) =>
       ints(0x7fff_ffff, chance.of([-4, -8, 0]), chance.of([-4, 0, 1])),
     ),

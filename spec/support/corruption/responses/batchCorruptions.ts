@@ -22,7 +22,7 @@ interface Varint {
   readonly bits: 32 | 64;
 }
 
-/** A record with all of its numbers. */
+/** The position of a record in a batch's payload, and all varints in that record. */
 interface FoundRecord {
   readonly from: number;
   readonly to: number;
@@ -36,7 +36,7 @@ function recordsIn(payload: Buffer): FoundRecord[] {
   try {
     while (reader.left > 0) records.push(recordAt(reader));
   } catch {
-    // What is damaged already can be damaged no further.
+    // The payload is already damaged here, so return only the records before this point.
   }
   return records;
 }
@@ -65,7 +65,8 @@ function recordAt(reader: SlowReader): FoundRecord {
 }
 
 /**
- * Changes the records of a batch, and compresses them again if they were compressed; the header is unchanged.
+ * Creates a corruption that changes the records of a batch, and compresses them again if they were compressed. In the
+ * batch header, only the size changes.
  */
 function ofPayload(
   kind: string,
@@ -86,8 +87,8 @@ function ofPayload(
 }
 
 /**
- * Encodes a number of a record differently. If that changes the record's length, the length is updated in
- * half of the cases.
+ * Creates a corruption that rewrites one varint in a record. If that changes the record's size, its length field is
+ * updated in half of the cases.
  */
 function ofNumber(
   kind: string,
@@ -111,11 +112,12 @@ function ofNumber(
   );
 }
 
-/** The same number with redundant bytes. */
+/** Returns how many bytes a padded varint gets: `payloadBytes`, but no fewer than it has now. */
 function stretched({ from, to }: Varint, payloadBytes: number): number {
   return Math.max(to - from, payloadBytes);
 }
 
+/** Encodes a varint, and pads it to `byteCount` bytes with redundant ones. */
 function longer(value: bigint, byteCount: number): Buffer {
   const bytes = [...varint(value)];
   while (bytes.length < byteCount) {

@@ -38,7 +38,7 @@ const leftOut: ChangeRecords = (bytes, { chance }) => {
   return replaced(bytes, at, at + chance.between(1, 9), Buffer.alloc(0));
 };
 
-/** Changes that need no knowledge of the bytes. */
+/** Changes that work on any bytes, whatever their format. */
 export const BLIND_CHANGES: readonly ChangeRecords[] = [flipped, set, numbered, cut, putIn, leftOut];
 
 /** Corruptions of the records of one partition; the response around them stays valid. */
@@ -66,7 +66,7 @@ function blind(kind: string, change: ChangeRecords): ByteCorruption {
   };
 }
 
-/** Replaces the value of a field in the layout; everything else stays in place. */
+/** Creates a corruption that overwrites one field of the given kinds in a response. No other byte changes or moves. */
 function field(kind: string, kinds: readonly FieldKind[], weight: number): ByteCorruption {
   return {
     kind,

@@ -9,10 +9,12 @@ import { flipBit, wrongInt32 } from './wrongNumbers';
 
 const XERIAL_HEADER_BYTES = 16;
 const XERIAL_FIRST = 0x82;
-/** More than any set of the samples, and more than the limit for a fuzzed set. */
+/**
+ * The decompressed size of a compression bomb. It exceeds every sample set, and the fuzzer's limit for decompression.
+ */
 const BOMB_BYTES = 3_000_000;
 
-/** Compressed data that exceeds the limit when it is decompressed, created once for each codec. */
+/** Caches a compression bomb for each codec and style. A bomb exceeds the size limit when it is decompressed. */
 const BOMBS = new Map<string, Buffer>();
 
 function bomb(codec: number, style: number): Buffer {
@@ -22,12 +24,12 @@ function bomb(codec: number, style: number): Buffer {
   return made;
 }
 
-/** Compressed with a known codec. */
+/** Whether the payload is compressed with a known codec. */
 function isCompressed({ codec }: Payload): boolean {
   return codec >= GZIP && codec <= ZSTD;
 }
 
-/** Damages the compressed bytes of an entry; the entry around them stays valid. */
+/** Creates a corruption that damages the compressed bytes of an entry, and updates the entry's size fields. */
 function ofCompressed(
   kind: string,
   change: (payload: Payload, context: CorruptionContext) => Buffer | null,
@@ -56,7 +58,7 @@ function damagedLz4Header(bytes: Buffer, { chance }: CorruptionContext): Buffer 
   });
 }
 
-/** Changes a length: that of a block or that of everything. */
+/** Damages a length field in compressed data, such as the size of a block or the total size, or the header around it. */
 function damagedLength({ codec, bytes }: Payload, context: CorruptionContext): Buffer | null {
   const { chance } = context;
   if (codec === SNAPPY && bytes.length > 4) {
@@ -76,7 +78,7 @@ function damagedLength({ codec, bytes }: Payload, context: CorruptionContext): B
     const sizeAt = (bytes.readUInt8(4) & 0x08) === 0 ? 7 : 15;
     if (bytes.length < sizeAt + 8) return null;
     return changed(bytes, (copy) => {
-      // The size of the first block, or the token after it and the following bytes.
+      // Damage the size of the first block, or one of that block's first four bytes.
       if (chance.isTrue(0.5)) copy.writeInt32LE(wrongInt32(copy.readInt32LE(sizeAt), chance), sizeAt);
       else copy.writeUInt8(chance.below(256), sizeAt + 4 + chance.below(4));
     });
@@ -85,7 +87,7 @@ function damagedLength({ codec, bytes }: Payload, context: CorruptionContext): B
     return changed(bytes, (copy) => copy.writeUInt8(chance.below(256), chance.between(4, 10)));
   }
   if (codec === GZIP && bytes.length > 18) {
-    // The size at the end, which is only a hint, or a flag at the beginning.
+    // Damage the size in the gzip trailer, which is only a hint, or the flags in the header.
     return changed(bytes, (copy) => flipBit(copy, chance.isTrue(0.5) ? copy.length - 1 : 3, chance));
   }
   return null;
@@ -116,8 +118,8 @@ export const compressedCorruptions: readonly RecordCorruption[] = [
 ];
 
 /**
- * Applies one of the given corruptions to a set inside a compressed set, usually updates the checksums, and
- * compresses it again.
+ * Creates a corruption that decompresses a message set, applies one of the `inner` corruptions to it, usually repairs
+ * the checksums, and compresses the set again.
  */
 export function insideCorruption(inner: readonly RecordCorruption[]): RecordCorruption {
   return ofCompressed(
@@ -135,7 +137,7 @@ export function insideCorruption(inner: readonly RecordCorruption[]): RecordCorr
   );
 }
 
-/** Wraps a set of format 0 or 1 in one to five sets of the same kind. */
+/** Wraps a compressed set of format 0 or 1 in one to five more sets with the same format and codec. */
 export const nestedCorruption: RecordCorruption = ofEntry('nested sets', (entry, { chance }) => {
   const payload = isBatch(entry) ? null : payloadOf(entry);
   if (payload === null || !isCompressed(payload)) return null;

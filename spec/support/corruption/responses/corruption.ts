@@ -1,7 +1,7 @@
 import type { Chance } from '../corruption';
 import type { EncodedResponse, FetchResponse, SpecFetchVersion } from '../../records/fetchResponse';
 
-/** What a corruption may use besides its target. */
+/** What a corruption may use besides the data that it damages. */
 export interface CorruptionContext {
   readonly chance: Chance;
   /** The records of a partition of another response. */
@@ -9,12 +9,12 @@ export interface CorruptionContext {
 }
 
 /**
- * Damages the records of one partition, or the set inside a compressed one; null if it does not apply to
- * them.
+ * Damages the records of one partition, or the message set inside a compressed message. Returns null if the change does
+ * not apply to these records.
  */
 export type ChangeRecords = (records: Buffer, context: CorruptionContext) => Buffer | null;
 
-/** Damages one entry; null if it does not apply to it. */
+/** Damages one entry (a message or a record batch). Returns null if the change does not apply to this entry. */
 export type ChangeEntry = (entry: Buffer, context: CorruptionContext) => Buffer | null;
 
 export interface RecordCorruption {
@@ -43,7 +43,7 @@ export interface ByteCorruption {
 
 export type FuzzCorruption = RecordCorruption | FieldCorruption | ByteCorruption;
 
-/** The bytes with a range replaced. */
+/** Returns a copy of `bytes` in which the range from `from` to `to` is replaced with `by`. */
 export function replaced(bytes: Buffer, from: number, to: number, by: Buffer): Buffer {
   return Buffer.concat([bytes.subarray(0, from), by, bytes.subarray(to)]);
 }

@@ -4,18 +4,18 @@ import { BATCH_RECORDS_AT } from '../../records/encodeBatch';
 import { openCompressed } from '../../records/openCompressed';
 import { replaced } from './corruption';
 
-/* Positions in an entry, which is a message of format 0 or 1, or a batch. */
+/* Byte positions in an entry. An entry is a message of format 0 or 1, or a record batch. */
 export const SIZE_AT = 8;
 export const HEADER_BYTES = 12;
 export const MAGIC_AT = 16;
-/** Batches have two bytes of attributes, of which the second matters. */
+/** The position of the attributes byte that holds the codec. In a batch, that is the second of two attributes bytes. */
 const OLD_ATTRIBUTES_AT = 17;
 const BATCH_ATTRIBUTES_AT = 22;
 export const MIN_SIZE_BYTES = 14;
 const CODEC_BITS = 7;
 const MAX_OPENED_BYTES = 1_000_000;
 
-/** The complete entries of a set, and the rest after them. */
+/** Splits a message set into its complete entries and the bytes that remain after them. */
 export function entriesIn(records: Buffer): { readonly entries: Buffer[]; readonly rest: Buffer } {
   const entries: Buffer[] = [];
   let at = 0;
@@ -45,12 +45,12 @@ export function keyLengthAt(entry: Buffer): number {
   return entry.readInt8(MAGIC_AT) === 0 ? 18 : 26;
 }
 
-/** The same entry with its actual size. */
+/** Returns a copy of the entry whose size field matches its actual length. */
 export function sized(entry: Buffer): Buffer {
   return changed(entry, (copy) => copy.writeInt32BE(copy.length - HEADER_BYTES, SIZE_AT));
 }
 
-/** Updates all checksums of a set in place, and returns their number. */
+/** Recomputes the checksum of each entry of a message set in place. Returns the number of entries. */
 export function fixChecksums(records: Buffer): number {
   const { entries } = entriesIn(records);
   for (const entry of entries) {
@@ -65,11 +65,11 @@ export interface Payload {
   readonly codec: number;
   readonly magic: number;
   readonly bytes: Buffer;
-  /** The entry with other bytes and updated sizes. */
+  /** Returns a copy of the entry with this payload and codec, and with updated size fields. */
   with(bytes: Buffer, codec?: number): Buffer;
 }
 
-/** Null if there is none, as in messages without a value or with wrong lengths. */
+/** Returns the payload of an entry. Null if there is none, as in a message without a value or with wrong lengths. */
 export function payloadOf(entry: Buffer): Payload | null {
   const codec = codecOf(entry);
   const from = payloadAt(entry);
@@ -96,7 +96,7 @@ function payloadAt(entry: Buffer): number | null {
   return entry.readInt32BE(valueLengthAt) === entry.length - valueLengthAt - 4 ? valueLengthAt + 4 : null;
 }
 
-/** The payload decompressed by the reference decoder; null if that fails. */
+/** Decompresses a payload with the reference decoders. Returns null if it is not compressed, or if that fails. */
 export function openedPayload({ codec, magic, bytes }: Payload): Buffer | null {
   if (codec === 0) return null;
   const opened = openCompressed(codec, magic, bytes, MAX_OPENED_BYTES, () => {
@@ -106,8 +106,8 @@ export function openedPayload({ codec, magic, bytes }: Payload): Buffer | null {
 }
 
 /**
- * Changes one entry and keeps the others: the first one that the change applies to, from a random position
- * on.
+ * Changes one entry of a message set, and keeps the others. Starting at a random entry, it takes the first that
+ * `change` applies to. Returns null if there is none.
  */
 export function changeOne(
   records: Buffer,

@@ -13,7 +13,7 @@ import {
 } from './entries';
 import { flipBit, putWrongInt32, putWrongInt64 } from './wrongNumbers';
 
-/** Changes one entry: any that the change applies to. */
+/** Creates a corruption that changes one random entry among those that `change` applies to. */
 export function ofEntry(kind: string, change: ChangeEntry, weight = 1): RecordCorruption {
   return {
     kind,
@@ -22,7 +22,7 @@ export function ofEntry(kind: string, change: ChangeEntry, weight = 1): RecordCo
   };
 }
 
-/** Reorders, adds or removes entries of a set. */
+/** Creates a corruption that reorders, adds or removes entries of a message set. */
 function ofEntries(
   kind: string,
   change: (entries: Buffer[], at: number, other: Buffer | null) => readonly Buffer[] | null,

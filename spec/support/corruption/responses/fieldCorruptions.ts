@@ -3,7 +3,7 @@ import type { AbortedTransaction, FetchResponse, PartitionResponse } from '../..
 import type { FieldCorruption } from './corruption';
 import { wrongInt64 } from './wrongNumbers';
 
-/** Changes one partition; null if there is none. */
+/** Changes a random partition of the response. Returns null if it has no partitions, or if `change` returns null. */
 function ofPartition(
   response: FetchResponse,
   chance: Chance,

@@ -7,7 +7,7 @@ const INT_64 = [0n, 1n, -1n, -2n, 2n ** 31n, 2n ** 32n, MAX_EXACT - 1n, MAX_EXAC
   ...[-MAX_EXACT - 1n, 2n ** 63n - 1n, -(2n ** 63n), -(2n ** 62n)],
 );
 
-/** A wrong int32: often next to the right one, otherwise one that may cause an overflow. */
+/** Returns a wrong int32: either one derived from the right value, or an edge case that may cause an overflow. */
 export function wrongInt32(right: number, chance: Chance): number {
   const near = [
     right + 1,
