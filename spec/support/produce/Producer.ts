@@ -16,9 +16,12 @@ export interface ProducerOptions {
   readonly brokers: readonly BrokerAddress[];
   /** The maximum time for one call, including retries. */
   readonly timeoutMs?: number;
-  /** A request without a response is retried after this time. Default: `timeoutMs`, so never. */
+  /**
+   * The timeout of one attempt, after which the request is retried. Default: `timeoutMs`, which leaves no time to
+   * retry.
+   */
   readonly attemptMs?: number;
-  /** Default format of the messages: 0. Kafka 4 needs 2. */
+  /** The message format, unless a send names another. Default: 0. Kafka 4 needs 2. */
   readonly magic?: MessageSetOptions['magic'];
 }
 
@@ -33,9 +36,9 @@ export class Producer implements AsyncDisposable {
   readonly #timeoutMs: number;
   readonly #attemptMs: number;
   readonly #magic: 0 | 1 | 2;
-  /** By "host:port". */
+  /** The connections by "host:port". */
   readonly #connections = new Map<string, BrokerConnection>();
-  /** Leaders by "topic/partition". Removed after an error. */
+  /** The known leaders by "topic/partition". An entry is removed after an error, so that it is looked up again. */
   readonly #leaders = new Map<string, BrokerAddress>();
   #closed = false;
 
@@ -69,7 +72,7 @@ export class Producer implements AsyncDisposable {
     return baseOffset;
   }
 
-  /** The next offset of a partition, or its first one. */
+  /** Returns the end offset of a partition's log, or its start offset if `which` is 'first'. */
   async offset(topic: string, partition: number, which: 'first' | 'next' = 'next'): Promise<number> {
     const time = which === 'next' ? -1 : -2;
     const request = listOffsetsRequest(topic, [partition], time, this.#magic === 2 ? 1 : 0);

@@ -17,13 +17,13 @@ export interface SteadyLoadOptions extends Pick<ProducerOptions, 'magic' | 'atte
 
 const MESSAGES_PER_SEND = 3;
 const PAUSE_PER_PARTITION_MS = 15;
-/** Long enough to stop and restart a broker. */
+/** The timeout of a send, including retries. It is long enough to stop and restart a broker. */
 const LIMIT_MS = 90_000;
 
 /**
- * Produces different values to all partitions of a topic until it is stopped. Each partition has its own loop, so an
+ * Produces unique values to all partitions of a topic until it is stopped. Each partition has its own loop, so an
  * unavailable broker delays only its own partitions. A send is retried until a broker confirms it, so some values may
- * be in the log twice; `produced` contains one offset for each.
+ * be in the log twice. `produced` has only one offset for each value.
  */
 export class SteadyLoad implements AsyncDisposable {
   /** All messages that the brokers have confirmed. */
@@ -48,12 +48,12 @@ export class SteadyLoad implements AsyncDisposable {
     this.grow(partitions);
   }
 
-  /** Produces to this many partitions from now on. They may be so new that they have no leader yet. */
+  /** Produces to this many partitions from now on. New partitions need not have a leader yet. */
   grow(partitions: number): void {
     for (let partition = this.#loops.length; partition < partitions; partition += 1) {
       const stop = new AbortController();
       const loop = this.#run(partition, (this.#pauseMs * partition) / partitions, stop.signal);
-      loop.catch(() => undefined); // stop() reports it
+      loop.catch(() => undefined); // stop() reports the error
       this.#loops.push(loop);
       this.#stops.push(stop);
     }
@@ -75,7 +75,7 @@ export class SteadyLoad implements AsyncDisposable {
     return this.produced;
   }
 
-  /** Does not wait for the brokers: the spec has ended, perhaps with a failure. */
+  /** Stops the load without waiting for the sends in flight, because the spec has ended, perhaps with a failure. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#producer.close();
     await this.stop().catch(() => undefined);

@@ -27,8 +27,7 @@ export class ByteWriter {
     return this.int16(bytes.length).raw(bytes);
   }
 
-  /** Starts with the length, which is -1 for null. */
-  /** The length of a string or array in a flexible version, up to 126. */
+  /** Writes the length of a string or array in a flexible version. Works only for lengths up to 126. */
   compactLength(length: number): this {
     return this.int8(length + 1);
   }
@@ -37,11 +36,12 @@ export class ByteWriter {
     return this.compactLength(Buffer.byteLength(value)).raw(Buffer.from(value));
   }
 
-  /** Ends the header or a structure in a flexible version. */
+  /** Writes an empty list of tagged fields, which ends a header or a struct in a flexible version. */
   noTags(): this {
     return this.int8(0);
   }
 
+  /** Writes the length, which is -1 for null, and then the bytes. */
   bytes(value: Buffer | null): this {
     return value === null ? this.int32(-1) : this.int32(value.length).raw(value);
   }
@@ -104,7 +104,7 @@ export class ByteReader {
     return this.#buffer.subarray(start, this.#position);
   }
 
-  /** All that has not been read yet. */
+  /** Returns the bytes that have not been read yet. */
   rest(): Buffer {
     return this.#buffer.subarray(this.#position);
   }

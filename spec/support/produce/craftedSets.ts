@@ -9,9 +9,8 @@ export interface CraftedMessage {
   readonly offset: number;
   readonly value: Buffer | string;
   readonly magic?: 0 | 1;
-  /** The codec. */
+  /** The attributes byte, whose lowest three bits are the compression codec. */
   readonly attributes?: number;
-  /** Whether the checksum is wrong. */
   readonly wrongChecksum?: boolean;
 }
 
@@ -22,7 +21,7 @@ export function craftedSet(messages: readonly CraftedMessage[]): Buffer {
   return Buffer.concat(messages.map(entry));
 }
 
-/** A compressed set as one message. Its inner offsets start at 0. */
+/** Builds a wrapper message whose value is the compressed set of `messages`. The inner offsets start at 0. */
 export function craftedWrapper(
   codec: typeof GZIP | typeof SNAPPY,
   messages: readonly Omit<CraftedMessage, 'offset'>[],
@@ -43,7 +42,8 @@ function entry({ offset, value, magic = 0, attributes = 0, wrongChecksum = false
 }
 
 /**
- * In the framing of the Java library, as one block with a single literal. This is valid, although it saves no space.
+ * Encodes bytes as snappy in the framing of snappy-java (xerial), as one block with a single literal. This is valid,
+ * although it saves no space.
  */
 function snappy(bytes: Buffer): Buffer {
   const size: number[] = [];

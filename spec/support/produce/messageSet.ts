@@ -8,23 +8,23 @@ import { ByteWriter } from './bytes';
 export interface ProducedMessage {
   readonly key?: Buffer | string | null;
   readonly value?: Buffer | string | null;
-  /** In milliseconds, for format 1. Default: the current time. */
+  /** The timestamp in milliseconds, for formats 1 and 2. Default: the current time. */
   readonly timestamp?: number;
 }
 
 export interface MessageSetOptions {
   /** The format of the messages. Formats 1 (since Kafka 0.10) and 2 (0.11) have timestamps. Kafka 4 accepts only 2. */
   readonly magic?: 0 | 1 | 2;
-  /** Whether to compress all messages into one. */
+  /** Whether to compress the messages together with gzip. */
   readonly gzip?: boolean;
 }
 
 const GZIP = 1;
 
 /**
- * Encodes a message set. The broker assigns the offsets. As in the clients of that time, the inner offsets of a
- * compressed message start at 0, and the outer message has the offset of the last one. The broker keeps these relative
- * offsets in format 1, and replaces them with absolute ones in format 0.
+ * Encodes a message set. The broker assigns the offsets. As in older Kafka producers, the inner offsets of a compressed
+ * message start at 0, and the outer message has the offset of the last one. The broker keeps these relative offsets in
+ * format 1, and replaces them with absolute ones in format 0.
  */
 export function encodeMessageSet(
   messages: readonly ProducedMessage[],

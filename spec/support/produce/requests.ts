@@ -1,6 +1,9 @@
 import { ByteReader, ByteWriter } from './bytes';
 
-/** The few Kafka requests that specs send, in versions for brokers from 0.8.2 to 3.9, or newer ones for Kafka 4. */
+/**
+ * An encoded Kafka request, and the function that decodes its response. This file has the few requests that specs send,
+ * in versions for brokers from 0.8.2 to 3.9, or in newer ones for Kafka 4.
+ */
 export interface Request<T> {
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -32,7 +35,7 @@ export interface ProduceResult {
   readonly baseOffset: number;
 }
 
-/** An empty list requests all topics. Only named topics are created automatically. */
+/** Builds a Metadata request. An empty list requests all topics. Only named topics are created automatically. */
 export function metadataRequest(topics: readonly string[]): Request<Metadata> {
   const body = new ByteWriter();
   body.array(topics, (topic) => body.string(topic));
@@ -61,7 +64,7 @@ function readMetadata(response: ByteReader): Metadata {
   return { brokers, topics };
 }
 
-/** Versions 0, 2 and 3 are for messages of format 0, 1 and 2. Waits for all in-sync replicas. */
+/** Builds a Produce request that waits for all in-sync replicas. Versions 0, 2 and 3 carry formats 0, 1 and 2. */
 export function produceRequest(
   version: 0 | 2 | 3,
   topic: string,

@@ -1,12 +1,12 @@
 interface Lost {
-  /** Null or absent: the next expected offset. */
+  /** The first offset that cannot be read. If it is null or absent, the next expected offset is used. */
   readonly firstOffset?: bigint | null;
-  /** Absent: only the first offset is lost. */
+  /** The last offset that cannot be read. If it is absent, only the first offset is lost. */
   readonly lastOffset?: bigint;
   readonly isChecksum?: boolean;
 }
 
-/** Thrown at the failure that ends the decoding. */
+/** Thrown by the reference decoder at the first data that it cannot decode. */
 export class DecodingError extends Error {
   override readonly name = 'DecodingError';
   readonly code: string;

@@ -44,14 +44,14 @@ export class SampleLog {
     return this.#offset;
   }
 
-  /** Plain messages of format 0 or 1. */
+  /** Appends a few uncompressed messages of format 0 or 1. */
   messages(magic: 0 | 1): void {
     for (let left = this.#few(); left > 0; left -= 1) {
       this.#entries.push(this.#entry(magic, this.#take()));
     }
   }
 
-  /** A compressed set of format 0 or 1, which may be compressed several times. */
+  /** Appends a compressed set of format 0 or 1, nested in `timesMore` further compressed sets. */
   wrapped(magic: 0 | 1, codec: number, style: number, timesMore = 0, innerMagic: 0 | 1 = magic): void {
     const offsets = Array.from({ length: this.#few() }, () => this.#take());
     const last = offsets.at(-1) ?? 0;
@@ -85,13 +85,13 @@ export class SampleLog {
     );
   }
 
-  /** A batch whose records were all removed by compaction. */
+  /** Appends a batch whose records were all removed by compaction. */
   emptied(): void {
     this.#entries.push(encodeBatch({ baseOffset: this.#offset, records: [], lastOffsetDelta: 2 }));
     this.#offset += 3;
   }
 
-  /** Overlapping transactions of two producers, with other batches in between. Each ends with its marker. */
+  /** Appends overlapping transactions of two producers, with other batches in between. Each ends with its marker. */
   transactions(codec: number): void {
     const producers = [7, 8].map((producerId) => ({
       producerId,

@@ -1,4 +1,4 @@
-/** Thrown for invalid bytes. Callers that know their place turn it into a failure. */
+/** Thrown for invalid bytes. Callers that know which offsets are affected turn it into a `DecodingError`. */
 export class Unreadable extends Error {
   override readonly name = 'Unreadable';
 }
@@ -25,13 +25,13 @@ export class SlowReader {
     return this.bytes.subarray(from, this.at);
   }
 
-  /** A signed big-endian number with this many bytes. */
+  /** Reads a signed big-endian integer of this many bytes. */
   int(byteCount: 1 | 2 | 4 | 8): bigint {
     const bytes = this.take(byteCount);
     return byteCount === 8 ? bytes.readBigInt64BE() : BigInt(bytes.readIntBE(0, byteCount));
   }
 
-  /** A zigzag number with at most this many bits. Each byte has seven bits, the lowest first. */
+  /** Reads a zigzag varint of at most this many bits. Each byte carries seven bits, the lowest first. */
   varint(bits: 32 | 64): bigint {
     let raw = 0n;
     for (let count = 0; ; count += 1) {
@@ -44,7 +44,7 @@ export class SlowReader {
     return raw % 2n === 0n ? raw / 2n : -(raw + 1n) / 2n;
   }
 
-  /** Bytes with this length; null for the length -1. */
+  /** Reads `length` bytes. Returns null if the length is -1. */
   sized(length: bigint): Buffer | null {
     if (length === -1n) return null;
     return this.take(length);

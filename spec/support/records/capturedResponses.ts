@@ -7,7 +7,7 @@ import type { Sample } from './sampleResponses';
 
 const FOLDER = path.resolve(__dirname, '../../fixtures/fetch');
 
-/** All files with captured responses. */
+/** Reads all files of captured Fetch responses in spec/fixtures/fetch. */
 export function capturedTopics(): CapturedTopic[] {
   return readdirSync(FOLDER)
     .filter((file) => file.endsWith('.json'))

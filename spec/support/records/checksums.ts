@@ -1,4 +1,4 @@
-/* Slow and simple, one byte at a time, and independent of the code under test. */
+/* These checksums are slow and simple on purpose, and share no code with the code under test. */
 
 const CRC_32 = tableOf(0xedb8_8320);
 const CRC_32C = tableOf(0x82f6_3b78);

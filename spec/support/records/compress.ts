@@ -32,7 +32,7 @@ const STYLES: Readonly<Record<number, readonly ((bytes: Buffer) => Buffer)[]>> =
   [ZSTD]: [(bytes) => zstdFrame(bytes), (bytes) => zstdFrame(bytes, { blockBytes: 80, withSize: true })],
 };
 
-/** Compresses in one of these ways. A `style` beyond the last one starts again at the first. */
+/** Compresses bytes in one of the codec's `STYLES`. The index `style` wraps around, so it can be arbitrarily large. */
 export function compress(codec: number, bytes: Buffer, style = 0): Buffer {
   const styles = STYLES[codec];
   const write = styles?.[style % styles.length];

@@ -1,4 +1,4 @@
-/** Some literal bytes, then a copy of earlier bytes. The last step copies nothing. */
+/** One step of LZ77-style compression: literal bytes, then a copy of earlier bytes. The last step copies nothing. */
 export interface CopyStep {
   readonly literals: Buffer;
   /** How many bytes back the copy starts; 0 for no copy. */
@@ -9,10 +9,13 @@ export interface CopyStep {
 
 const MIN_COPY_BYTES = 4;
 const MAX_DISTANCE = 0xffff;
-/** The last bytes of lz4 must be literals. Other codecs allow it. */
+/** The search for copies stops this many bytes before the end, because an lz4 block must end with literals. */
 const TAIL_BYTES = 12;
 
-/** Uses the first repetition of four bytes that it finds. This is enough to produce all kinds of copies. */
+/**
+ * Splits bytes into literals and copies for the lz4 and snappy encoders. It takes the first match of four bytes that it
+ * finds, which is enough to produce all kinds of copies.
+ */
 export function copySteps(bytes: Buffer): CopyStep[] {
   const steps: CopyStep[] = [];
   const places = new Map<number, number>();

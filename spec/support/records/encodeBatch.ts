@@ -6,7 +6,7 @@ export interface SpecHeader {
   readonly value: Buffer | null;
 }
 
-/** A record of format 2, with the fields of the format. */
+/** A record of format 2. Its offset and timestamp are relative to those of its batch. */
 export interface SpecRecord {
   readonly offsetDelta: number;
   readonly timestampDelta?: number | bigint;
@@ -22,18 +22,20 @@ export interface SpecBatch {
   readonly codec?: number;
   /** The style of the codec, see `compress`. */
   readonly style?: number;
-  /** Default: the offset of the last record. Larger if compaction has removed that record. */
+  /**
+   * Default: the `offsetDelta` of the last record. A larger value imitates a batch whose end was removed by compaction.
+   */
   readonly lastOffsetDelta?: number;
   readonly baseTimestamp?: number | bigint;
   readonly maxTimestamp?: number | bigint;
   readonly producerId?: number | bigint;
   readonly isTransactional?: boolean;
   readonly isControl?: boolean;
-  /** The broker has set the timestamps: all are `maxTimestamp`. */
+  /** Whether the batch uses LogAppendTime. All its records then have the timestamp `maxTimestamp`. */
   readonly isAppendTime?: boolean;
 }
 
-/* Places in a batch. */
+/* Byte positions in a record batch. */
 export const BATCH_LENGTH_AT = 8;
 export const BATCH_MAGIC_AT = 16;
 export const BATCH_CRC_AT = 17;
@@ -49,7 +51,7 @@ export const APPEND_TIME_BIT = 0x08;
 export const TRANSACTIONAL_BIT = 0x10;
 export const CONTROL_BIT = 0x20;
 
-/** A signed zigzag number. Each byte has seven bits, the lowest first. */
+/** Encodes a signed zigzag varint. Each byte carries seven bits, the lowest first. */
 export function varint(value: number | bigint): Buffer {
   const signed = BigInt(value);
   let rest = signed < 0n ? -2n * signed - 1n : 2n * signed;
@@ -62,7 +64,7 @@ function sized(bytes: Buffer | null): Buffer {
   return bytes === null ? varint(-1) : Buffer.concat([varint(bytes.length), bytes]);
 }
 
-/** A record, starting with its length. */
+/** Encodes a record, including its length prefix. */
 export function encodeRecord(record: SpecRecord): Buffer {
   const { offsetDelta, timestampDelta = 0, key = null, value = null, headers = [] } = record;
   return sized(

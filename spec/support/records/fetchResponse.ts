@@ -1,6 +1,6 @@
 import { int16, int32, int64, string } from '../../unit/kafka/support/bytes';
 
-/** The versions of Fetch in use. */
+/** The Fetch versions that the sample responses and the fuzzer use. The connector itself supports more. */
 export const FETCH_VERSIONS = [0, 1, 2, 3, 4, 10] as const;
 export type SpecFetchVersion = (typeof FETCH_VERSIONS)[number];
 
@@ -15,9 +15,9 @@ export interface PartitionResponse {
   readonly highWatermark: bigint;
   readonly lastStableOffset: bigint;
   readonly logStartOffset: bigint;
-  /** From version 4 on; null if the broker sends no list. */
+  /** The aborted transactions, from version 4 on. Null if the broker sends no list. */
   readonly aborted: readonly AbortedTransaction[] | null;
-  /** Null if the broker sends none, as with some errors. */
+  /** The partition's message set or record batches. Null if the broker sends none, as with some errors. */
   readonly records: Buffer | null;
 }
 
@@ -35,7 +35,7 @@ export interface FetchResponse {
   readonly topics: readonly TopicResponse[];
 }
 
-/** The content of a field, which determines how it can be damaged. */
+/** What a field of a response holds, which determines how it can be damaged. */
 export type FieldKind = 'count' | 'length' | 'number' | 'name' | 'records';
 
 export interface Field {
@@ -49,7 +49,7 @@ export interface EncodedResponse {
   readonly fields: readonly Field[];
 }
 
-/** Encodes a body and records the position of each field. */
+/** Encodes the body of a Fetch response, and records the position of each field. */
 export function encodeResponse(response: FetchResponse): EncodedResponse {
   const { version } = response;
   const parts: Buffer[] = [];
@@ -92,7 +92,7 @@ export function encodeResponse(response: FetchResponse): EncodedResponse {
   return { body: Buffer.concat(parts), fields };
 }
 
-/** The response with other records in each partition. */
+/** Returns a copy of the response in which `change` has replaced the records of each partition. */
 export function withRecords(
   response: FetchResponse,
   change: (records: Buffer, partition: PartitionResponse) => Buffer,

@@ -2,7 +2,10 @@ import { builtInCodecs } from '../../../lib/kafka/compression/codecs';
 import { Library, libraryFailures } from '../../../lib/kafka/compression/Library';
 import { crcLibrary } from '../../../lib/kafka/records/crcLibrary';
 
-/** Makes every library missing, as in a bundle. Returns a function that undoes it. */
+/**
+ * Makes all compression and checksum libraries appear to be missing, as in a bundled application. Returns a function
+ * that undoes this.
+ */
 export function hideLibraries(): () => void {
   // eslint-disable-next-line @typescript-eslint/unbound-method
   const { get } = Library.prototype;
@@ -21,7 +24,10 @@ export function withoutLibraries<Result>(work: () => Result): Result {
   }
 }
 
-/** Loads all libraries, so that their files do not count as the memory of a set. Throws if one is missing. */
+/**
+ * Loads all compression and checksum libraries in advance, so that loading them is not measured as the memory used to
+ * read a message set. Throws if one is missing.
+ */
 export function loadLibraries(): void {
   builtInCodecs.snappy(Buffer.from('010061', 'hex'), 1);
   builtInCodecs.lz4(Buffer.from('04224d1860408202000000106100000000', 'hex'), 1);

@@ -15,7 +15,7 @@ export interface NotOpened {
 /** Decompresses any zstd frame. Throws TooLarge, or any other error if the frame is damaged. */
 export type ZstdReader = (bytes: Buffer, maxBytes: number) => Buffer;
 
-/** Decompresses a set of that format, or returns the reason why this is impossible. */
+/** Decompresses a payload of the message format `magic`, or returns the reason why this is impossible. */
 export function openCompressed(
   codec: number,
   magic: number,
@@ -32,7 +32,7 @@ export function openCompressed(
     if (error instanceof TooLarge || codeOf(error) === 'ERR_BUFFER_TOO_LARGE') {
       return { code: 'MESSAGE_TOO_LARGE', why: 'a set that exceeds the size limit' };
     }
-    // Only zlib and the external zstd decoder throw their own errors.
+    // Our reference decoders throw `Unreadable` for damaged data, but zlib and the zstd library throw their own errors.
     if (error instanceof Unreadable || codec === GZIP || codec === ZSTD) {
       return { code: 'MESSAGE_CORRUPT', why: error instanceof Error ? error.message : 'damaged' };
     }

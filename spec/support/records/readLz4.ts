@@ -7,14 +7,17 @@ const MAX_BLOCK_BYTES = [0, 0, 0, 0, 65_536, 262_144, 1_048_576, 4_194_304];
 
 const uint32LE = (reader: SlowReader): number => reader.take(4).readUInt32LE();
 
-/** A length of 15 continues in the following bytes, up to the first that is not 255. */
+/**
+ * Reads the length of a literal or a copy. If the four bits in the token (`first`) are 15, the following bytes are
+ * added, up to and including the first that is not 255.
+ */
 function length(reader: SlowReader, first: number): number {
   let sum = first;
   for (let byte = first === 15 ? 255 : 0; byte === 255; sum += byte) [byte = 0] = reader.take(1);
   return sum;
 }
 
-/** Appends the content of a block. Copies may start at `windowAt` or later. */
+/** Decompresses a block and appends it to `out`. Copies must not reach further back in `out` than `windowAt`. */
 function block(bytes: Buffer, out: number[], windowAt: number, limitBytes: number, maxBytes: number): void {
   const reader = new SlowReader(bytes);
   const before = out.length;

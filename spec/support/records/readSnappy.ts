@@ -46,7 +46,7 @@ function block(bytes: Buffer, maxBytes: number): number[] {
   return out;
 }
 
-/** Decompresses snappy, in the framing of the Java library or as a single block. */
+/** Decompresses snappy, in the framing of snappy-java (xerial) or as a single block. */
 export function readSnappy(bytes: Buffer, maxBytes: number): Buffer {
   if (!bytes.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC))
     return Buffer.from(block(bytes, maxBytes));

@@ -6,7 +6,7 @@ const RAW = 0;
 const RLE = 1;
 
 const MAX_BLOCK_BYTES = 128 * 1024;
-/** The default limit of libzstd. */
+/** The largest window that libzstd accepts by default. */
 const MAX_WINDOW_BYTES = 128 * 1024 * 1024;
 
 interface FrameHeader {
@@ -42,7 +42,7 @@ export function readPlainZstd(bytes: Buffer, maxBytes: number): Buffer | null {
   return Buffer.concat(out);
 }
 
-/** Null for frames with a dictionary, a checksum or reserved bits, and for other kinds of frames. */
+/** Reads a frame header. Returns null if it has a dictionary, a checksum or reserved bits, or another magic number. */
 function frameHeader(reader: SlowReader): FrameHeader | null {
   if (reader.take(4).readUInt32LE() !== MAGIC) return null;
   const [flags = 0] = reader.take(1);

@@ -66,8 +66,8 @@ function readHeader(entry: Buffer): BatchHeader {
 }
 
 /**
- * Returns the records of a batch (format 2) for applications, in order, up to the first record whose end cannot be
- * found.
+ * Yields the records of a batch (format 2) that an application should receive, in order. Throws a DecodingError at the
+ * first record whose boundaries or offset cannot be trusted.
  */
 export function* readBatch(entry: Buffer, context: BatchContext): Generator<PlacedRecord> {
   checkEntry(entry, context);
@@ -114,9 +114,9 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
 }
 
 /**
- * The last offset of a damaged batch may itself be damaged. It is therefore limited by the next entry and by the
- * number of records. The number of records does not count if it ends below the requested offset, since compaction
- * leaves fewer records than offsets.
+ * Returns the last offset of a batch with a wrong checksum. The stated offset may itself be damaged, so it is capped by
+ * the next entry's offset and by the record count. The count is ignored if it would end the batch below the requested
+ * offset, since compaction leaves fewer records than offsets.
  */
 function trustedLastOffset(entry: Buffer, stated: bigint, { nextEntryOffset, from }: BatchContext): bigint {
   const firstOffset = entry.readBigInt64BE(0);
@@ -128,7 +128,7 @@ function trustedLastOffset(entry: Buffer, stated: bigint, { nextEntryOffset, fro
   return min < firstOffset ? firstOffset : min;
 }
 
-/** The key of a marker contains a version and a type with two bytes each. */
+/** Whether a control batch is an abort marker. A marker's key holds a version and a type, of two bytes each. */
 function isAbortMarker(header: BatchHeader, payload: Buffer): boolean {
   const [marker] = readRecords(header, payload);
   const key = marker?.content().key ?? null;
@@ -139,7 +139,7 @@ function* readRecords(header: BatchHeader, payload: Buffer): Generator<PlacedRec
   const reader = new SlowReader(payload);
   const { firstOffset, lastOffset, count } = header;
   let before = firstOffset - 1n;
-  /** The following records cannot be separated any more. */
+  /** Creates the error for damage that hides the record boundaries, so that the rest of the batch is lost. */
   const lost = (why: string): DecodingError =>
     new DecodingError('MESSAGE_CORRUPT', why, { firstOffset: before + 1n, lastOffset });
   if (count < 0n || (count === 0n && payload.length > 0)) {
@@ -155,14 +155,14 @@ function* readRecords(header: BatchHeader, payload: Buffer): Generator<PlacedRec
     }
     if (left === 1n && reader.left > 0) throw lost('bytes after the records');
     if (record.offset <= before || record.offset > lastOffset) throw lost(`offset ${record.offset}`);
-    // Records after the last offset have no offset, so it is unknown which record this is.
+    // No offsets are left for the records that follow, so this record's offset cannot be trusted.
     if (record.offset === lastOffset && left > 1n) throw lost('more records than offsets');
     before = record.offset;
     yield record;
   }
 }
 
-/** Decodes a record up to its offset. */
+/** Decodes the fields of a record as far as its offset. The key, value and headers are decoded on demand. */
 function placeRecord(header: BatchHeader, bytes: Buffer): PlacedRecord {
   const reader = new SlowReader(bytes);
   reader.take(1); // attributes

@@ -5,7 +5,7 @@ import { isOldDamage, lastOffsetOf, readBatch } from './referenceBatch';
 import { readEntry, readInnerSet, type TimeOfWrapper } from './referenceMessage';
 import { ReferenceTransactions } from './ReferenceTransactions';
 
-/** The largest offset for which the next one can be represented exactly. */
+/** The largest valid offset. The offset after it is the last that a JavaScript number holds safely. */
 export const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
 const ENTRY_HEADER_BYTES = 12;
 const MIN_ENTRY_BYTES = 14;
@@ -45,7 +45,7 @@ export interface ReferenceFailure {
 
 export interface ReferenceResult {
   readonly messages: readonly ReferenceMessage[];
-  /** The failure that ended the decoding; null at the regular end. */
+  /** The failure that ended the decoding. Null if all complete entries were decoded. */
   readonly failure: ReferenceFailure | null;
   /** The number of compressed sets that were decompressed, including failed attempts. */
   readonly setsOpened: number;
@@ -55,7 +55,7 @@ export interface ReferenceOptions {
   readonly fromOffset: bigint;
   /** The maximum decompressed size of a set. */
   readonly maxInflatedBytes: number;
-  /** The transactions to skip. */
+  /** The aborted transactions, whose records are skipped. */
   readonly aborted: readonly AbortedTransaction[];
   /** Decompresses zstd frames with entropy coding. */
   readonly zstd: ZstdReader;
@@ -138,13 +138,13 @@ export class ReferenceDecoder {
     const context = { nextEntryOffset, from: this.#nextOffset, transactions: this.#transactions, inflate };
     if (isOldDamage(entry, context)) return;
     for (const record of readBatch(entry, context)) {
-      // Only the offsets of old records matter, so failures inside them are ignored.
+      // Records below the next offset are not decoded any further, so damage inside them is ignored.
       if (record.offset >= this.#nextOffset) this.#deliver(record.content());
     }
     this.#largest = lastOffset ?? firstOffset;
   }
 
-  /** An entry of format 0 or 1 in the fetched set. */
+  /** Decodes a top-level entry of format 0 or 1. */
   #entry(entry: Buffer, offset: bigint): void {
     const mayHoldMore = offset === 0n && (entry.readUInt8(17) & 7) !== 0;
     this.#largest = max(this.#largest, offset);
@@ -152,7 +152,7 @@ export class ReferenceDecoder {
     this.#message(entry, offset, null, 0);
   }
 
-  /** A message, or a compressed set that contains messages. */
+  /** Decodes a message, or all messages inside it if it is a compressed set. */
   #message(entry: Buffer, offset: bigint, time: TimeOfWrapper | null, depth: number): void {
     const { codec, magic, message } = readEntry(entry, offset, time);
     if (codec === 0) {
@@ -179,7 +179,7 @@ export class ReferenceDecoder {
   }
 }
 
-/** The offset of the entry that starts there; null if it is incomplete or invalid. */
+/** Returns the offset of the entry at byte position `at`. Null if that offset is cut off or invalid. */
 function offsetAt(bytes: Buffer, at: number): bigint | null {
   const offset = bytes.length - at >= 8 ? bytes.readBigInt64BE(at) : 0n;
   return offset > 0n && offset <= MAX_OFFSET ? offset : null;
@@ -189,7 +189,7 @@ function max(one: bigint, other: bigint): bigint {
   return one > other ? one : other;
 }
 
-/** Decodes bytes from an offset on. */
+/** Decodes fetched bytes with a new `ReferenceDecoder`, and skips the messages below `fromOffset`. */
 export function decodeByReference(bytes: Buffer, options: ReferenceOptions): ReferenceResult {
   return new ReferenceDecoder(options).decode(bytes);
 }

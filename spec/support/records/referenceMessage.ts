@@ -11,7 +11,7 @@ const MIN_MESSAGE_BYTES = 14n;
 export type TimeOfWrapper = Pick<ReferenceMessage, 'timestamp' | 'isTimeExact' | 'timestampType'>;
 
 export interface Entry {
-  /** If not 0, the value is a compressed set that replaces the message. */
+  /** The compression codec. If it is not 0, the message is a wrapper, and its value is a compressed message set. */
   readonly codec: number;
   readonly magic: 0 | 1;
   readonly message: ReferenceMessage;
@@ -19,7 +19,7 @@ export interface Entry {
 
 /** Reads one entry of format 0 or 1: offset, size, checksum, magic, attributes, timestamp (format 1), key and value. */
 export function readEntry(entry: Buffer, offset: bigint, wrapper: TimeOfWrapper | null): Entry {
-  // Only the last offset of a compressed set is known.
+  // A wrapper has the offset of its last inner message, so the first lost offset is unknown for a compressed set.
   const lost = { firstOffset: (entry.readUInt8(17) & 7) === 0 ? offset : null, lastOffset: offset };
   const reader = new SlowReader(entry.subarray(12));
   const checksum = BigInt.asUintN(32, reader.int(4));
@@ -43,8 +43,8 @@ export function readEntry(entry: Buffer, offset: bigint, wrapper: TimeOfWrapper 
 }
 
 /**
- * A wrapper of format 1 shows who set the timestamps. If it was the broker, the wrapper's timestamp applies to all
- * messages inside.
+ * Returns the timestamp of a message. Inside a wrapper of format 1, the wrapper determines the timestamp type. With
+ * LogAppendTime, the wrapper's timestamp applies to all messages inside.
  */
 function timeOf(own: bigint | null, isAppend: boolean, wrapper: TimeOfWrapper | null): TimeOfWrapper {
   if (own === null) return { timestamp: null, isTimeExact: true, timestampType: null };
@@ -58,8 +58,9 @@ function timeOf(own: bigint | null, isAppend: boolean, wrapper: TimeOfWrapper | 
 }
 
 /**
- * The entries of a compressed set. In format 1, inner offsets may start anywhere, and the last entry has the offset of
- * the wrapper. In format 0, inner offsets are absolute. They are also absolute if the wrapper has no offset.
+ * Returns the entries of a decompressed set, with absolute offsets. In format 1, inner offsets may start anywhere, and
+ * the last entry has the offset of the wrapper. In format 0, or if the wrapper's offset is 0, inner offsets are already
+ * absolute.
  */
 export function readInnerSet(
   bytes: Buffer,

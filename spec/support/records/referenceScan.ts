@@ -2,14 +2,14 @@ import { hasValidChecksum, lastOffsetOf } from './referenceBatch';
 
 const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
 
-/** The result of scanning the entries, with the field names of the connector's own scan. */
+/** The result of scanning a message set. The fields are named as in the result of `scanMessageSet` in lib/. */
 export interface ReferenceScan {
   readonly validBytes: number;
   readonly nextOffset: bigint;
   readonly damaged: boolean;
 }
 
-/** Finds the complete entries at the start, and the offset after them, where the next fetch starts. */
+/** Finds the complete entries at the start of fetched bytes, and the offset at which the next fetch starts. */
 export function scanByReference(bytes: Buffer): ReferenceScan {
   let at = 0;
   let last: bigint | null = null;
@@ -33,8 +33,8 @@ export function scanByReference(bytes: Buffer): ReferenceScan {
 }
 
 /**
- * The last offset of a batch. If it is invalid or not below the next entry, it counts only with a right checksum.
- * Otherwise the next entry determines it.
+ * Returns the last offset of a batch. If the stated one is invalid or not below the next entry's offset, it is trusted
+ * only if the checksum is right. With a wrong checksum, the batch ends just before the next entry.
  */
 function trustedLast(batch: Buffer, rest: Buffer): bigint | null {
   const stated = lastOffsetOf(batch);

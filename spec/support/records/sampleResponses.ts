@@ -14,7 +14,7 @@ export interface Sample {
   readonly response: FetchResponse;
 }
 
-/** Writes entries to a log. */
+/** A named way to write sample entries to a log. */
 type Recipe = readonly [name: string, write: (log: SampleLog, chance: Chance) => void];
 
 const styles = [0, 1, 2, 3, 4];
@@ -86,8 +86,8 @@ const mixedRecipes: readonly Recipe[] = [
 ];
 
 /**
- * The entries that a broker may send in these versions. Formats newer than a version are included, because the
- * protocol does not forbid them.
+ * Returns the recipes for the entries that a broker may send in this Fetch version. They include formats that are newer
+ * than the version, because the protocol does not forbid them.
  */
 function recipesOf(version: SpecFetchVersion): readonly Recipe[] {
   if (version < 2) return [...oldRecipes(0), ...mixedRecipes];
@@ -111,7 +111,7 @@ function partitionOf(partition: number, chance: Chance, recipes: readonly Recipe
   };
 }
 
-/** A partition without records: at its end, or with an error. */
+/** Builds the response for a partition without records, either at the end of its log or with an error. */
 function nothingOf(partition: number, chance: Chance): PartitionResponse {
   const errorCode = chance.of([0, 1, 3, 6]);
   const end = errorCode === 0 ? 5n : -1n;

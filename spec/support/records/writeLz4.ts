@@ -3,7 +3,7 @@ import { copySteps } from './copySteps';
 
 const MAGIC = Buffer.from([0x04, 0x22, 0x4d, 0x18]);
 const MIN_COPY_BYTES = 4;
-/** A maximum block size of 64 KiB. */
+/** The byte of the frame header that declares a maximum block size of 64 KiB. */
 const BLOCK_DESCRIPTOR = 0x40;
 const UNCOMPRESSED_BIT = 0x8000_0000;
 
@@ -25,7 +25,7 @@ export function uint32LE(value: number): Buffer {
   return bytes;
 }
 
-/** The bytes that continue a length after the four bits in the token. */
+/** Returns the extra bytes that encode a length of 15 or more, which does not fit in the token's four bits. */
 function more(length: number): number[] {
   if (length < 15) return [];
   const rest = length - 15;

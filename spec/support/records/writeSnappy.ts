@@ -2,10 +2,10 @@ import { copySteps } from './copySteps';
 
 const XERIAL_MAGIC = Buffer.from([0x82, ...Buffer.from('SNAPPY'), 0]);
 const MAX_COPY_BYTES = 64;
-/** From this value on, a tag is followed by bytes with the literal's length. */
+/** The value in a literal's tag from which the length no longer fits in the tag, and follows in extra bytes. */
 const MIN_LONG_LITERAL = 60;
 
-/** An unsigned number. Each byte has seven bits, the lowest first. */
+/** Encodes an unsigned varint. Each byte carries seven bits, the lowest first. */
 export function unsignedVarint(value: number): Buffer {
   const bytes: number[] = [];
   let rest = value;
@@ -26,7 +26,10 @@ function literal(bytes: Buffer): Buffer {
   return Buffer.concat([Buffer.from(tag), bytes]);
 }
 
-/** Uses all three forms of a copy, depending on the distance and whether it is odd. */
+/**
+ * Encodes a copy. If the short form does not fit, an even distance gets two bytes and an odd one gets four, so that all
+ * three of snappy's forms occur.
+ */
 function copy(distance: number, length: number): number[] {
   if (length >= 4 && length <= 11 && distance < 2048) {
     return [((distance >> 8) << 5) | ((length - 4) << 2) | 1, distance & 0xff];
@@ -35,7 +38,7 @@ function copy(distance: number, length: number): number[] {
   return [((length - 1) << 2) | 3, ...littleEndian(distance, 4)];
 }
 
-/** One block: its decompressed length, then literals and copies. */
+/** Encodes one snappy block: its decompressed length, then literals and copies. */
 export function snappyBlock(bytes: Buffer): Buffer {
   const parts: Buffer[] = [unsignedVarint(bytes.length)];
   for (const { literals, distance, length } of copySteps(bytes)) {
@@ -47,7 +50,7 @@ export function snappyBlock(bytes: Buffer): Buffer {
   return Buffer.concat(parts);
 }
 
-/** The framing of the Java library: a header, then blocks that start with their sizes. */
+/** Compresses in the framing of snappy-java (xerial): a header, then blocks that each start with their size. */
 export function snappyXerial(bytes: Buffer, blockBytes: number): Buffer {
   const parts: Buffer[] = [XERIAL_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0, 0, 1])];
   for (let at = 0; at < bytes.length || at === 0; at += blockBytes) {

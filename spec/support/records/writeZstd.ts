@@ -1,7 +1,7 @@
 const MAGIC = Buffer.from([0x28, 0xb5, 0x2f, 0xfd]);
-/** The header has a size of four bytes, and a single window contains everything. */
+/** The descriptor of a frame header with a 4-byte content size and no window size (a single segment). */
 const SIZE_OF_4_BYTES_SINGLE_SEGMENT = 0xa0;
-/** The header has a window but no size. */
+/** The descriptor of a frame header with a window size and no content size. */
 const NO_SIZE = 0x00;
 const WINDOW_OF_128_KIB = 0x38;
 
@@ -19,7 +19,7 @@ function blockHeader(type: number, sizeBytes: number, isLast: boolean): Buffer {
   return header;
 }
 
-/** Valid frames without entropy coding: their blocks are raw or repeat one byte. */
+/** Encodes a valid zstd frame without entropy coding: its blocks are raw or repeat one byte. */
 export function zstdFrame(bytes: Buffer, style: ZstdStyle = {}): Buffer {
   const { blockBytes = 4000, withSize = false } = style;
   const size = Buffer.alloc(4);

@@ -55,7 +55,7 @@ public class KafkaSchemas {
         + layouts(api.requestSchemas(), oldest) + ",\n\"response\": " + layouts(api.responseSchemas(), oldest) + "}";
   }
 
-  /** One digit per version: the header version that belongs to it. */
+  /** Returns one digit for each version of the API: the header version that its request or response uses. */
   private static String headers(ApiMessageType api, boolean isRequest) {
     StringBuilder digits = new StringBuilder();
     for (short version = 0; version < api.requestSchemas().length; version++) {
@@ -64,7 +64,7 @@ public class KafkaSchemas {
     return digits.toString();
   }
 
-  /** Consecutive versions with the same layout share an entry. */
+  /** Returns the layouts of all versions as JSON. Consecutive versions with the same layout share an entry. */
   private static String layouts(Schema[] schemas, int oldest) {
     StringJoiner all = new StringJoiner(",\n", "[\n", "\n]");
     for (int first = oldest, next; first < schemas.length; first = next) {
@@ -152,7 +152,7 @@ public class KafkaSchemas {
     }
   }
 
-  /** Kafka prints only the number of tagged fields. */
+  /** Gets the tagged fields by reflection, because Kafka's API reveals only how many there are. */
   @SuppressWarnings("unchecked")
   private static Map<Integer, Field> fieldsOf(TaggedFields section) {
     try {

@@ -24,7 +24,7 @@ export interface TwoWayApi extends Api<unknown, never> {
   readonly response: Type<unknown, never>;
 }
 
-/** The requests that embedded brokers of 3.9 support. */
+/** The APIs of embedded brokers that specs compare with the schemas of Kafka 3.9.1. The brokers support a few more. */
 export const ALL_APIS: readonly TwoWayApi[] = [
   produce,
   fetch,

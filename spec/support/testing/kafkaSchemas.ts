@@ -17,7 +17,7 @@ export interface KafkaLayout {
 export interface KafkaSchema {
   readonly key: number;
   readonly name: string;
-  /** The header version of each request version, as one digit. */
+  /** One digit for each version of the request: the header version that it uses. */
   readonly requestHeaders: string;
   readonly responseHeaders: string;
   readonly request: readonly KafkaLayout[];
@@ -32,12 +32,12 @@ export interface KafkaMessage extends Pick<KafkaLayout, 'fields'> {
   readonly sample: Buffer;
 }
 
-/** Those of Kafka 3.9.1, which has all old versions. */
+/** Returns the schemas of Kafka 3.9.1, which still has all old versions. */
 export function kafkaSchemas(): readonly KafkaSchema[] {
   return schemasIn('kafkaSchemas.json');
 }
 
-/** All versions of Kafka 3.9.1, and the later ones that the client uses. */
+/** Returns every request or response version that Kafka 3.9.1 has, and the later ones that the client uses. */
 export function kafkaMessages(side: 'request' | 'response'): KafkaMessage[] {
   return [...kafkaSchemas(), ...schemasIn('kafka4Schemas.json')].flatMap((schema) =>
     schema[side].flatMap(({ first, last, fields, sample }) =>

@@ -39,7 +39,7 @@ const COMPACT_IF_FLEXIBLE = new Map<AnyType, string>([
   [nullableBytes, 'RECORDS'],
 ]);
 
-/** The layout of a version, in the notation of the fixture. */
+/** Describes a type's layout in one version, in the notation that KafkaSchemas.java prints. */
 export function layoutOf(type: AnyType, version: number, isFlexible: boolean): string {
   if (isStruct(type)) return structLayout(type, version, isFlexible);
   if (isNullableStruct(type)) return `${structLayout(type.present, version, isFlexible)}?`;

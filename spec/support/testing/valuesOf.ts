@@ -31,7 +31,7 @@ const VALUES = new Map<AnyType, fc.Arbitrary<unknown>>([
   [nullableBytes, fc.option(buffers)],
 ]);
 
-/** Any value that the version can carry. Fields that it does not have keep their fallback. */
+/** Generates arbitrary values of a type for one version. Fields that the version lacks get their fallback value. */
 export function valuesOf(type: AnyType, version: number, isFlexible: boolean): fc.Arbitrary<unknown> {
   if (isStruct(type)) {
     const entries = Object.entries(type.fields);
