@@ -1,10 +1,10 @@
 import type { TestGroup } from '../group/TestGroup';
 import { JavaConsumer } from '../jvm/JavaConsumer';
 
-/** For groups whose leader assigns the partitions. With `group.protocol=consumer`, the broker has these settings. */
+/** Timeouts for the classic group protocol. With `group.protocol=consumer`, the broker sets them instead. */
 const CLASSIC = { 'session.timeout.ms': '6000', 'heartbeat.interval.ms': '500' };
 
-/** The Java consumer of this release as a member of a coordinator group. */
+/** Starts the Java consumer of a Kafka release as a member of a coordinator group. */
 export async function joinJava(
   group: TestGroup,
   release: string,

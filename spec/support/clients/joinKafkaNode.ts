@@ -34,12 +34,15 @@ class KafkaNodeMember implements Member {
   readonly consumerId: string;
   readonly messages: Delivered[] = [];
   readonly errors: string[] = [];
-  /** The messages whose offsets the next owner may not see, for the reasons in docs/guide/moving-from-kafka-node.md. */
+  /**
+   * The messages that another member may receive again, because kafka-node gave up their partition before it had
+   * committed them. See docs/guide/moving-from-kafka-node.md.
+   */
   readonly repeatable: string[] = [];
   owned: readonly string[] = [];
   readonly #process: LineProcess;
   readonly #releasesBeforeCommit: boolean;
-  /** The number of messages that it had received when it last committed. */
+  /** The number of messages that kafka-node had received at its last commit, which it makes when a rebalance starts. */
   #committed = 0;
 
   constructor(options: KafkaNodeOptions) {
@@ -60,7 +63,7 @@ class KafkaNodeMember implements Member {
     return [state, ...this.errors, this.#process.logTail()].join('\n');
   }
 
-  /** Calls `close(true)`. */
+  /** Closes the consumer with `close(true)`, which commits, and waits for its process to exit. */
   async stop(): Promise<void> {
     this.#process.writeLine('close');
     const how = await withDeadline(this.#process.exited, CLOSE_LIMIT_MS, `end of ${this.consumerId}`);
@@ -75,7 +78,7 @@ class KafkaNodeMember implements Member {
     switch (line.line) {
       case 'message':
         this.messages.push(line.message);
-        // It does not wait for the running fetch before it commits and gives up a partition.
+        // kafka-node commits and gives up a partition without waiting for the fetch in flight.
         if (!this.owned.includes(partitionOf(line.message))) this.repeatable.push(messageOf(line.message));
         break;
       case 'rebalancing':

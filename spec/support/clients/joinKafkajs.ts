@@ -13,14 +13,17 @@ export interface KafkajsOptions {
 }
 
 interface Received extends Delivered {
-  /** Its place in the order of everything, see `nextInOrder`. */
+  /** The sequence number from `nextInOrder`, which shows which member received a message first. */
   readonly at: number;
 }
 
-/** kafkajs's only assignor under the name that other clients use. Its leader then assigns in turn, ours in ranges. */
+/**
+ * The only assignor of kafkajs (round robin), renamed to "range" so that kafkajs can share a group with other clients.
+ * The assignment is then round robin if kafkajs leads the group, and by range if our connector does.
+ */
 const range: PartitionAssigner = (options) => ({ ...PartitionAssigners.roundRobin(options), name: 'range' });
 
-/** A kafkajs consumer. */
+/** Starts a kafkajs consumer as a member of a coordinator group. */
 export async function joinKafkajs(
   group: TestGroup,
   { strategy = 'range', fromBeginning = true }: KafkajsOptions = {},
@@ -50,11 +53,11 @@ export async function joinKafkajs(
     },
   });
   const stop = (): Promise<void> => consumer.disconnect();
-  // kafkajs does not always commit before it joins again, so a message may be repeated if it was the first to get it.
+  // kafkajs does not always commit before it rejoins, so allow duplicates of the messages that it received first.
   group.excuse((repetition) => {
     const receiptOf = (all: readonly Delivered[]): number => {
       const found = all.find((one) => messageOf(one) === messageOf(repetition));
-      // Clients in other processes have no place in the order.
+      // Messages that were received in other processes have no sequence number.
       return found !== undefined && 'at' in found ? Number(found.at) : Infinity;
     };
     const at = receiptOf(messages);

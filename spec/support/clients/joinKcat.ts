@@ -3,7 +3,7 @@ import type { LoadedGroup } from '../group/loadedGroup';
 import type { Member } from '../group/Member';
 import { LineProcess } from '../LineProcess';
 
-/** Ends kcat in the clean way at the end of stdin, which kcat itself does not read. */
+/** A shell script that runs kcat and sends it SIGTERM when stdin ends. kcat itself does not read stdin. */
 const SHELL = 'kcat "$@" & read line; kill $!; wait $!';
 const LEAVE_LIMIT_MS = 60_000;
 const SETTINGS = [
@@ -11,16 +11,22 @@ const SETTINGS = [
   'heartbeat.interval.ms=500',
   'log_level=0', // librdkafka's threads would write into the middle of kcat's lines
 ];
-/** librdkafka detects the versions that a broker supports only since 0.10. */
+/** Settings for Kafka 0.9. Brokers support the ApiVersions request only since 0.10, so librdkafka must be told. */
 const SETTINGS_OF_09 = ['api.version.request=false', 'broker.version.fallback=0.9.0'];
 
-/** Such as "% Group g rebalanced (memberid rdkafka-1): assigned: shared [0], shared [1]". */
+/**
+ * Matches kcat's log line for an eager rebalance, such as
+ * "% Group g rebalanced (memberid rdkafka-1): assigned: shared [0], shared [1]".
+ */
 const EAGER_CHANGE = /^% Group .*: (assigned|revoked): (.*)$/;
-/** Such as "% Group g rebalanced: incremental revoke of 1 partition(s) (memberid rdkafka-1, …): shared [0]". */
+/**
+ * Matches kcat's log line for a cooperative rebalance, such as
+ * "% Group g rebalanced: incremental revoke of 1 partition(s) (memberid rdkafka-1, …): shared [0]".
+ */
 const COOPERATIVE_CHANGE = /^% Group .*: incremental (assignment|revoke) of .*\): (.*)$/;
 
 export interface Kcat extends Member {
-  /** Each "topic/partition" that was revoked or lost so far, as often as that happened. */
+  /** The partitions that were revoked or lost so far, as "topic/partition", with one entry for each time. */
   readonly revoked: readonly string[];
 }
 
@@ -71,7 +77,8 @@ export function joinKcat(
     get log() {
       return `kcat owns ${owned.join(' ')}, has ${messages.length} messages. ${kcat.logTail()}`;
     },
-    // If a message arrives just after the signal, kcat commits it without printing it, and nobody ever receives it.
+    // Pause the load first. If a message arrives just after SIGTERM, kcat commits it without printing it, so the
+    // message would count as lost.
     stop: () => group.whileQuiet(end),
     [Symbol.asyncDispose]: end,
   };

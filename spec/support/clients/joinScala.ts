@@ -2,7 +2,7 @@ import type { Reading } from '../group/Member';
 import type { TestGroup } from '../group/TestGroup';
 import { JvmMember, type JvmMemberOptions } from '../jvm/JvmMember';
 
-/** The original connector as a member of a ZooKeeper group. */
+/** Starts Kafka's original Scala connector as a member of a ZooKeeper group. */
 export async function joinScala(
   group: TestGroup,
   options: Reading & Partial<Pick<JvmMemberOptions, 'release' | 'zookeeperConnect' | 'properties'>> = {

@@ -21,13 +21,16 @@ export type KafkaNodeLine =
   | { readonly line: 'rebalanced'; readonly owned: readonly string[] }
   | { readonly line: 'error'; readonly error: string };
 
-/** What both classes have in common. The types of `ConsumerGroup` lack `topicPayloads`. */
+/** What `ConsumerGroup` and `HighLevelConsumer` have in common. The types of `ConsumerGroup` lack `topicPayloads`. */
 interface Consumer extends EventEmitter {
   readonly topicPayloads: readonly { readonly topic: string; readonly partition: number | string }[];
   close(commit: boolean, callback: (error?: Error | null) => void): void;
 }
 
-/** After its first fetch, it then commits only in a rebalance and when it is closed, so the specs know its offsets. */
+/**
+ * The interval is so long that, after its first fetch, kafka-node commits only in a rebalance and when it is closed.
+ * The specs therefore know which offsets it has committed.
+ */
 const AUTO_COMMIT_INTERVAL_MS = 600_000;
 
 function createConsumer({ groupId, id, topic, ...servers }: KafkaNodeOptions): unknown {

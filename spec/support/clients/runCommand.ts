@@ -1,11 +1,14 @@
 import { spawn } from 'node:child_process';
 
 export interface CommandOptions {
-  /** Lines for its stdin, which then ends. */
+  /** Lines to write to the program's stdin, which is then closed. */
   readonly input?: readonly string[];
-  /** Default 30,000. */
+  /** The program is killed after this time. Default: 30,000. */
   readonly timeoutMs?: number;
-  /** For Java programs. It is passed in the environment, because errors show the arguments. */
+  /**
+   * The classpath of a Java program. It is passed as CLASSPATH, to keep it out of error messages, which list the
+   * arguments.
+   */
   readonly classpath?: string;
 }
 
@@ -14,7 +17,7 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** Runs an external program until it exits. An exit code other than 0 is an error that contains its output. */
+/** Runs an external program until it exits. Rejects with the program's output unless the exit code is 0. */
 export async function runCommand(
   file: string,
   args: readonly string[],

@@ -1,4 +1,7 @@
-/** Sarama, franz-go and its server kfake. Go downloads and builds them at their first use. */
+/**
+ * Runs the Go clients Sarama and franz-go, and franz-go's fake cluster kfake. They are downloaded and built on first
+ * use.
+ */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 
@@ -27,7 +30,7 @@ async function program(): Promise<string> {
   return path.join(folder, 'program');
 }
 
-/** A member of a coordinator group, whose client id is the name of its client. */
+/** Starts a Go client as a member of a coordinator group. Its client id is the name of the library. */
 export async function joinGo(group: TestGroup, client: GoClient, strategy: string): Promise<Member> {
   const { name, topic, bootstrapServers } = group;
   const messages: Delivered[] = [];
@@ -61,7 +64,7 @@ export async function joinGo(group: TestGroup, client: GoClient, strategy: strin
   });
 }
 
-/** Two brokers. Partitions cannot be added. */
+/** Starts a kfake cluster with two brokers. It does not support `addPartitions`. */
 export async function startKfake(): Promise<BasicCluster> {
   const lines: string[] = [];
   const child = new LineProcess({

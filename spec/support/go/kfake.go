@@ -8,7 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 )
 
-// Prints the addresses of the brokers. Each line "TOPIC PARTITIONS" creates a topic, and is answered with its name.
+// Runs a kfake cluster and prints the addresses of its brokers. For each input line "TOPIC PARTITIONS", it creates that
+// topic and prints its name.
 func runKfake(commands *bufio.Scanner) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(2))
 	check(err)

@@ -1,4 +1,5 @@
-// Kafka programs in Go for the specs: members of a group, and a server. Each prints lines, and ends with its stdin.
+// Kafka programs for the specs: group members that use Sarama or franz-go, and a kfake cluster. Each prints its events
+// as lines on stdout, and exits when stdin ends.
 package main
 
 import (

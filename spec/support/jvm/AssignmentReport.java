@@ -5,9 +5,9 @@ import java.util.TreeMap;
 import kafka.javaapi.consumer.ConsumerConnector;
 
 /**
- * Prints an event "assigned" before a member starts to fetch, with the partitions that it believes each thread of the
- * group to have. Connectors from 0.9 on pass this to a listener. Older ones have no such listener, hence the
- * reflection.
+ * Prints an "assigned" event before a member starts to fetch. The event lists the partitions of each thread in the
+ * group, as this member has computed them. Connectors from 0.9 on pass that assignment to a rebalance listener. Older
+ * ones have no such listener, so this class uses reflection.
  */
 final class AssignmentReport {
   private AssignmentReport() {}

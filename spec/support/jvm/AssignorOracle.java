@@ -44,7 +44,7 @@ public final class AssignorOracle {
     Runtime.getRuntime().halt(0);
   }
 
-  /** The source of an AssignmentContext: the client itself up to 0.8, and a ZkUtils around it from 0.9 on. */
+  /** Connects to ZooKeeper. Returns what an AssignmentContext needs: a ZkClient up to 0.8, a ZkUtils from 0.9 on. */
   private static Object connect(String connect) throws Exception {
     for (Method method : Class.forName("kafka.utils.ZkUtils").getMethods()) {
       if (method.getName().equals("apply") && method.getParameterCount() == 4) {
@@ -78,8 +78,8 @@ public final class AssignorOracle {
   }
 
   /**
-   * Up to 0.10.1, an assignment contains the member's own partitions and their threads. Later ones contain those of
-   * each member, by its id.
+   * Adds the partitions of an assignment and their threads to owners. Up to 0.10.1, an assignment contains only the
+   * member's own partitions. In later releases, it contains one such map for each consumer id.
    */
   private static void addOwners(Map<String, String> owners, Iterable<?> assignment) {
     for (Iterator<?> entries = assignment.iterator(); entries.hasNext(); ) {

@@ -3,10 +3,10 @@ import { startOracle } from './startOracle';
 
 const LIMIT_MS = 90_000;
 
-/** Thread ids by "topic/partition", or the reason why a member failed. */
+/** An assignment as thread ids by "topic/partition", or the reason why the assignor failed for a member. */
 export type JvmAssignment = ReadonlyMap<string, string> | { readonly refused: string };
 
-/** The assignments that a release's assignors compute for groups whose registrations are in ZooKeeper. */
+/** Runs the Scala assignors of a Kafka release on groups whose members are registered in ZooKeeper. */
 export class AssignorOracle implements AsyncDisposable {
   readonly #jvm: JvmCommands;
 
@@ -21,8 +21,8 @@ export class AssignorOracle implements AsyncDisposable {
   }
 
   /**
-   * Uses both strategies. `members` must be the consumer ids of the whole group. All of them must agree on the
-   * assignment.
+   * Computes the group's assignment with both strategies. `members` must be the consumer ids of the whole group. If
+   * they disagree about a partition, the result of that strategy is `refused`.
    */
   async assign(
     group: string,

@@ -3,7 +3,7 @@ import { startOracle } from './startOracle';
 
 const LIMIT_MS = 90_000;
 
-/** Values by name, or the message of the exception. */
+/** The values that the JVM has read, by name, or its exception if it has rejected the properties. */
 export type JvmResponse = ReadonlyMap<string, string> | { readonly refused: string };
 
 /** Reads properties files with java.util.Properties and the ConsumerConfig of a release. */
@@ -19,12 +19,12 @@ export class ConfigOracle implements AsyncDisposable {
     return new ConfigOracle(await startOracle({ what, mainClass: 'ConfigOracle', release }));
   }
 
-  /** The properties in a file with these bytes. */
+  /** Returns the properties that Java reads from a file with these bytes. */
   load(bytes: Buffer): Promise<JvmResponse> {
     return this.#ask('load', bytes);
   }
 
-  /** The values of the resulting ConsumerConfig, by the names of its getters. */
+  /** Builds a ConsumerConfig from a file with these bytes, and returns its values by getter name. */
   config(bytes: Buffer): Promise<JvmResponse> {
     return this.#ask('config', bytes);
   }

@@ -28,7 +28,10 @@ public final class JavaConsumer {
   private static final long POLL_MS = 100;
 
   private static volatile boolean stopping = false;
-  /** close() commits by itself. The last poll before it may still give up partitions. */
+  /**
+   * True during close(), which commits by itself, so the listener need not. The flag `stopping` is set too early for
+   * that, because the last poll may still revoke partitions.
+   */
   private static boolean closing = false;
 
   private JavaConsumer() {}
@@ -98,7 +101,7 @@ public final class JavaConsumer {
       try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8))) {
         for (String line; (line = in.readLine()) != null; ) if (line.equals("stop")) stopping = true;
       } catch (IOException broken) {
-        // A broken pipe means the same as its end.
+        // Treat a broken pipe like the end of stdin.
       }
       Runtime.getRuntime().halt(3);
     });
@@ -115,13 +118,13 @@ public final class JavaConsumer {
       isCooperative = properties.getProperty("partition.assignment.strategy", "").endsWith(".CooperativeStickyAssignor");
     }
 
-    /** The automatic commit comes before the join, and a cooperative consumer reads on after that. */
+    /** Commits for a cooperative consumer, which keeps reading after its auto-commit at the start of a rebalance. */
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
       if (isCooperative && !closing) consumer.commitSync();
       print("revoked", partitions);
     }
 
-    /** Exists since 2.4. */
+    /** Consumers call this method since Kafka 2.4. */
     public void onPartitionsLost(Collection<TopicPartition> partitions) {
       print("revoked", partitions);
     }

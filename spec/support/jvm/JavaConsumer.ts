@@ -16,7 +16,7 @@ const DEFAULTS = {
 };
 
 export interface JavaConsumerOptions {
-  /** The Kafka release whose consumer it is. */
+  /** The Kafka release to take the consumer from. */
   readonly release: string;
   readonly bootstrapServers: string;
   readonly group: string;
@@ -37,9 +37,9 @@ export class JavaConsumer implements AsyncDisposable {
   readonly consumerId = `java-${process.pid}-${++started}`;
   readonly messages: Delivered[] = [];
   readonly errors: string[] = [];
-  /** "topic/partition" */
+  /** The partitions that the consumer owns, as "topic/partition". */
   owned: readonly string[] = [];
-  /** Each "topic/partition" that was revoked or lost so far, as often as that happened. */
+  /** The partitions that were revoked or lost so far, as "topic/partition", with one entry for each time. */
   readonly revoked: string[] = [];
   readonly #jvm: JavaProcess;
 
@@ -53,7 +53,7 @@ export class JavaConsumer implements AsyncDisposable {
     });
   }
 
-  /** Does not wait for its partitions. */
+  /** Starts the consumer's JVM. Does not wait until the consumer has been assigned partitions. */
   static async start(options: JavaConsumerOptions): Promise<JavaConsumer> {
     const { release, bootstrapServers, group, topics, properties = {} } = options;
     const jars = await kafkaJars(release);
@@ -76,7 +76,7 @@ export class JavaConsumer implements AsyncDisposable {
     this.owned = [];
   }
 
-  /** Does not wait for a clean end, for which the cluster may be gone already. */
+  /** Kills the JVM without a clean shutdown, because the cluster may already be gone. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#jvm.hasExited) await this.#jvm.kill();
   }

@@ -4,7 +4,7 @@ import java.util.Map;
 final class JsonLines {
   private JsonLines() {}
 
-  /** Fields are alternating names and values. The values are JSON. */
+  /** Prints an event. The fields are alternating names and values, and each value must already be JSON. */
   static void print(String event, String... fields) {
     StringBuilder json = new StringBuilder("{\"event\":").append(quote(event));
     for (int i = 0; i < fields.length; i += 2) json.append(',').append(quote(fields[i])).append(':').append(fields[i + 1]);

@@ -36,7 +36,7 @@ import kafka.message.MessageAndMetadata;
  */
 public final class JvmMember {
   private final Properties properties;
-  /** The arguments after the two hyphens. */
+  /** The command-line arguments after "--", which say what to subscribe to. */
   private final List<String> subscription;
   private final String consumerId;
   private final AtomicLong messages = new AtomicLong();
@@ -111,7 +111,7 @@ public final class JvmMember {
           else stopped.countDown();
         }
       } catch (IOException broken) {
-        // A broken pipe means the same as its end.
+        // Treat a broken pipe like the end of stdin.
       }
       Runtime.getRuntime().halt(3);
     }, "stdin");
@@ -119,7 +119,7 @@ public final class JvmMember {
     thread.start();
   }
 
-  /** There is also one bean per topic, which is skipped. */
+  /** Prints the connector's total OwnedPartitionsCount. Skips the MBeans that have the count for a single topic. */
   private static void printOwnedCount() {
     MBeanServer beans = ManagementFactory.getPlatformMBeanServer();
     try {

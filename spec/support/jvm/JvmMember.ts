@@ -5,7 +5,7 @@ import { compileJava, kafkaJars } from '../cluster/kafkaJars';
 import type { MemberSubscription } from '../members/subscription';
 import { waitFor, withDeadline } from '../waitFor';
 
-/** The sources of a member. */
+/** The Java classes in this folder that are compiled for a member. */
 const SOURCES = ['JvmMember', 'AssignmentReport', 'JsonLines', 'OwnerNodes', 'StreamThreads', 'TakenChunks'];
 
 const START_LIMIT_MS = 90_000;
@@ -51,9 +51,9 @@ type JvmEvent =
 
 let started = 0;
 
-/** The original connector as a member of a group, in a separate JVM. */
+/** Kafka's original Scala connector as a member of a group, in a separate JVM. */
 export class JvmMember implements AsyncDisposable {
-  /** In the order in which they were delivered. */
+  /** The delivered messages, in the order of delivery. */
   readonly messages: JvmMessage[] = [];
   readonly errors: string[] = [];
   /** The delivered messages by thread, topic and the number of their chunk. */
@@ -61,10 +61,10 @@ export class JvmMember implements AsyncDisposable {
   readonly #jvm: JavaProcess;
   #owned: ReadonlyMap<string, string> = new Map();
   #assigned: ReadonlyMap<string, string> | null = null;
-  /** All reported values of the metric. */
+  /** All values of the metric OwnedPartitionsCount that the JVM has reported. */
   readonly #ownedCounts: number[] = [];
   #consumerId: string | null = null;
-  /** Whether it has reported that it committed and left the group. */
+  /** Whether the JVM has reported that the member has committed and left the group. */
   #done = false;
   #isHolding = false;
 
@@ -107,20 +107,20 @@ export class JvmMember implements AsyncDisposable {
     }
   }
 
-  /** "group_consumer.id", as in /consumers/G/ids. */
+  /** The member's name in /consumers/GROUP/ids: `group.id` and `consumer.id`, joined by an underscore. */
   get consumerId(): string {
     return this.#consumerId ?? '';
   }
 
-  /** Thread ids by "topic/partition", from the last report about the owner nodes that name this member. */
+  /** The partitions that this member owns in ZooKeeper ("topic/partition" to thread id), as last reported by the JVM. */
   get owned(): ReadonlyMap<string, string> {
     return this.#owned;
   }
 
   /**
-   * The partitions that this member believes each thread of the group to have ("topic/partition" to thread id), for
-   * the topics that it reads. With `range`, only its own. Null with 0.8, which does not report them, and before the
-   * first successful rebalance.
+   * The group's assignment as this member has computed it ("topic/partition" to thread id), for the topics that it
+   * reads. With `range`, it contains only the member's own partitions. Null before the first successful rebalance, and
+   * with 0.8, which does not report assignments.
    */
   get assigned(): ReadonlyMap<string, string> | null {
     return this.#assigned;
@@ -143,7 +143,10 @@ export class JvmMember implements AsyncDisposable {
     return this.#ownedCounts.at(-1) ?? 0;
   }
 
-  /** Does the work while a stream waits with a message or chunk that it has just taken, as its thread may on a busy machine. */
+  /**
+   * Blocks a stream's thread right after it has taken a message or a chunk, runs `work`, and then lets the thread
+   * continue. This simulates a thread that stalls on a busy machine.
+   */
   async whileHolding(what: 'message' | 'chunk', work: () => Promise<void>): Promise<void> {
     this.#isHolding = false;
     this.#jvm.writeLine(`hold ${what}`);
@@ -183,7 +186,7 @@ export class JvmMember implements AsyncDisposable {
     }
   }
 
-  /** Like a crash: nothing is committed, and the session remains until it times out. */
+  /** Kills the JVM, as in a crash: nothing is committed, and the ZooKeeper session remains until it times out. */
   async kill(): Promise<void> {
     await this.#jvm.kill();
   }
@@ -197,7 +200,7 @@ export class JvmMember implements AsyncDisposable {
     this.#jvm.resume();
   }
 
-  /** Does not wait for a clean shutdown, because the cluster may already be gone. */
+  /** Kills the JVM without a clean shutdown, because the cluster may already be gone. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.#jvm.hasExited ? Promise.resolve() : this.kill();
   }

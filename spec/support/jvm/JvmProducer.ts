@@ -8,12 +8,12 @@ import { Producer } from '../produce/Producer';
 export type Codec = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
 
 export interface JvmProducerOptions {
-  /** The release of the producer: a folder in cluster/jars. Clusters have the same field. */
+  /** The Kafka release of the producer, which names a folder in cluster/jars. A cluster has the same `kafka` field. */
   readonly kafka: string;
   readonly brokers: readonly ServerAddress[];
-  /** Default none. lz4 exists from 0.8.2 on, zstd from 2.1 on. */
+  /** The compression codec. Default: none. lz4 needs Kafka 0.8.2 or later, and zstd needs 2.1. */
   readonly codec?: Codec;
-  /** Required for begin, commit and abort. From 0.11 on. */
+  /** Required for `begin`, `commit` and `abort`. Transactions need Kafka 0.11 or later. */
   readonly transactionalId?: string;
   /** Settings of the producer, such as "batch.size". */
   readonly properties?: Readonly<Record<string, string>>;
@@ -27,15 +27,15 @@ export interface JvmHeader {
 export interface JvmOutgoing {
   readonly key?: Buffer | string | null;
   readonly value?: Buffer | string | null;
-  /** In milliseconds, from 0.10 on. Default: the time of the producer. */
+  /** The timestamp in milliseconds, which needs Kafka 0.10 or later. Default: the producer's current time. */
   readonly timestamp?: number;
-  /** From 0.11 on. */
+  /** Record headers, which need Kafka 0.11 or later. */
   readonly headers?: readonly JvmHeader[];
 }
 
 export interface JvmSent {
   readonly offset: number;
-  /** As stored by the broker; null before 0.10. */
+  /** The timestamp that the broker has stored. Null before Kafka 0.10. */
   readonly timestamp: number | null;
 }
 
@@ -54,12 +54,13 @@ const START_LIMIT_MS = 90_000;
 const SEND_LIMIT_MS = 90_000;
 const FILL_LIMIT_MS = 600_000;
 
-/** The new producer is compiled against the first release that contains it. */
+/** The first release that contains KafkaProducer. NewSender.java is compiled against it. */
 const FIRST_NEW = '0.8.2.2';
 
 /**
- * The messages of one send() become one batch, unless they exceed "batch.size": the producer lingers until it is
- * flushed. 0.8.2 has no flush, so it lingers for as long as it takes to add the messages of one send.
+ * The default settings of KafkaProducer. It lingers until it is flushed, so the messages of one send() become one
+ * batch, unless they exceed "batch.size". 0.8.2 has no flush(), so `newProperties` gives it a short "linger.ms" that is
+ * just long enough to add the messages of one send().
  */
 const NEW_DEFAULTS = {
   acks: 'all',
@@ -108,7 +109,7 @@ export class JvmProducer implements AsyncDisposable {
     }
   }
 
-  /** Sends once, with a new producer. */
+  /** Starts a producer, sends the messages, and closes the producer. */
   static async send(
     options: JvmProducerOptions & { readonly topic: string; readonly partition?: number },
     messages: readonly JvmOutgoing[],
@@ -117,7 +118,7 @@ export class JvmProducer implements AsyncDisposable {
     return await producer.send(options.topic, options.partition ?? 0, messages);
   }
 
-  /** Fills a topic with a new producer, in batches of the default size. */
+  /** Starts a producer, fills a topic in batches of Kafka's default size, and closes the producer. */
   static async fill(options: JvmProducerOptions & Filling): Promise<void> {
     const properties = { 'batch.size': '16384', ...options.properties };
     await using producer = await JvmProducer.start({ ...options, properties });
@@ -135,7 +136,7 @@ export class JvmProducer implements AsyncDisposable {
     });
   }
 
-  /** Generates the messages in the JVM, to produce millions of them. */
+  /** Fills a topic with messages that are generated in the JVM, which is fast enough for millions of them. */
   async fill({ topic, partitions, count, valueBytes, keys = 0 }: Filling): Promise<void> {
     await this.#jvm.command(`fill ${topic} ${partitions} ${count} ${valueBytes} ${keys}`, FILL_LIMIT_MS);
   }
@@ -173,7 +174,7 @@ export class JvmProducer implements AsyncDisposable {
   }
 }
 
-/** Kafka 0.8.1 contains no other producer. */
+/** Whether to use the old Scala producer, which is the only one in Kafka 0.8.1. */
 function isOld({ kafka }: JvmProducerOptions): boolean {
   return kafka.startsWith('0.8.1.');
 }

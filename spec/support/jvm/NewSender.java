@@ -10,8 +10,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 
 /**
- * org.apache.kafka.clients.producer.KafkaProducer. It is compiled against its first release and runs with all later
- * ones, so newer methods are called by reflection: flush (0.9), timestamps (0.10), headers and transactions (0.11).
+ * Sends with KafkaProducer. This class is compiled against Kafka 0.8.2 and runs with all later releases, so it calls
+ * newer methods by reflection: flush (0.9), timestamps (0.10), headers and transactions (0.11).
  */
 final class NewSender implements Sender {
   private static final String HEADER = "org.apache.kafka.common.header.internals.RecordHeader";
@@ -94,12 +94,14 @@ final class NewSender implements Sender {
     }
   }
 
-  /** Without this method, batches are sent when they are full or have lingered. */
+  /**
+   * Flushes the producer. Before 0.9, there is no flush(), so batches are sent when they are full or after linger.ms.
+   */
   private void flush() throws Exception {
     try {
       call("flush");
     } catch (NoSuchMethodException before09) {
-      // In this case, linger.ms is short.
+      // JvmProducer.ts sets a short linger.ms for these releases.
     }
   }
 

@@ -8,14 +8,15 @@ import kafka.producer.ProducerConfig;
 import kafka.utils.VerifiableProperties;
 
 /**
- * kafka.javaapi.producer.Producer, the only producer of Kafka 0.8.1. Each send creates one message set per partition.
+ * Sends with kafka.javaapi.producer.Producer, the only producer of Kafka 0.8.1. Each send creates one message set per
+ * partition.
  */
 final class OldSender implements Sender {
   private static final int MESSAGES_PER_SEND = 200;
 
   private Producer<byte[], byte[]> producer;
 
-  /** The key for the partitioner is the partition. */
+  /** A partitioner that takes the partition key as the number of the partition. */
   public static final class AsGiven implements Partitioner {
     public AsGiven(VerifiableProperties properties) {}
 

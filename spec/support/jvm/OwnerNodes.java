@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 
-/** Polls the owner nodes of a group that name one member, in a separate session. */
+/** Polls a group's owner nodes in a separate ZooKeeper session, to find the partitions that one member owns. */
 final class OwnerNodes {
   private static final long INTERVAL_MS = 50;
 
@@ -22,7 +22,7 @@ final class OwnerNodes {
     this.consumerId = consumerId;
   }
 
-  /** Prints an event "owned" whenever they have changed, until the latch opens. */
+  /** Prints an "owned" event whenever the member's partitions have changed, until the latch is released. */
   void report(CountDownLatch stopped) throws Exception {
     ZooKeeper zookeeper = connect();
     String last = "{}";
@@ -35,7 +35,7 @@ final class OwnerNodes {
         zookeeper.close();
         zookeeper = connect();
       } catch (KeeperException.ConnectionLossException reconnects) {
-        // The next poll comes soon.
+        // The ZooKeeper client reconnects by itself, and the next poll tries again.
       }
     }
     zookeeper.close();
@@ -45,7 +45,7 @@ final class OwnerNodes {
     return new ZooKeeper(connect, 10_000, event -> {});
   }
 
-  /** Thread ids by "topic/partition". */
+  /** Returns the member's partitions, as a map from "topic/partition" to thread id. */
   private Map<String, String> read(ZooKeeper zookeeper) throws KeeperException, InterruptedException {
     Map<String, String> owned = new TreeMap<>();
     for (String topic : children(zookeeper, owners)) {
@@ -55,7 +55,7 @@ final class OwnerNodes {
           String owner = data == null ? "" : new String(data, StandardCharsets.UTF_8);
           if (owner.startsWith(consumerId + "-")) owned.put(topic + "/" + partition, owner);
         } catch (KeeperException.NoNodeException releasedMeanwhile) {
-          // It has no owner at this moment.
+          // The partition has been released since it was listed.
         }
       }
     }

@@ -58,7 +58,7 @@ const GROUPS = ['(', '(', '(?:', '(?:', '(?>', '(?>', '(?i:', '(?s-i:', '(?=', '
 const FLAGS = ['(?i)', '(?-i)', '(?s)', '(?m)', '(?d)', '(?u)', '(?U)', '(?is-m)', '(?x)', '(?)'];
 const QUANTIFIERS = ['?', '*', '+', '{0}', '{1}', '{2}', '{3}'];
 const QUOTED = ['a', '.', 'a.b', '1', 'a1-', '^]', 'b*', '\\', ''];
-/** Parts that are added by mistake or come from another dialect. */
+/** Fragments that `nextMutated` inserts: typical typos, and syntax from other regex dialects. */
 const NOISE = [
   ...Array.from('()[]{}?*+|^$.\\-&,"\'#:=!<>abdQEpuxk01 '),
   ...[
@@ -94,7 +94,7 @@ export class RegexGenerator {
     this.#draw = new Draw(seed);
   }
 
-  /** Returns a correct regex. */
+  /** Returns a regex that is built from Java's grammar, without deliberate errors. */
   next(): string {
     this.#names = 0;
     return this.#choice(this.#draw.number(4));
@@ -145,7 +145,7 @@ export class RegexGenerator {
 
   #class(depth: number): string {
     const isNegated = this.#draw.number(4) === 0;
-    // Java releases interpret complex negated classes differently.
+    // Keep most negated classes simple, because Java releases interpret complex ones differently.
     const isPlain = isNegated && this.#draw.number(10) > 0;
     const first = this.#draw.one(['', '', '', '', '', ']', '^']);
     const items = this.#repeated(1 + this.#draw.number(3), () => this.#classItem(isPlain ? 0 : depth)).join(

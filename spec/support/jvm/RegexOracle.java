@@ -10,9 +10,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * Reports which topic names a regex matches in java.util.regex: RegexOracle TOPIC... A command is a number and that
- * many lines, each with a regex in base64. The response has one item per regex: a 1 or 0 for each topic, "refused" and
- * the reason, or "slow".
+ * Reports which topic names a regex matches in java.util.regex: RegexOracle TOPIC...
+ *
+ * A command on stdin is a line with a count, followed by that many lines, each with a regex in base64. The response has
+ * one item per regex: a 1 or 0 for each topic, "refused" and the reason, or "slow" if matching has timed out.
  */
 public final class RegexOracle {
   private static final long LIMIT_MS = 1_000;
@@ -37,7 +38,7 @@ public final class RegexOracle {
         }
       });
     }
-    // A regex that backtracks for hours cannot be interrupted.
+    // Halt the JVM, because a thread may still be backtracking in a regex, which cannot be interrupted.
     Runtime.getRuntime().halt(0);
   }
 
@@ -64,7 +65,7 @@ public final class RegexOracle {
     } catch (PatternSyntaxException refused) {
       return "refused " + refused.getDescription();
     } catch (RuntimeException defect) {
-      // Some unusual classes compile, but then contain a null.
+      // Some unusual character classes compile, but then throw a NullPointerException when they are matched.
       return "refused " + defect;
     }
   }

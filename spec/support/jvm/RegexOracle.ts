@@ -3,7 +3,7 @@ import { startOracle } from './startOracle';
 
 const LIMIT_MS = 90_000;
 
-/** A 1 or 0 for each topic, "refused ..." with the reason, or "slow". */
+/** Java's result for a regex: a 1 or 0 for each topic, "refused" and the reason, or "slow" after a timeout. */
 export type JavaVerdict = string;
 
 /** Reports which topic names a regex matches in java.util.regex. */

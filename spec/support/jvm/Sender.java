@@ -8,10 +8,10 @@ interface Sender {
   /** Waits until the brokers have stored all messages. Returns one result per message, in order. */
   List<Sent> send(List<Outgoing> messages) throws Exception;
 
-  /** Like send, for many messages whose results are not needed. The supplier returns null at the end. */
+  /** Like send, for many messages whose results are not needed. The source returns null after its last message. */
   void sendAll(Source messages) throws Exception;
 
-  /** "begin", "commit" or "abort". */
+  /** Runs one step of a transaction: "begin", "commit" or "abort". */
   void transaction(String step) throws Exception;
 
   interface Source {
@@ -25,7 +25,7 @@ interface Sender {
     final Long timestamp;
     final byte[] key;
     final byte[] value;
-    /** Alternating names and values. */
+    /** The record headers, as alternating names and values. */
     final List<Object> headers;
 
     Outgoing(String topic, int partition, Long timestamp, byte[] key, byte[] value, List<Object> headers) {

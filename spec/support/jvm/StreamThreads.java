@@ -6,8 +6,8 @@ import kafka.javaapi.consumer.ConsumerConnector;
 import scala.Tuple2;
 
 /**
- * The API does not expose a stream's thread id. The connector keeps the queues of its streams by topic and thread id,
- * so this class looks for the queue from which the stream reads.
+ * Finds the thread id of a stream, which the API does not expose. The connector keeps the queues of its streams by
+ * topic and thread id, so this class looks for the queue from which the stream reads.
  */
 final class StreamThreads {
   private final ConsumerConnector connector;

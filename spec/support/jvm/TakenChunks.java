@@ -4,7 +4,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import kafka.consumer.ConsumerIterator;
 
-/** The API does not expose chunks, so this class steps between an iterator and its queue. */
+/** Reports when an iterator takes a chunk. The API does not expose chunks, so this class wraps the iterator's queue. */
 final class TakenChunks {
   /** Calls the listener whenever the iterator has taken a chunk, before it makes that chunk its current one. */
   static void listenTo(ConsumerIterator<?, ?> iterator, Callable<?> listener) throws ReflectiveOperationException {

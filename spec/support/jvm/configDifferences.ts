@@ -9,7 +9,7 @@ export type ConfigRelease = (typeof CONFIG_RELEASES)[number];
 
 export type DifferenceKind = 'ours refuses' | 'the JVM refuses' | 'another value';
 
-/** An intended difference, with its reason and the properties for which it occurs. */
+/** An intended difference between our config and the JVM's, with its reason and the properties that cause it. */
 export interface KnownDifference {
   readonly kind: DifferenceKind;
   readonly why: string;
@@ -19,7 +19,7 @@ export interface KnownDifference {
 const number = (given: Properties, name: SharedName, ifMissing: number): number =>
   Number(given[name] ?? ifMissing);
 
-/** Whether a number is below our minimum. */
+/** Whether any integer setting is below the minimum that our connector accepts. */
 function hasTooSmallNumber(given: Properties): boolean {
   return Object.entries(CONFIG_TABLE).some(
     ([name, setting]) => setting.type === 'int' && Number(given[name] ?? setting.min) < setting.min,

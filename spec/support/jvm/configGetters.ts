@@ -1,4 +1,7 @@
-/** The getters of the JVM's ConsumerConfig for the properties that both support. 0.8.2 has none for fetch.max.bytes. */
+/**
+ * The getters of the JVM's ConsumerConfig, for the properties that our connector also supports. 0.8.2 has no getter for
+ * fetch.max.bytes.
+ */
 export const CONFIG_GETTERS = {
   'group.id': 'groupId',
   'consumer.id': 'consumerId',
@@ -31,5 +34,5 @@ export const CONFIG_GETTERS = {
   'partition.assignment.strategy': 'partitionAssignmentStrategy',
 } as const;
 
-/** A property that both support. */
+/** The name of a property that both our connector and the JVM's support. */
 export type SharedName = keyof typeof CONFIG_GETTERS;

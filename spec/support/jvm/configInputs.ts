@@ -9,17 +9,17 @@ export const REQUIRED: Properties = { 'group.id': 'g', 'zookeeper.connect': 'h1:
 
 const NAMES = Object.keys(CONFIG_GETTERS) as SharedName[];
 
-/** The properties of this type that both support. */
+/** Returns the properties of this type that both our connector and the JVM's support. */
 export function namesOf(type: Setting['type']): SharedName[] {
   return NAMES.filter((name) => CONFIG_TABLE[name].type === type);
 }
 
-/** Combines each property with each value, one pair at a time. */
+/** Returns one config for each pair of a name and a value. Each also has the required properties. */
 export function eachWith(names: readonly SharedName[], values: readonly string[]): Properties[] {
   return names.flatMap((name) => values.map((value) => ({ ...REQUIRED, [name]: value })));
 }
 
-/** A digit that Java accepts, but we do not. */
+/** An Arabic-Indic digit, which Java accepts in a number, but our connector does not. */
 export const FOREIGN_DIGIT = '\u0663';
 
 export const NUMBERS: readonly string[] = [
@@ -73,7 +73,7 @@ export const WORDS: readonly string[] = [
   ...['', ' ', '0', 'true'],
 ];
 
-/** The values from Kafka's own test, and some more. */
+/** Characters that are illegal in a group id or client id: those from Kafka's own test, and some more. */
 export const BAD_CHARACTERS: readonly string[] = [
   ...['/', '\\', ',', '\0', ':', '"', "'", ';', '*', '?', ' ', '\t', '\r', '\n', '='],
   ...['@', '#', '$', '%', '&', '(', ')', '[', ']', '{', '}', '<', '>', '|', '~', '^', '!', '+', '`'],

@@ -8,9 +8,9 @@ const START_LIMIT_MS = 90_000;
 export interface OracleOptions {
   /** The name in error messages, such as "The regexes of Java". */
   readonly what: string;
-  /** The main class in this folder. It receives commands as lines. */
+  /** The name of a Java class in this folder. Its `main` reads commands from stdin, line by line. */
   readonly mainClass: string;
-  /** The release whose jars it needs; null if the JDK is enough. */
+  /** The Kafka release whose jars the program needs. Null if the JDK is enough. */
   readonly release: string | null;
   readonly args?: readonly string[];
 }
