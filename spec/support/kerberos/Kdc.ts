@@ -12,7 +12,7 @@ import { pathWithKdc, whatKerberosLacks } from './kerberosTools';
 
 const REALM = 'EXAMPLE.COM';
 
-/** Creates the realm and serves it until stdin ends. Then it removes the folder, which is its argument. */
+/** A shell script that creates the realm and runs the KDC until stdin ends. Then it removes the folder given in $1. */
 const SERVE = `
   trap 'kill $!; wait; rm -rf "$1"' EXIT
   trap exit INT TERM
@@ -21,8 +21,8 @@ const SERVE = `
   read line`;
 
 /**
- * An MIT Kerberos KDC on loopback. While it runs, the environment of this process leads connectors to it and to the npm
- * package `kerberos`, and away from the user's own tickets.
+ * An MIT Kerberos KDC on loopback. While it runs, this process's environment variables point connectors to this KDC, to
+ * the npm package `kerberos`, and to a ticket cache other than the user's own.
  */
 export class Kdc {
   readonly #folder: string;
@@ -65,17 +65,17 @@ export class Kdc {
     });
   }
 
-  /** Leads a JVM to this KDC. */
+  /** The command-line flag that makes a JVM use this KDC. */
   get jvmFlag(): string {
     return `-Djava.security.krb5.conf=${this.#pathOf('krb5.conf')}`;
   }
 
-  /** Has a line for each of the latest tickets. */
+  /** The end of the KDC's log, which has a line for each ticket that was issued. */
   get log(): string {
     return this.#process.logTail(Infinity);
   }
 
-  /** The path of a principal's keytab. The first call creates both. */
+  /** Returns the path of a principal's keytab. The first call creates the principal and the keytab. */
   async keytab(name: string): Promise<string> {
     const keytab = this.#pathOf(`${name}.keytab`);
     if (!existsSync(keytab)) {

@@ -10,15 +10,16 @@ const VERSION = '7.1.0';
 const LIMIT = { timeoutMs: 500_000 };
 
 /**
- * Installs the npm package `kerberos` outside the project's node_modules, so that `npm ci` needs no compiler, and returns
- * the folder for NODE_PATH. It compiles the package instead of running its install script, which asks GitHub for a binary.
+ * Installs the npm package `kerberos` outside the project's node_modules, so that `npm ci` needs no compiler. Returns
+ * the folder for NODE_PATH. The package is compiled here, because its install script would download a binary from
+ * GitHub.
  */
 export async function installKerberos(): Promise<string> {
   const installed = await buildOnce(path.join(CACHE, 'kerberos', VERSION), async (folder) => {
     const manifest = {
       private: true,
       dependencies: { kerberos: VERSION },
-      // npm has its own node-gyp for scripts. The debug build compiles faster.
+      // Compile in an npm script, where npm provides its own node-gyp. The debug build compiles faster.
       scripts: { compile: 'node-gyp rebuild --debug --directory node_modules/kerberos' },
     };
     await writeFile(path.join(folder, 'package.json'), JSON.stringify(manifest));
@@ -28,7 +29,7 @@ export async function installKerberos(): Promise<string> {
   return path.join(installed, 'node_modules');
 }
 
-/** Without this argument, node-gyp downloads Node's headers. */
+/** Returns the argument that points node-gyp to Node's local headers, if they exist. Otherwise it downloads them. */
 function localHeaders(): string[] {
   const prefix = path.resolve(process.execPath, '../..');
   return existsSync(path.join(prefix, 'include/node/node_api.h')) ? [`--nodedir=${prefix}`] : [];

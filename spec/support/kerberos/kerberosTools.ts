@@ -2,16 +2,16 @@ import path from 'node:path';
 
 import { isInPath } from '../cluster/javaTools';
 
-/** For the KDC, and for compiling the npm package `kerberos`. */
+/** The programs needed to run the KDC and to compile the npm package `kerberos`. */
 const TOOLS = ['krb5kdc', 'kdb5_util', 'kadmin.local', 'kinit', 'krb5-config', 'c++', 'make', 'python3'];
 const PACKAGES = 'krb5-kdc krb5-admin-server krb5-user libkrb5-dev build-essential python3';
 
-/** The programs of the KDC are in a folder that only root has in PATH. */
+/** Returns PATH with /usr/sbin added. The KDC's programs are in that folder, which only root has in PATH. */
 export function pathWithKdc(env: NodeJS.ProcessEnv = process.env): string {
   return [env['PATH'], '/usr/sbin'].join(path.delimiter);
 }
 
-/** What specs with Kerberos lack on this machine, and how to install it; null if nothing is missing. */
+/** Returns a message that names a missing program for the Kerberos specs and how to install it, or null. */
 export function whatKerberosLacks(env: NodeJS.ProcessEnv = process.env): string | null {
   const missing = TOOLS.find((tool) => !isInPath(tool, { PATH: pathWithKdc(env) }));
   if (missing === undefined) return null;

@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { errorCode } from '../../../lib/common/errorText';
 import type { ServerAddress } from '../cluster/clusterFiles';
 
-/** What an address does with a connection that it has accepted. */
+/** What the proxy at an address does with a connection that it has accepted. */
 export type Behaviour = 'forwards' | 'hangs up' | 'is silent';
 
 export const ADDRESSES = ['127.0.0.2', '127.0.0.3', '127.0.0.1'] as const;
@@ -31,13 +31,13 @@ export class AddressProxies implements AsyncDisposable {
       return proxies;
     } catch (error) {
       await proxies[Symbol.asyncDispose]();
-      // The system has chosen the port only for the first address.
+      // The OS chose a port that is free on the first address, but it may be taken on another. Try a new port.
       if (errorCode(error) === 'EADDRINUSE') return AddressProxies.to(target, ...behaviours);
       throw error;
     }
   }
 
-  /** Sets what the addresses do with new connections. Addresses without a behaviour forward. */
+  /** Sets how the proxies treat new connections, in the order of `ADDRESSES`. Those left out forward them. */
   treatNewConnections(...behaviours: readonly Behaviour[]): void {
     this.#behaviours = behaviours;
   }

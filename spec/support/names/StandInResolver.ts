@@ -3,11 +3,11 @@ import { isIP } from 'node:net';
 
 type Callback = (error: Error | null, found?: readonly LookupAddress[] | string, family?: number) => void;
 
-/** What the resolver does for one name. Specs may change it at any time. */
+/** How the stand-in resolver answers for one host name. Specs may change the fields at any time. */
 export class StandInName {
-  /** The addresses, or the code of the error. */
+  /** The IP addresses that a look-up returns, or the error code with which it fails. */
   answer: readonly string[] | 'ENOTFOUND' | 'EAI_AGAIN';
-  /** With `Infinity`, look-ups wait for `release`. */
+  /** How long a look-up takes. With `Infinity`, it waits until `release` is called. */
   delayMs = 0;
   lookUps = 0;
   /** The most look-ups that have run at the same time. */
@@ -35,7 +35,10 @@ export class StandInName {
   }
 }
 
-/** Replaces `dns.lookup` until it is disposed of. No name reaches the system's resolver, and unknown ones do not exist. */
+/**
+ * Replaces `dns.lookup` until it is disposed of. No look-up reaches the system's resolver, and names that were not
+ * added fail with ENOTFOUND.
+ */
 export class StandInResolver implements Disposable {
   readonly #names = new Map<string, StandInName>();
   readonly #original = dns.lookup;
@@ -44,7 +47,8 @@ export class StandInResolver implements Disposable {
     const lookup = (host: string, ...rest: [Callback] | [LookupOptions, Callback]): void => {
       const [{ all = false, hints }, callback]: [LookupOptions, Callback] =
         rest.length === 1 ? [{}, rest[0]] : rest;
-      // Only Node's own sockets give hints. Those of the specs' producer know nothing of bad addresses.
+      // The specs' producer cannot skip a bad address, so it must get a working one for "localhost". Its look-ups are
+      // recognized by `hints`, which Node's sockets pass, but the connector does not.
       const plain = host === 'localhost' && hints !== undefined ? '127.0.0.1' : host;
       const name = isIP(plain) === 0 ? this.#names.get(plain) : new StandInName([plain]);
       (name ?? new StandInName('ENOTFOUND')).lookUp((answer) => {

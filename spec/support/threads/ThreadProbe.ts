@@ -5,7 +5,7 @@ import { BroadcastChannel, receiveMessageOnPort, type MessagePort } from 'node:w
 import { forEachInThread, type ForEachInThreadOptions, type KafkaStream } from '../../../lib';
 import { waitFor } from '../waitFor';
 
-// Jest compiles only what the main thread loads. This lets the package's threads load lib/ as they do under tsx.
+// Jest compiles only what the main thread loads. This flag lets worker threads load lib/ through tsx.
 process.execArgv.push('--import=tsx');
 
 export interface ThreadCall {
@@ -50,12 +50,12 @@ export class ThreadProbe implements Disposable {
     return this.calls.map(({ offset, attempt }) => `${offset}#${attempt}`).join(' ');
   }
 
-  /** How many threads have begun to load the module. */
+  /** How many threads have begun to load scriptedWork.mjs. */
   get loads(): number {
     return Atomics.load(this.#loading.count, 0);
   }
 
-  /** The code of the signal's reason, for each call that has noticed an abort. */
+  /** The error code of the abort reason, for each call that has noticed that its signal was aborted. */
   get aborts(): (string | undefined)[] {
     return this.#received().flatMap((report) => ('aborted' in report ? [report.aborted] : []));
   }
@@ -74,18 +74,21 @@ export class ThreadProbe implements Disposable {
     await waitFor(() => this.loads >= count, { description: `${count} loads of the module` });
   }
 
-  /** Makes the module throw in the next `count` threads. If `isLate`, it loads, and crashes right afterwards. */
+  /**
+   * Makes scriptedWork.mjs fail to load in the next `count` threads. With `isLate`, it loads, and the thread crashes
+   * right afterwards.
+   */
   failLoads(count: number, isLate = false): void {
     Atomics.store(this.#loading.failsLate, 0, Number(isLate));
     Atomics.store(this.#loading.failsUpTo, 0, this.loads + count);
   }
 
-  /** Makes the module's top level wait for `openGate`. */
+  /** Makes scriptedWork.mjs block while it loads, until `openGate` is called. */
   blockLoads(): void {
     Atomics.store(this.#loading.isBlocked, 0, 1);
   }
 
-  /** Lets the messages "block" finish, now and later. */
+  /** Releases the threads that are blocked, such as by a message with the value "block". Later calls do not block. */
   openGate(): void {
     Atomics.store(this.#gate, 0, 1);
   }
@@ -95,7 +98,10 @@ export class ThreadProbe implements Disposable {
     this.#channel.close();
   }
 
-  /** Includes what the event loop has not delivered yet, so that a spec can be sure that a call has not started. */
+  /**
+   * Returns all reports from the threads. It also drains those that the event loop has not delivered yet, so that a
+   * spec can be sure that a call has not started.
+   */
   #received(): Report[] {
     const port = this.#channel as unknown as MessagePort;
     for (let next = receiveMessageOnPort(port); next !== undefined; next = receiveMessageOnPort(port))

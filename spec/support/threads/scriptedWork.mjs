@@ -1,4 +1,4 @@
-/** Work for `forEachInThread` that does what the value of each message says. See ThreadProbe.ts. */
+/** A handler for `forEachInThread`. The value of each message names one of the `ACTIONS` to run. See ThreadProbe.ts. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { threadId, workerData } from 'node:worker_threads';
