@@ -216,6 +216,18 @@ function needsPeers({ parts, clients, isCompared, profile: profiled }: BenchOpti
     .some(({ program, isOnNode24 }) => program !== 'connector' || isOnNode24 === true);
 }
 
+async function runPart(part: Part, options: BenchOptions): Promise<boolean> {
+  const cells = options.cells.filter((cell) => partOf(cell) === part);
+  const frame = await frameOf(part, options);
+  try {
+    return await MEASURE[part]({ ...options, cells }, frame);
+  } catch (error) {
+    // A page that cannot be written must not hide the original error.
+    await frame.publishError(error).catch((writeError: unknown) => log(String(writeError)));
+    throw error;
+  }
+}
+
 async function main(): Promise<number> {
   // Exit explicitly, so that the exit handler also ends the running client.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
@@ -229,10 +241,7 @@ async function main(): Promise<number> {
     if (!options.isBuilt) await buildClients();
     if (options.profile !== null) return await profileOne(options, clientNamed(options.profile));
     let exitCode = 0;
-    for (const part of options.parts) {
-      const cells = options.cells.filter((cell) => partOf(cell) === part);
-      if (!(await MEASURE[part]({ ...options, cells }, await frameOf(part, options)))) exitCode = 1;
-    }
+    for (const part of options.parts) if (!(await runPart(part, options))) exitCode = 1;
     return exitCode;
   } catch (error) {
     if (error instanceof UsageError) {

@@ -1,7 +1,8 @@
 /** The layout of what a run prints, and of the smaller part that the pages in results/ keep. */
+import { cellFailuresOf } from './failures';
 import { failsRun, verdictOf, type Check } from './limits';
 import { cellSections, factLines, othersText, table } from './markdown';
-import { hasRedRun, type CellResult, type Report, type RunFacts } from './results';
+import type { CellResult, Report, RunFacts } from './results';
 
 /** All that a run has measured, with the limits last. */
 export function printoutOf(part: string, facts: RunFacts, report: Report): string {
@@ -13,28 +14,41 @@ export function printoutOf(part: string, facts: RunFacts, report: Report): strin
 }
 
 export function figuresSectionOf(part: string, facts: RunFacts, report: Report): string {
-  const { summary, details, checks } = report;
-  const isComplete = checks.every((check) => verdictOf(check) !== 'not measured');
-  const opening = isComplete ? summary : ['A run failed, so some figures are missing.'];
+  const { summary, details, checks, failures = [] } = report;
+  const isComplete = failures.length === 0 && checks.every((check) => verdictOf(check) !== 'not measured');
+  const opening = isComplete
+    ? summary
+    : ['A run failed, so some figures are missing.', failureList(failures)];
   return joined([`## ${part}`, ...opening, factLines(facts).join('\n'), details.join('\n')]);
 }
 
 /** Without the measured values, because another run may have published the same figures. */
-export function verdictsSectionOf(part: string, facts: RunFacts, checks: readonly Check[]): string {
+export function verdictsSectionOf(
+  part: string,
+  facts: RunFacts,
+  { checks, failures = [] }: Pick<Report, 'checks' | 'failures'>,
+): string {
   const rows = checks.map((check) => [check.title, limitText(check), resultText(check)]);
-  const verdicts = table(['figure', 'limit', 'result'], rows);
-  return joined([`## ${part}`, factLines(facts).join('\n'), verdicts.join('\n')]);
+  const verdicts = rows.length === 0 ? [] : table(['figure', 'limit', 'result'], rows);
+  return joined([`## ${part}`, failureList(failures), factLines(facts).join('\n'), verdicts.join('\n')]);
 }
 
 /** For a part that has run without the clients with which --compare compares it. Only a failure shows all figures. */
 export function gateReport(checks: readonly Check[], cells: readonly CellResult[]): Report {
-  const hasFailed = checks.some(failsRun) || cells.some(hasRedRun);
+  const failures = cellFailuresOf(cells);
+  const hasFailed = checks.some(failsRun) || failures.length > 0;
   return {
     summary: [hasFailed ? '**FAILED.**' : 'Passed.'],
     details: cells.length === 0 ? [] : [othersText(cells)],
     raw: hasFailed && cells.length > 0 ? cellSections(cells) : [],
     checks,
+    failures,
   };
+}
+
+/** Keeps only the first line of each failure, because a client's log can follow it. */
+function failureList(failures: readonly string[]): string {
+  return failures.map((failure) => `- **FAILED:** ${failure.split('\n')[0] ?? ''}`).join('\n');
 }
 
 function measuredText(check: Check): string {
@@ -53,11 +67,19 @@ function joined(blocks: readonly string[]): string {
   return `${filled.join('\n\n')}\n`;
 }
 
+const blocksOf = (page: string): string[] => page.split(/^(?=## )/m);
+
 /** Replaces the section with the same heading, or adds it at the end. */
 export function withSection(page: string, section: string): string {
   const headingOf = (text: string): string => text.slice(0, text.indexOf('\n'));
-  const blocks = page.split(/^(?=## )/m);
+  const blocks = blocksOf(page);
   const at = blocks.findIndex((block) => headingOf(block) === headingOf(section));
   blocks[at < 0 ? blocks.length : at] = section;
   return joined(blocks);
+}
+
+/** Removes the part's section from gate.md if it only lists failures. A section with a table of verdicts stays. */
+export function withoutFailuresSection(page: string, part: string): string {
+  const isStale = (block: string): boolean => block.startsWith(`## ${part}\n`) && !/^\|/m.test(block);
+  return joined(blocksOf(page).filter((block) => !isStale(block)));
 }

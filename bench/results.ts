@@ -50,4 +50,6 @@ export interface Report {
   /** More lines that are printed, but not published. */
   readonly raw?: readonly string[];
   readonly checks: readonly Check[];
+  /** Which runs have failed and why, whether or not a check or a table uses them. */
+  readonly failures?: readonly string[];
 }

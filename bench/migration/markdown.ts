@@ -1,4 +1,5 @@
 import { TOPIC_KIND } from '../cells';
+import { failuresOf } from '../failures';
 import { isRed, medianOf, spreadOf } from '../figures';
 import { spreadText, table } from '../markdown';
 import type { Report } from '../results';
@@ -48,7 +49,10 @@ export function migrationReport(results: MigrationResults & { readonly rounds: n
   const summary = [
     `When a running group of ${members} members and ${partitions} partitions switches from ZooKeeper to the coordinator, no partition pauses for more than ${switchSilenceMs(groups.zookeeper)} ms, or ${switchSilenceMs(groups.kafka)} ms if its offsets are already in Kafka. No message was lost, and ${repeated === 0 ? 'none' : repeated} repeated.`,
   ];
-  return { summary, details, checks: migrationChecksOf(groups) };
+  const failures = STORES.flatMap((store) =>
+    failuresOf(`offsets in ${STORE_TITLES[store]}`, [groups[store]]),
+  );
+  return { summary, details, checks: migrationChecksOf(groups), failures };
 }
 
 function rowsOf(groups: MigrationRuns, columns: (rounds: readonly SwitchFigures[]) => string[]): string[][] {

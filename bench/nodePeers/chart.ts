@@ -29,6 +29,7 @@ text { font: 12px system-ui, sans-serif; fill: #1f2328 }
 interface Bar {
   readonly client: ClientName;
   readonly label: string;
+  /** NaN if one of the client's runs failed. */
   readonly perSecond: number;
   readonly mib: number;
 }
@@ -55,7 +56,11 @@ export function chartSvg({ cells, machine }: BenchResults): string {
 }
 
 function panel(cell: CellResult, left: number): string[] {
-  const fastest = Math.max(...barsOf(cell).map(({ perSecond }) => perSecond));
+  const fastest = Math.max(
+    ...barsOf(cell)
+      .map(({ perSecond }) => perSecond)
+      .filter(Number.isFinite),
+  );
   const size = cell.sizeBytes < 1024 ? `${cell.sizeBytes} B` : `${cell.sizeBytes / 1024} KiB`;
   const start = left + SIZE.label;
   const baselineOf = (line: number): number => SIZE.top + (line + 1) * SIZE.line - 4;
@@ -63,12 +68,14 @@ function panel(cell: CellResult, left: number): string[] {
     `<text class="strong" x="${start}" y="${baselineOf(0)}">Values of ${size}</text>`,
     ...barsOf(cell).flatMap(({ client, label, perSecond, mib }, at) => {
       const y = baselineOf(at + 1);
-      const length = Math.max(1, Math.round((perSecond / fastest) * SIZE.bar));
+      const hasFailed = Number.isNaN(perSecond);
+      const length = hasFailed ? 0 : Math.max(1, Math.round((perSecond / fastest) * SIZE.bar));
+      const figures = hasFailed ? 'FAILED' : `${roughRate(perSecond)}, ${rough(mib)} MiB`;
       const [bar, text] = client === OURS ? ['ours', ' class="strong"'] : ['theirs', ''];
       return [
         `<text${text} x="${start - 6}" y="${y}" text-anchor="end">${label}</text>`,
         `<rect class="${bar}" x="${start}" y="${y - 10}" width="${length}" height="12"/>`,
-        `<text${text} x="${start + length + 5}" y="${y}">${roughRate(perSecond)}, ${rough(mib)} MiB</text>`,
+        `<text${text} x="${start + length + 5}" y="${y}">${figures}</text>`,
       ];
     }),
   ];
@@ -77,7 +84,7 @@ function panel(cell: CellResult, left: number): string[] {
 function barsOf(cell: CellResult): Bar[] {
   return LABELS.flatMap(([client, label]) => {
     const perSecond = medianIn(cell, client, speed);
-    return perSecond === null || Number.isNaN(perSecond)
+    return perSecond === null
       ? []
       : [{ client, label, perSecond, mib: medianIn(cell, client, peakMib) ?? NaN }];
   });

@@ -1,4 +1,5 @@
 import type { Settings } from '../clients/job';
+import { cellFailuresOf } from '../failures';
 import { cellSections, listText, othersText, roughRange, table } from '../markdown';
 import type { CellResult, Report } from '../results';
 import { ratioText, speedText } from '../throughput/markdown';
@@ -37,7 +38,9 @@ export function peersReport({ peers, sweeps, cells }: PeerFigures): Report {
   const summary = [
     `From an uncompressed backlog, \`batches()\` is ${leads}, each with the fastest settings that we found.`,
   ];
-  return { summary, details, raw: cellSections(cells), checks: [] };
+  const trials = sweeps.map((sweep) => ({ ...sweep, name: `${sweep.name} (trial of settings)` }));
+  const failures = cellFailuresOf([...trials, ...cells]);
+  return { summary, details, raw: cellSections(cells), checks: [], failures };
 }
 
 /** The defaults count if they beat the tuned settings. */

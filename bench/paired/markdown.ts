@@ -1,4 +1,5 @@
 import { clientNamed } from '../clientTable';
+import { cellFailuresOf } from '../failures';
 import { medianOf } from '../figures';
 import { failsRun } from '../limits';
 import { listText, othersText, rate, roughRange, table } from '../markdown';
@@ -42,6 +43,7 @@ export function pairedReport({ against, pairs }: PairedResults): Report {
     summary: [[`The loops are compared with commit ${against}.`, ...changes].join(' ')],
     details,
     checks: pairedChecksOf(pairs),
+    failures: cellFailuresOf(cells),
   };
 }
 

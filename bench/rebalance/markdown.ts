@@ -1,4 +1,5 @@
 import { TOPIC_KIND } from '../cells';
+import { failuresOf } from '../failures';
 import { isRed } from '../figures';
 import { count, spreadText, table } from '../markdown';
 import type { Report } from '../results';
@@ -66,7 +67,8 @@ export function rebalanceReport(results: RebalanceResults): Report {
       ]),
     ),
   ];
-  return { summary: joinTexts(results), details, raw, checks: rebalanceChecksOf(results) };
+  const failures = GROUP_NAMES.flatMap((name) => failuresOf(GROUP_TITLES[name], [results.groups[name]]));
+  return { summary: joinTexts(results), details, raw, checks: rebalanceChecksOf(results), failures };
 }
 
 function joinTexts({ groups, plan }: RebalanceResults): string[] {

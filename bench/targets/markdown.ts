@@ -1,4 +1,5 @@
 import { TOPIC_KIND } from '../cells';
+import { cellFailuresOf, failuresOf } from '../failures';
 import { isRed } from '../figures';
 import { cellSections, othersText, table } from '../markdown';
 import type { Report } from '../results';
@@ -32,7 +33,14 @@ export function targetsReport(results: TargetResults & { readonly rounds: number
     ...cellSections([backlog]),
   ];
   const summary = ['By default, all partitions pause when a second member joins a group.'];
-  return { summary, details, raw, checks: targetChecksOf(results, rounds) };
+  const failures = [...joins.flatMap(joinFailuresOf), ...cellFailuresOf([backlog])];
+  return { summary, details, raw, checks: targetChecksOf(results, rounds), failures };
+}
+
+function joinFailuresOf({ partitions, runs }: JoinResult): string[] {
+  return MEMBERS.flatMap((name) =>
+    failuresOf(`a join with ${partitions} partitions, ${MEMBER_TITLES[name]}`, runs[name]),
+  );
 }
 
 function joinTable(joins: readonly JoinResult[]): string[] {

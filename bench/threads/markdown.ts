@@ -1,5 +1,6 @@
 import { PARTITIONS } from '../cells';
 import { clientNamed, WORK_CLIENT_NAMES } from '../clientTable';
+import { cellFailuresOf } from '../failures';
 import { cellSections, othersText, table } from '../markdown';
 import type { Report } from '../results';
 import { MIN_ROUNDS } from '../throughput/checks';
@@ -27,5 +28,11 @@ export function threadsReport(results: ThreadResults): Report {
     '- The clock runs from the first finished message to the last, which the main thread checks for every 5 ms. It leaves out starting and joining, but includes the time in which V8 and the JVM compile the code. A run counts only if the number and the checksum of its finished messages match those of the producer.',
     `- The clients take turns, and each round starts with another one. [Limits](gate.md#threads) apply to the ratio of two medians of messages per second, and need at least ${MIN_ROUNDS} rounds at full size. ${othersText(cells)}`,
   ];
-  return { summary: [], details, raw: cellSections(cells), checks: threadChecksOf(results) };
+  return {
+    summary: [],
+    details,
+    raw: cellSections(cells),
+    checks: threadChecksOf(results),
+    failures: cellFailuresOf(cells),
+  };
 }

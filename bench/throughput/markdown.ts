@@ -1,5 +1,6 @@
 import { PARTITIONS } from '../cells';
 import { clientNamed, type ClientName } from '../clientTable';
+import { cellFailuresOf } from '../failures';
 import { medianOf } from '../figures';
 import { WARM_UP } from '../liveTraffic';
 import { cellSections, othersText, rough, roughRange, roughRate, table } from '../markdown';
@@ -73,7 +74,13 @@ export function throughputReport(results: ThroughputFigures): Report {
       : [`The [method](#method) is that of \`throughput\`. ${othersText(cells)}`]),
   ];
   const checks = throughputChecksOf(cells);
-  return { summary: throughputSummary(cells), details, raw: cellSections(cells), checks };
+  return {
+    summary: throughputSummary(cells),
+    details,
+    raw: cellSections(cells),
+    checks,
+    failures: cellFailuresOf(cells),
+  };
 }
 
 /** Nothing if a partial run has no table for it. */
@@ -139,7 +146,8 @@ function latencyTable(cells: readonly CellResult[]): string[] {
 }
 
 function latencyText(rounds: readonly number[]): string {
-  return rounds.length === 0 ? '**RED**' : `${rough(medianOf(rounds))} (${roughRange(rounds)})`;
+  const hasFailed = rounds.length === 0 || rounds.some(Number.isNaN);
+  return hasFailed ? '**RED**' : `${rough(medianOf(rounds))} (${roughRange(rounds)})`;
 }
 
 /** Leaves out empty rows and columns. */

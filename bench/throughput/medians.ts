@@ -27,9 +27,9 @@ export function ratioIn(
   return above === null || below === null ? null : above / below;
 }
 
-/** One value for each round that has measured it. */
+/** The client's latency in each round, with NaN for a round that failed. */
 export function latenciesIn(cell: CellResult, client: ClientName, percentile: 'p50' | 'p99'): number[] {
   return (runsOf(cell, client) ?? []).flatMap((run) =>
-    isRed(run) ? [] : (run.latencyMs?.[percentile] ?? []),
+    isRed(run) ? NaN : (run.latencyMs?.[percentile] ?? []),
   );
 }

@@ -1,7 +1,8 @@
-import { savedSectionsOf } from '../../../bench/frame';
 import { failsRun, verdictOf, type Check, type Target } from '../../../bench/limits';
 import { figuresSectionOf, printoutOf, withSection } from '../../../bench/page';
-import type { Report, RunFacts } from '../../../bench/results';
+import type { Report } from '../../../bench/results';
+import { savedSectionsOf } from '../../../bench/SavedPages';
+import { FACTS } from './support/facts';
 
 const TIME: Target = { bound: 'at most', limit: 100 };
 const SPEED: Target = { bound: 'at least', limit: 0.5 };
@@ -29,22 +30,6 @@ describe('the verdict on a figure', () => {
 });
 
 describe('a page of results', () => {
-  const facts: RunFacts = {
-    date: '2026-01-01',
-    commit: 'abc',
-    command: 'npm run bench',
-    tookMinutes: 1,
-    machine: {
-      cores: 2,
-      processor: 'x',
-      memoryGib: 1,
-      system: 'Linux',
-      node: '20',
-      java: '17',
-      loadBefore: [],
-      loadAfter: [],
-    },
-  };
   const report = (value: number): Report => ({
     summary: ['Summary'],
     details: ['Method'],
@@ -67,24 +52,24 @@ describe('a page of results', () => {
     ['regression', false, ['gate']],
     ['startup', false, ['gate']],
   ] as const)('is written by "%s" (compared: %s) if it is one of %j', (part, isCompared, pages) => {
-    expect([...savedSectionsOf(part, isCompared, facts, report(75)).keys()]).toEqual(pages);
+    expect([...savedSectionsOf(part, isCompared, FACTS, report(75)).keys()]).toEqual(pages);
   });
 
   it('has either the figures or the verdicts, and raw figures are only printed', () => {
-    const saved = savedSectionsOf('admin', false, facts, report(75));
+    const saved = savedSectionsOf('admin', false, FACTS, report(75));
     expect(saved.get('costs')).toMatch(/^## admin\n\nSummary\n\nMeasured .*\n\nMethod\n$/s);
     expect(squeezed(saved.get('gate'))).toMatch(
       /^## admin\n\nMeasured .*\| pause \| at most 100 \| within limit \|\n$/s,
     );
     expect(saved.get('gate')).not.toMatch(/75|Summary|Method|Each run/);
-    expect(squeezed(printoutOf('admin', facts, report(75)))).toMatch(
+    expect(squeezed(printoutOf('admin', FACTS, report(75)))).toMatch(
       /Summary.*Method.*Each run.*\| pause \| 75 \| at most 100 \| within limit \|\n$/s,
     );
   });
 
   it('says that a figure is missing', () => {
-    expect(figuresSectionOf('a', facts, report(NaN))).toContain('some figures are missing');
-    expect(printoutOf('a', facts, report(NaN))).toContain('**FAILED: not measured**');
-    expect(printoutOf('a', facts, report(NaN))).not.toContain('NaN');
+    expect(figuresSectionOf('a', FACTS, report(NaN))).toContain('some figures are missing');
+    expect(printoutOf('a', FACTS, report(NaN))).toContain('**FAILED: not measured**');
+    expect(printoutOf('a', FACTS, report(NaN))).not.toContain('NaN');
   });
 });

@@ -1,0 +1,16 @@
+import { clientNamed } from './clientTable';
+import { isRed } from './figures';
+import type { CellResult } from './results';
+
+/** A line for `Report.failures` if any of the subject's runs has failed, with the reason of the first failure. */
+export function failuresOf(subject: string, runs: readonly object[]): string[] {
+  const failed = runs.filter(isRed);
+  const share = runs.length > 1 ? `, in ${failed.length} of ${runs.length} runs` : '';
+  return failed.slice(0, 1).map(({ red }) => `${subject}${share}: ${red}`);
+}
+
+export function cellFailuresOf(cells: readonly CellResult[]): string[] {
+  return cells.flatMap(({ name, clients }) =>
+    clients.flatMap(({ client, runs }) => failuresOf(`${name}, ${clientNamed(client).title}`, runs)),
+  );
+}
