@@ -10,7 +10,7 @@ const TIMEOUT_MS = 60_000;
 
 /** Writes single messages to the partitions of one broker. */
 export class RandomProducer implements Disposable {
-  /** The wall clock time of each message, by "partition@offset". */
+  /** The wall clock time at which each message was sent, by "partition@offset". */
   readonly sentAtMs = new Map<string, number>();
   readonly #connection: BrokerConnection;
   readonly #topic: string;
@@ -24,7 +24,7 @@ export class RandomProducer implements Disposable {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** The first message of a partition costs the broker more than later ones. */
+  /** Writes one message to each partition as a warm-up, because the first one costs the broker more than later ones. */
   async writeToAll(): Promise<void> {
     await inParallel(Array(this.#partitions).keys(), (partition) => this.#send(partition));
   }

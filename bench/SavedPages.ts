@@ -5,7 +5,7 @@ import { COMPARISONS, UsageError, type Part } from './options';
 import { figuresSectionOf, verdictsSectionOf, withoutFailuresSection, withSection } from './page';
 import type { Report, RunFacts } from './results';
 
-/** The page with each part's figures. A part that only compares with an earlier commit publishes none. */
+/** The page in results/ that has each part's figures. Null for parts that only compare with an earlier commit. */
 const PAGES: Readonly<Record<Part, string | null>> = {
   peers: 'latest',
   throughput: 'latest',

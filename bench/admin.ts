@@ -43,7 +43,7 @@ interface CommandFigures {
   /** Where the groups have their offsets. */
   readonly store: 'ZooKeeper' | 'Kafka' | 'both';
   readonly ms: Sides<number>;
-  /** Of the working tree. */
+  /** The peak resident size of the working tree's command, over all rounds. */
   readonly mb: number;
 }
 
@@ -52,7 +52,7 @@ interface AdminFigures {
   readonly commands: readonly CommandFigures[];
 }
 
-/** Group n reads topic n. */
+/** Calls `work` for each partition of each group. Group n reads topic n. */
 async function forEachPartition(
   work: (group: string, topic: string, partition: number) => Promise<unknown>,
 ): Promise<void> {
@@ -88,7 +88,7 @@ export async function measureAdmin({ against, rounds }: BenchOptions): Promise<A
   const commands: CommandFigures[] = [];
   const measure = async (store: CommandFigures['store'], address: readonly string[]): Promise<void> => {
     for (const command of COMMANDS) {
-      // Cold servers would slow down the side that goes first.
+      // Warm up the servers first. Otherwise they would slow down the build that is measured first.
       for (const side of SIDES) await runCommand(builds[side], command, address);
       let mb = 0;
       const ms = await alternateTimes(rounds, async (side) => {

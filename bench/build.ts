@@ -12,8 +12,8 @@ export const CLIENTS_FOLDER = path.join(BUILD, 'bench', 'clients');
 
 const JAVA_FOLDER = path.join(__dirname, 'java');
 /**
- * The programs that a release cannot compile: `poll(Duration)` exists since Kafka 2.0, and `poll(long)` until 3.9. Only
- * 1.1.1 has both the Scala connector and Jackson.
+ * The Java files that do not compile against each Kafka release. `poll(Duration)` exists since Kafka 2.0, and
+ * `poll(long)` until 3.9. Only 1.1.1 has both the Scala connector and Jackson.
  */
 const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   '0.10.2.2': ['Group.java', 'HeaderLoader.java', 'ScalaClient.java'],
@@ -33,12 +33,12 @@ export async function buildClients(): Promise<void> {
   await compile(ROOT, 'bench/tsconfig.build.json', 'bench/build/lib');
 }
 
-/** Compiles a project of the sources in `root`, and joins the modules of the package that it writes to `libFolder`. */
+/** Compiles a TypeScript project in `root`, and then bundles the package that it has written to `libFolder`. */
 export async function compile(root: string, project: string, libFolder: string): Promise<void> {
   const bundler = path.join(root, 'etc', 'bundleEntry.js');
   try {
     await run(process.execPath, [TSC, '-p', project, '--noCheck'], { cwd: root });
-    // Early commits have none.
+    // Early commits have no bundler script.
     if (existsSync(bundler)) await run(process.execPath, [bundler, libFolder], { cwd: root });
   } catch (error) {
     throw new Error(`the build failed:\n${(error as { stdout?: string }).stdout ?? ''}`, { cause: error });

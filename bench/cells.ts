@@ -9,28 +9,31 @@ export type Codec = (typeof CODECS)[number];
 
 export const PARTITIONS = 12;
 
-/** One kind of work, with which the clients are compared. */
+/** A cell is one workload on which the clients are measured: a kind of topic, a Kafka release and a message count. */
 export interface Cell {
-  /** For --cells and the tables. */
+  /** The name that --cells takes and the tables show. */
   readonly name: string;
-  /** throughput/markdown.ts describes them, and threads/markdown.ts the last one. */
+  /** The kinds of workload are described in throughput/markdown.ts, and 'work' in threads/markdown.ts. */
   readonly kind: 'backlog' | 'tiny' | 'headers' | 'large' | 'keys' | 'live' | 'seeks' | 'require' | 'work';
   readonly kafka: KafkaVersion;
   readonly sizeBytes: number;
   readonly codec: Codec;
   readonly partitions: number;
   readonly latencyMs: (typeof LATENCIES)[number];
-  /** Number of messages for fast clients. Slow clients read a share of a backlog. */
+  /** The number of messages that each client reads in one run. */
   readonly messages: number;
-  /** The rate of live traffic. */
+  /** Messages per second that the producer writes. Only set in cells with live traffic. */
   readonly perSecond?: number;
-  /** Live messages before those that count. Default: see liveTraffic.ts. */
+  /** The number of live messages that are sent before the measurement starts. Default: WARM_UP in liveTraffic.ts. */
   readonly warmUpMessages?: number;
-  /** Steps of computing for each message, in a cell of the kind 'work'. Without them, the work is to parse its JSON. */
+  /** Xorshift steps to compute for each message, in a cell of the kind 'work'. If unset, the client parses the JSON. */
   readonly steps?: number;
 }
 
-/** The other cells are variations of this one. Its release is the last one that has both ZooKeeper and coordinators. */
+/**
+ * The base cell, of which the others are variations. Its Kafka release is the last one that supports both ZooKeeper
+ * groups and coordinator groups.
+ */
 export const TOPIC_KIND = {
   name: 'backlog-100-none',
   kind: 'backlog',
@@ -45,7 +48,10 @@ function cell(kind: Cell['kind'], messages: number, changes: Partial<Cell> = {})
   return { ...TOPIC_KIND, name: kind, kind, messages, ...changes };
 }
 
-/** `thousands` has the number of messages for each of CODECS. Kafka 0.10 lacks the last one. */
+/**
+ * Returns one cell per codec. `thousands` has their message counts in thousands, in the order of CODECS. A codec
+ * without a count is left out, because Kafka 0.10 lacks zstd.
+ */
 function byCodec(name: string, changes: Partial<Cell>, thousands: readonly number[]): Cell[] {
   return CODECS.flatMap((codec, at) =>
     thousands[at] === undefined
@@ -62,9 +68,10 @@ function live(partitions: number, perSecond: number, seconds: number): Cell {
   });
 }
 
-/** A backlog takes the fastest client about a second. */
+/** All cells. Each backlog is so large that the fastest client needs about a second to read it. */
 export const CELLS: readonly Cell[] = [
-  // First, before the system has gigabytes to write to disk. Clients commit every 5 s, so equally often in these times.
+  // The live cells run first, before the OS has gigabytes of backlogs to flush to disk. Their durations are multiples
+  // of the commit interval of 5 s, so that each run includes the same number of commits.
   ...[12, 500].flatMap((partitions) => [live(partitions, 2000, 5), live(partitions, 100, 10)]),
   cell('require', 1),
   ...byCodec('tiny', { kind: 'tiny' }, [2000, 400, 800, 800, 500]),
@@ -73,15 +80,15 @@ export const CELLS: readonly Cell[] = [
   cell('keys', 1_000_000, { partitions: 1 }),
   ...byCodec('backlog-100', {}, [5000, 3000, 4000, 4000, 3000]),
   ...byCodec('backlog-1024', { sizeBytes: 1024 }, [1000, 600, 800, 800, 400]),
-  // The last on its broker, which so many partitions slow down.
+  // This cell runs last on its broker, because 10,000 partitions slow the broker down.
   cell('seeks', 10_000, { partitions: 10_000 }),
-  // With one partition, the round trip sets the limit, and not the processor.
+  // With one partition, throughput is limited by the round trip time instead of the processor.
   cell('backlog', 200_000, { name: 'distant', sizeBytes: 1024, partitions: 1, latencyMs: 20 }),
   ...byCodec('old-100', { kafka: '0.10.2.2' }, [3000, 2000, 2500, 2500]),
   ...byCodec('old-1024', { kafka: '0.10.2.2', sizeBytes: 1024 }, [1000, 400, 600, 600]),
 ];
 
-/** "live-500" selects "live-500-100" and "live-500-2000". */
+/** Whether `start` is the cell's name or its first words: "live-500" matches "live-500-100" and "live-500-2000". */
 export function isNamed({ name }: Cell, start: string): boolean {
   return `${name}-`.startsWith(`${start}-`);
 }

@@ -3,9 +3,9 @@ import type { Job, Manner } from './clients/job';
 import { CONFLUENT_VERSION } from './peers';
 
 interface Traits extends Manner {
-  /** Name in the tables. */
+  /** The client's name in the tables of results. */
   readonly title: string;
-  /** A file in clients/, or the program in java/ or go/. */
+  /** The program that runs the client: a file in clients/, java/ or go/. */
   readonly program:
     | 'connector'
     | 'connectorWork'
@@ -17,23 +17,23 @@ interface Traits extends Manner {
     | 'platformatic'
     | 'kafkajs'
     | 'kafkaNode';
-  /** Default: 'zookeeper' in cells of the kind 'backlog', and otherwise 'coordinator'. */
+  /** The connector's kind of group. Default: 'zookeeper' in cells of the kind 'backlog', otherwise 'coordinator'. */
   readonly membership?: Job['membership'];
-  /** Runs on the Node of bench/package.json, and not on the one that runs the benchmark. */
+  /** Whether the client runs on the Node 24 from bench/package.json, instead of the Node that runs the benchmark. */
   readonly isOnNode24?: true;
-  /** Reads a topic in which all messages have the same key. */
+  /** Whether the client reads a topic in which all messages have the same key. */
   readonly hasHotKey?: true;
-  /** Default: BACKLOGS. */
+  /** The kinds of cell that the client can read. Default: BACKLOGS. */
   readonly kinds?: readonly Cell['kind'][];
-  /** Default: all cells of these kinds. */
+  /** Tells which cells of those kinds the client can read. Default: all of them. */
   readonly supports?: (cell: Cell) => boolean;
 }
 
 export interface Client extends Traits {
   readonly name: ClientName;
-  /** Where its compiled program is. Default: beside the build of the working tree. */
+  /** The folder with the client's compiled program. Default: CLIENTS_FOLDER, which uses the working tree's build. */
   readonly folder?: string;
-  /** It sits out the rounds after this many. Default: no limit. */
+  /** The client skips all rounds after this many. Default: no limit. */
   readonly maxRounds?: number;
 }
 
@@ -123,7 +123,7 @@ const WORK_CLIENTS = {
   'work-scala-2': { ...WORK, title: 'Scala connector, two threads', program: 'scala' },
 } satisfies Record<string, Traits>;
 
-/** The part "peers" chooses their settings. */
+/** The Node clients with tuned settings. The part "peers" finds those settings when it runs. */
 const TUNED_CLIENTS = {
   'confluent-tuned': { ...CLIENTS.confluent, title: `${CLIENTS.confluent.title}, tuned` },
   'platformatic-tuned': { ...CLIENTS.platformatic, title: `${CLIENTS.platformatic.title}, tuned` },

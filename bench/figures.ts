@@ -4,22 +4,22 @@ import type { EventLoopFigures, Percentiles } from './clients/job';
 export interface RunFigures {
   readonly tookMs: number;
   readonly messagesPerSecond: number;
-  /** User and system time of the process from its first message to its last. */
+  /** User and system time of the process from its first message to its last, per message. */
   readonly steadyCpuMicros: number;
-  /** The same, from the start of the process to its last message. */
+  /** User and system time of the process from its start to its last message, per message. */
   readonly cpuMicros: number;
   readonly maxRssBytes: number;
   /** Processor time of the JVM with ZooKeeper and the broker, per message. */
   readonly brokerCpuMicros: number;
   /** How many cores all other processes on the machine kept busy during the run. */
   readonly otherCores: number;
-  /** Only for clients that run in Node, and not with live traffic. */
+  /** Only Node clients have event loop figures, and not with live traffic. */
   readonly eventLoop?: EventLoopFigures | undefined;
-  /** From sending to delivery. Only with live traffic. */
+  /** The time from sending a message to its delivery. Only measured with live traffic. */
   readonly latencyMs?: Percentiles | undefined;
 }
 
-/** The reason why a run does not count. */
+/** A failed run, which the tables mark as RED. `red` is the reason for the failure. */
 export interface RedRun {
   readonly red: string;
 }

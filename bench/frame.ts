@@ -11,9 +11,9 @@ import { SavedPages } from './SavedPages';
 
 export const RESULTS = path.join(__dirname, 'results');
 
-/** What a part gets for its results. */
+/** The functions with which a part of the benchmark stores and publishes its results. */
 export interface Frame {
-  /** Adds the facts of the run, and writes all to build/, so that no later failure loses it. */
+  /** Adds the facts of the run to the figures, and writes both to build/, so that a later failure cannot lose them. */
   readonly keep: <T extends object>(figures: T) => Promise<T & RunFacts>;
   /** Saves the part's sections if the run is saved, and prints the report unless more will follow. */
   readonly publish: (facts: RunFacts, report: Report, isFinal?: boolean) => Promise<void>;

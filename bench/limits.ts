@@ -10,7 +10,7 @@ export interface Target {
 export interface Check {
   readonly title: string;
   readonly target: Target;
-  /** NaN if it could not be measured, whichever client failed. */
+  /** The measured value, or NaN if a run of any client that it depends on has failed. */
   readonly value: number;
   /** How many decimal places the pages show. */
   readonly digits: number;

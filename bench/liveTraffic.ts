@@ -8,12 +8,18 @@ import type { Contents } from './figures';
 import { workingCpuMs } from './machine';
 import { RandomProducer } from './RandomProducer';
 
-/** A service has run for long. At a low rate, a client would need minutes until its code is compiled. */
+/**
+ * The traffic that warms a client up, so that it behaves like a long-running service. At a low rate, its code would
+ * take minutes to be compiled.
+ */
 export const WARM_UP = { messages: 15_000, perSecond: 2000 } as const;
-/** Lets the client catch up after that. */
+/** The pause after the warm-up, in which the client catches up. */
 const PAUSE_MS = 300;
 
-/** Warms up a client that has just been started, and then writes the messages that count. Null for other cells. */
+/**
+ * Warms up a client that has just been started, and then writes the messages that are measured. Returns null if the
+ * cell has no live traffic.
+ */
 export async function writeLiveTraffic(
   { sizeBytes, perSecond, warmUpMessages = WARM_UP.messages }: Cell,
   job: Job,

@@ -7,9 +7,9 @@ import { javaCommand } from './commands';
 import type { Contents } from './figures';
 
 const LIMIT_MS = 600_000;
-/** More partitions at once could take the broker longer than the wait for a topic. */
+/** Partitions are added in steps of this size. With more at once, the wait for the topic could time out. */
 const PARTITION_STEP = 3_000;
-/** Room for two messages. A flush after each few would make loading much slower. */
+/** A `batch.size` with room for two messages. Flushing after every few messages instead would load much more slowly. */
 const TINY_BATCH_BYTES = 310;
 const run = promisify(execFile);
 
@@ -18,7 +18,10 @@ export interface LoadedTopic extends Contents {
   readonly topic: string;
 }
 
-/** Creates the topic and writes its backlog, if the cell has one, with the Java producer of the same release (java/Loader.java). */
+/**
+ * Creates the cell's topic and writes its backlog, if it has one. The producer is java/Loader.java, with the Java
+ * client of the broker's release.
+ */
 export async function loadTopic(
   cluster: TestCluster,
   javaClasspath: string,

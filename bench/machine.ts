@@ -52,13 +52,16 @@ export async function processCpuMs(pid: number): Promise<number> {
   return cpuMsIn(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''));
 }
 
-/** The same for its running threads, except the compilers of a JVM, whose work depends on what has run before. */
+/**
+ * Processor time of a process's running threads. It leaves out a JVM's compiler threads, whose work depends on what has
+ * run before.
+ */
 export async function workingCpuMs(pid: number): Promise<number> {
   const threads = await readdir(`/proc/${pid}/task`).catch(() => []);
   const times = await Promise.all(
     threads.map(async (id) => {
       const read = (file: string) => readFile(`/proc/${pid}/task/${id}/${file}`, 'utf8').catch(() => '0');
-      // In nanoseconds. Ticks are too coarse for many threads with little work.
+      // schedstat counts nanoseconds. The clock ticks in stat are too coarse for many threads with little work.
       const [name, schedule] = await Promise.all([read('comm'), read('schedstat')]);
       return name.includes('CompilerThre') ? 0 : parseInt(schedule) / 1e6;
     }),

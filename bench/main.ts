@@ -50,7 +50,9 @@ import { clientsIn, roundsIn, withMaxRounds } from './throughput/plan';
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** Each part prints its page, and resolves with whether it has passed. */
+/**
+ * The function that runs each part of the benchmark. It prints the report, and resolves with whether the part passed.
+ */
 const MEASURE: Readonly<Record<Part, (options: BenchOptions, frame: Frame) => Promise<boolean>>> = {
   throughput: measureThroughput,
   workloads: measureThroughput,
@@ -101,7 +103,7 @@ async function measureThroughput(options: BenchOptions, frame: Frame): Promise<b
       log(cell.name);
       const clients = clientsIn(cell, options).map((client) => withMaxRounds(client, options.rounds));
       cells.push(await measureCell(surroundings, cell, clients, roundsIn(cell, options)));
-      // An interrupted run keeps its results, and a page that cannot be written does not end it.
+      // Publish after each cell, so that an interrupted run keeps its results. A write error does not end the run.
       await publish(false).catch((error: unknown) => log(String(error)));
     }
   });
@@ -170,7 +172,7 @@ async function measureRebalances(options: BenchOptions, frame: Frame): Promise<b
   const results = await frame.keep({ plan, groups, assignor });
   const report = rebalanceReport(results);
   await frame.publish(results, report);
-  // The limits are for groups of the full size.
+  // A quick run ignores the limits, which apply to groups of the full size.
   return (options.isQuick || passes(report.checks)) && !Object.values(groups).some(isRed);
 }
 
@@ -181,11 +183,11 @@ async function measureMigration(options: BenchOptions, frame: Frame): Promise<bo
   const results = await frame.keep({ rounds, groups });
   const report = migrationReport(results);
   await frame.publish(results, report);
-  // A quick run must also pass on a busy machine.
+  // A quick run checks only delivery and no times, so that it also passes on a busy machine.
   return passes(options.isQuick ? deliveryChecksOf(groups) : report.checks);
 }
 
-/** Also logs the checks that fail. */
+/** Returns whether all checks pass, and logs those that fail. */
 function passes(checks: readonly Check[]): boolean {
   const failed = checks.filter(failsRun);
   for (const check of failed) {

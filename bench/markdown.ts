@@ -6,7 +6,7 @@ import type { CellResult, ClientResult, RunFacts } from './results';
 /** If other processes keep more cores busy than this, two cores are not enough for the client and the broker. */
 const QUIET_CORES = 0.25;
 
-/** The command and the machine. */
+/** The lines that say with which command, when and on which machine a part was measured. */
 export function factLines({ command, date, commit, tookMinutes, machine }: RunFacts): string[] {
   const minutes = Math.max(1, Math.round(tookMinutes));
   return [
@@ -112,10 +112,10 @@ export function rangeText(values: readonly number[], digits = 0): string {
 
 const TWO_DIGITS = { minimumSignificantDigits: 2, maximumSignificantDigits: 2 } as const;
 
-/** Two significant digits, which is as much as a few rounds can tell: 0.83, 1.0, 150. */
+/** Formats a value with two significant digits, which is all the precision that a few rounds give: 0.83, 1.0, 150. */
 export const rough = (value: number): string => value.toLocaleString('en-US', TWO_DIGITS);
 
-/** The same for a rate: 1.6M, 370k. */
+/** Formats a rate with two significant digits: 1.6M, 370k. */
 export const roughRate = (perSecond: number): string =>
   perSecond.toLocaleString('en-US', { ...TWO_DIGITS, notation: 'compact' }).replace('K', 'k');
 

@@ -12,7 +12,6 @@ import type { Surroundings } from './surroundings';
 const BROKER_WARM_UP = { messages: 40_000, perSecond: 2000 } as const;
 const warmBrokers = new WeakSet<TestCluster>();
 
-/** The job for a client that reads this topic. */
 function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic }: LoadedTopic): Job {
   const [broker] = cluster.brokers;
   if (broker === undefined) throw new Error('the cluster has no broker');
@@ -36,7 +35,9 @@ function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic }: Loa
   };
 }
 
-/** If the cell cannot be measured, all its clients are red, and the other cells keep their results. */
+/**
+ * Runs the clients in one cell. If that throws, each client gets a failed run, so that other cells keep their results.
+ */
 export async function measureCell(
   surroundings: Surroundings,
   cell: Cell,
@@ -92,7 +93,10 @@ async function runRounds(
   return new Map(turns.map(({ client, runs }) => [client, runs]));
 }
 
-/** While a new broker compiles its code, it delays live messages more than any client does. */
+/**
+ * Warms up each broker once with live traffic. While a new broker's JIT compiler is busy, the broker delays live
+ * messages more than any client does.
+ */
 export async function warmUpBroker(
   surroundings: Surroundings,
   cell: Cell,
@@ -104,7 +108,7 @@ export async function warmUpBroker(
   await measure(surroundings, { ...cell, ...BROKER_WARM_UP }, client, loaded);
 }
 
-/** Runs a client once. The cell's latency applies only meanwhile, because it would make loading slow. */
+/** Runs a client once. The proxy adds the cell's latency only during the run, because it would slow down loading. */
 export async function measure(
   { cluster, proxy, javaClasspath }: Surroundings,
   cell: Cell,
@@ -125,7 +129,6 @@ export async function measure(
   }
 }
 
-/** The list, rotated to start at another item. */
 export function rotated<T>(list: readonly T[], by: number): T[] {
   const start = list.length === 0 ? 0 : by % list.length;
   return [...list.slice(start), ...list.slice(0, start)];

@@ -17,7 +17,7 @@ const BATCH = 1_000;
 const MESSAGES = 50_000;
 const ROUNDS = 2_000;
 const SCRAPE_MS = 5_000;
-/** In percent. */
+/** The limit for the overhead of metrics, in percent. */
 const TARGET: Target = { bound: 'at most', limit: 7.2 };
 
 interface LoopFigures {

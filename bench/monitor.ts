@@ -18,7 +18,7 @@ const UPDATES = 20;
 const PAUSE_MS = 500;
 const VIEWPORT = { width: 1920, height: 1080 };
 
-/** Every curve differs between two rounds, and so do the rows that come first. */
+/** Makes up lags so that each round changes every curve, and also which rows come first. */
 const lagOf = (round: number, seed: number) => (time: number, partition: number) =>
   50_000 * (1 + Math.sin(40 * time + 3 * round + seed + partition));
 

@@ -9,7 +9,7 @@ import { clientsIn } from './throughput/plan';
 
 const CELL_PARTS = ['throughput', 'workloads', 'brokers'] as const;
 const QUICK_PARTS = [...CELL_PARTS, 'threads', 'targets', 'load', 'rebalance', 'migration'] as const;
-/** The parts with limits. `npm run test:all` runs them all, and `npm run test:release` only "regression". */
+/** The parts that run by default. `npm run test:all` runs them all, and `npm run test:release` only "regression". */
 export const PARTS = [
   ...QUICK_PARTS,
   'regression',
@@ -19,9 +19,9 @@ export const PARTS = [
   'monitor',
   'startup',
 ] as const;
-/** What --compare runs. */
+/** The parts that --compare runs. */
 export const COMPARISONS: readonly Part[] = ['peers', ...CELL_PARTS, 'threads', 'load'];
-/** Options that do not apply to the other parts, whose clients and topics are fixed. */
+/** The options that apply only to CELL_PARTS. The other parts have fixed clients and topics. */
 const THROUGHPUT_OPTIONS = ['cells', 'clients'] as const;
 const NOT_WITH_AGAINST = ['part', 'compare', 'quick', 'save', 'profile'] as const;
 
@@ -35,18 +35,18 @@ export function partOf(cell: Cell): Part {
 export interface BenchOptions {
   readonly parts: readonly Part[];
   readonly cells: readonly Cell[];
-  /** Those of the part "regression". */
+  /** The cells of the part "regression". */
   readonly pairedCells: readonly Cell[];
-  /** Of the usual number of messages. It is already applied to the cells. */
+  /** The percentage of the usual number of messages. It is already applied to `cells` and `pairedCells`. */
   readonly percent: number;
-  /** Whether other clients also run where no limit needs them. */
+  /** Whether the run compares clients (--compare or --clients), instead of running only those that the gate needs. */
   readonly isCompared: boolean;
-  /** null: each part's default. */
+  /** The clients chosen with --clients, or null for each part's default. */
   readonly clients: readonly ClientName[] | null;
-  /** null: each part's default. */
+  /** The number of rounds, or null for each part's default. */
   readonly rounds: number | null;
   readonly isQuick: boolean;
-  /** Whether to write results/ even for a partial run. */
+  /** Whether to write the pages in results/. True for a full run, and with --save. */
   readonly isSaved: boolean;
   /** Whether to use the existing build. */
   readonly isBuilt: boolean;

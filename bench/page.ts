@@ -4,7 +4,7 @@ import { failsRun, verdictOf, type Check } from './limits';
 import { cellSections, factLines, othersText, table } from './markdown';
 import type { CellResult, Report, RunFacts } from './results';
 
-/** All that a run has measured, with the limits last. */
+/** The text that a part prints: all that it has measured, with the limits last. */
 export function printoutOf(part: string, facts: RunFacts, report: Report): string {
   const { raw = [], checks } = report;
   const rows = checks.map((check) => [check.title, measuredText(check), limitText(check), resultText(check)]);
@@ -22,7 +22,9 @@ export function figuresSectionOf(part: string, facts: RunFacts, report: Report):
   return joined([`## ${part}`, ...opening, factLines(facts).join('\n'), details.join('\n')]);
 }
 
-/** Without the measured values, because another run may have published the same figures. */
+/**
+ * The part's section in gate.md. It omits the measured values, because another run may have published the same figures.
+ */
 export function verdictsSectionOf(
   part: string,
   facts: RunFacts,
@@ -33,7 +35,10 @@ export function verdictsSectionOf(
   return joined([`## ${part}`, failureList(failures), factLines(facts).join('\n'), verdicts.join('\n')]);
 }
 
-/** For a part that has run without the clients with which --compare compares it. Only a failure shows all figures. */
+/**
+ * The report of a part that has run without --compare, and so without the other clients. It prints all figures only if
+ * the part has failed.
+ */
 export function gateReport(checks: readonly Check[], cells: readonly CellResult[]): Report {
   const failures = cellFailuresOf(cells);
   const hasFailed = checks.some(failsRun) || failures.length > 0;

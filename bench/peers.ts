@@ -13,7 +13,10 @@ export const NODE_24 = path.join(MODULES, 'node', 'bin', 'node');
 export const GO_CLIENT = path.join(__dirname, 'build', 'franz-go');
 
 const CONFLUENT = '@confluentinc/kafka-javascript';
-/** Null unless it was installed by hand. Without access to GitHub, `npm ci` would compile all of librdkafka for it. */
+/**
+ * The version of Confluent's client, or null unless it was installed by hand. It is not in package.json, because
+ * without access to GitHub, `npm ci` would compile all of librdkafka for it.
+ */
 export const CONFLUENT_VERSION = installedVersion(CONFLUENT);
 
 const run = promisify(execFile);
@@ -30,7 +33,7 @@ function installedVersion(name: string): string | null {
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version : null;
 }
 
-/** Go downloads the modules of go/go.sum, and compiles only what has changed. */
+/** Builds the franz-go client. Go downloads the modules in go/go.sum, and compiles only what has changed. */
 export async function buildGoClient(): Promise<void> {
   try {
     await run('go', ['build', '-o', GO_CLIENT, '.'], { cwd: GO_FOLDER });
@@ -40,12 +43,12 @@ export async function buildGoClient(): Promise<void> {
   }
 }
 
-/** Confluent's client can be linked with another version than the one that it comes with. */
+/** The librdkafka version in use. Confluent's client can be linked with another one than it ships with. */
 function librdkafkaVersion(): string {
   return (createRequire(__filename)(CONFLUENT) as { librdkafkaVersion: string }).librdkafkaVersion;
 }
 
-/** "NAME VERSION" of each. */
+/** Returns "NAME VERSION" for each package that is installed for the benchmark. */
 export function peerVersions(): string[] {
   const [, franzGo = ''] = /franz-go v(\S+)/.exec(readFileSync(path.join(GO_FOLDER, 'go.mod'), 'utf8')) ?? [];
   const confluent =

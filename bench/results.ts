@@ -10,7 +10,7 @@ export interface ClientResult {
   readonly client: ClientName;
   readonly settings?: Settings | undefined;
   readonly messages: number;
-  /** One for each of its rounds. */
+  /** One run for each round in which the client took part. */
   readonly runs: readonly Run[];
 }
 
@@ -41,13 +41,13 @@ export function hasRedRun({ clients }: CellResult): boolean {
   return clients.some(({ runs }) => runs.some(isRed));
 }
 
-/** What a part has to say about a run. */
+/** The text and the checks that a part produces from its measurements. */
 export interface Report {
   /** The main results in plain words, one paragraph each. */
   readonly summary: readonly string[];
   /** The method and the tables, as lines of Markdown. */
   readonly details: readonly string[];
-  /** More lines that are printed, but not published. */
+  /** Further lines of Markdown, which are printed but not saved in results/. */
   readonly raw?: readonly string[];
   readonly checks: readonly Check[];
   /** Which runs have failed and why, whether or not a check or a table uses them. */

@@ -10,7 +10,7 @@ import { writeLiveTraffic } from './liveTraffic';
 import { machineCpuMs, processCpuMs } from './machine';
 import { GO_CLIENT, NODE_24 } from './peers';
 
-/** A client that takes longer than this has stopped reading. */
+/** The timeout for one run. A client that takes longer is assumed to have stopped reading. */
 const LIMIT_MS = 240_000;
 
 export interface RunSettings {
@@ -18,7 +18,7 @@ export interface RunSettings {
   readonly client: Client;
   readonly job: Job;
   readonly loaded: Contents;
-  /** The JVM with ZooKeeper and the broker. */
+  /** The process id of the JVM that runs ZooKeeper and the broker. */
   readonly brokerPid: number;
   readonly javaClasspath: string;
 }
@@ -31,7 +31,7 @@ export async function runClient(settings: RunSettings): Promise<Run> {
   } catch (error) {
     return { red: error instanceof Error ? error.message : String(error) };
   } finally {
-    // If the producer has failed, the client is still waiting.
+    // Kill the client, which would still be waiting for messages if the producer has failed.
     ended.abort();
   }
 }

@@ -1,4 +1,4 @@
-/** How long `require` of the package takes in a new process, beside the previous release. */
+/** Measures how long `require` of the package takes in a new process, compared with the previous release. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
@@ -13,7 +13,7 @@ import { timeCheckOf } from './paired/checks';
 import type { Sides } from './paired/results';
 import type { Report } from './results';
 
-/** Such short runs vary more than others, but cost little. */
+/** These short runs vary more than others but cost little, so they get many rounds. */
 const ROUNDS = 60;
 
 interface StartupFigures {

@@ -5,20 +5,20 @@ import { FaultProxy } from '../spec/support/proxy/FaultProxy';
 import { javaClasspath } from './build';
 import { KAFKAS, LATENCIES, type Cell } from './cells';
 
-/** Compile fully, and leave room for 10,000 partitions. Specs need less. */
+/** JVM flags for the broker: full JIT compilation, and a heap for 10,000 partitions. The specs need neither. */
 export const BROKER_FLAGS = ['-Xmx4g', '-XX:TieredStopAtLevel=4'];
 
-/** What the clients of a cell run in. */
+/** The cluster and the tools that a run of a client needs. */
 export interface Surroundings {
   readonly cluster: RealCluster;
-  /** Null without latency. The broker advertises its address, so no client can avoid it. */
+  /** The proxy that adds latency, or null without latency. The broker advertises it, so no client can bypass it. */
   readonly proxy: FaultProxy | null;
   readonly javaClasspath: string;
   readonly log: (line: string) => void;
 }
 
 interface ClusterKind extends Pick<Cell, 'kafka' | 'latencyMs'> {
-  /** Whether a new group waits for more members, as by default. Most runs would only lose three seconds by that. */
+  /** Whether the broker keeps its default `group.initial.rebalance.delay.ms`, which would only cost most runs 3 s. */
   readonly hasInitialDelay?: boolean;
 }
 

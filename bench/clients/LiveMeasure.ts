@@ -1,10 +1,10 @@
 import { percentilesOf, type ClientReport, type Job } from './job';
 import { Measure } from './Measure';
 
-/** Where a live message has the time of its sending, as a double. It is 0 in messages that only warm up. */
+/** The byte offset in a live message's value of its send time, a double. The time is 0 in warm-up messages. */
 export const SENT_AT = 24;
 
-/** Exact to a few microseconds, and the same in all processes. */
+/** The wall clock time, exact to a few microseconds and comparable between processes. */
 export function wallClockMs(): number {
   return performance.timeOrigin + performance.now();
 }
@@ -13,7 +13,7 @@ export function measureFor(job: Job): Measure {
   return job.isLive ? new LiveMeasure(job) : new Measure(job);
 }
 
-/** Also measures latency. Prints a line when the first message arrives, for which the producer waits. */
+/** A `Measure` that also records latency. The producer waits for the line that it prints on the first message. */
 class LiveMeasure extends Measure {
   readonly #latenciesMs: number[] = [];
   #isReading = false;

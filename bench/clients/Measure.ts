@@ -8,7 +8,10 @@ import { startProfile } from './steadyProfile';
 
 type MeasuredJob = Pick<Job, 'messages' | 'profileFile' | 'isLive'>;
 
-/** Each value starts with {"id":"0000001234". These are the positions of the two halves of the last eight digits. */
+/**
+ * Each value starts with an id, as in {"id":"0000001234". The checksum reads its last eight digits as two int32s at
+ * these byte offsets.
+ */
 const HIGH_AT = 9;
 const LOW_AT = 13;
 
@@ -21,7 +24,7 @@ export class Measure {
   /** Number of messages in the topic. */
   readonly #target: number;
   readonly #profileFile: string | null;
-  /** Null with live traffic, where its timers would cost more than the messages. */
+  /** Null with live traffic, where the watch's timers would cost more processor time than the messages. */
   readonly #eventLoop: EventLoopWatch | null;
   /** The checksum so far, as an int32. */
   #sum = 0;
@@ -37,7 +40,7 @@ export class Measure {
     this.#profileFile = profileFile;
   }
 
-  /** Returns true for the last message. */
+  /** Counts a message and adds it to the checksum. Returns true if it is the last message. */
   add(value: Buffer | null): boolean {
     if (this.messages === 0) this.begin();
     if (value === null) throw new Error('a message without a value');
@@ -46,7 +49,7 @@ export class Measure {
     return this.messages >= this.#target;
   }
 
-  /** Must be called right after the last message. */
+  /** Stops the clock and returns the figures. Must be called right after the last message. */
   report(): ClientReport {
     const tookMs = performance.now() - this.#firstMs;
     const endCpuMs = cpuMs();
@@ -63,7 +66,10 @@ export class Measure {
     };
   }
 
-  /** Starts the clock, once. A client that decodes a whole response at once must not wait for its first message. */
+  /**
+   * Starts the clock, unless it is running. A client that decodes a whole fetch response before it delivers calls this
+   * when the response arrives, so that the decoding is timed too.
+   */
   begin(): void {
     if (this.#firstMs > 0) return;
     if (this.#profileFile !== null) this.#endProfile = startProfile(this.#profileFile);
@@ -79,7 +85,7 @@ export function checksumOf(value: Buffer): number {
   return ((mixed ^ int32At(value, at)) + value.length) | 0;
 }
 
-/** `readInt32LE` checks its argument, which would make the checksum a tenth of the work for a small message. */
+/** Replaces `readInt32LE`, whose argument check would make the checksum a tenth of the work for a small message. */
 function int32At(bytes: Buffer, at: number): number {
   return (
     (bytes[at] ?? 0) |
@@ -89,7 +95,10 @@ function int32At(bytes: Buffer, at: number): number {
   );
 }
 
-/** On Linux, `maxRSS` is at least what the parent had when it started this process. */
+/**
+ * The peak resident size. It comes from /proc if possible, because on Linux `maxRSS` is at least the size that the
+ * parent had when it started this process.
+ */
 export function maxRssBytes(): number {
   const status = existsSync('/proc/self/status') ? readFileSync('/proc/self/status', 'utf8') : '';
   return Number(/VmHWM:\s*(\d+)/.exec(status)?.[1] ?? process.resourceUsage().maxRSS) * 1024;

@@ -24,7 +24,7 @@ async function main(): Promise<void> {
       .catch(reject);
   });
   const report = measure.report();
-  // Its native threads must end before the process does.
+  // The native threads of librdkafka must end before the process exits.
   await consumer.disconnect();
   reportAndExit(report);
 }

@@ -14,7 +14,7 @@ import { measureFor } from './LiveMeasure';
 
 const job = readJob();
 const measure = measureFor(job);
-/** Has the default settings of the job's kind of group. */
+/** The connector keeps the default settings for the job's kind of group. */
 const connector = new ZookeeperConsumerConnector({
   ...(job.membership === 'zookeeper'
     ? { 'zookeeper.connect': job.zookeeper }
@@ -23,7 +23,7 @@ const connector = new ZookeeperConsumerConnector({
   'auto.offset.reset': job.isLive ? 'largest' : 'smallest',
 });
 
-/** Each resolves after the last message. */
+/** The read loop for each kind of delivery. Each loop resolves after the last message. */
 const READ: Readonly<Record<Job['delivery'], () => Promise<void>>> = {
   async batches() {
     for await (const { messages } of (await openStream()).batches()) {
@@ -82,7 +82,7 @@ async function openStream<V = Buffer>(options?: StreamOptions<Buffer, V>): Promi
   return stream;
 }
 
-/** Reads the topic twice. The clock starts in between, with a seek of each partition. */
+/** Reads the topic, seeks each partition back to `nextOffset`, and reads it again. The clock starts at the seeks. */
 async function replayFrom(nextOffset: number | Date): Promise<void> {
   const { topic, partitions, messages } = job;
   let read = 0;

@@ -1,9 +1,9 @@
 /**
- * Runs members of one group, whose settings are JSON in the first argument. Takes the commands "join MEMBER TOPIC..." and
- * "leave MEMBER". Prints "rebalanced MEMBER TIME", "phase MEMBER TIME PHASE" in a migration, and for each message
+ * Runs members of one group, whose settings are JSON in the first argument. Takes the commands "join MEMBER TOPIC..."
+ * and "leave MEMBER". Prints "rebalanced MEMBER TIME", "phase MEMBER TIME PHASE" in a migration, and for each message
  * "read MEMBER TIME TOPIC/PARTITION OFFSET TIMESTAMP".
  *
- * Each member has a thread of its own, like a Java consumer. A new one takes that of a member that has left.
+ * Each member has its own thread, like a Java consumer. A new member reuses the thread of one that has left.
  */
 import { createInterface } from 'node:readline';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';

@@ -25,7 +25,7 @@ function totalOf(field: keyof typeof TALLY): number {
   return tallies.reduce((sum, tally) => (sum + Atomics.load(tally, TALLY[field])) | 0, 0);
 }
 
-/** Resolves with the time and the processor time at which so many messages are finished. */
+/** Waits until `count` messages are finished, and returns the time and the processor time at that moment. */
 async function timesAfter(count: number): Promise<{ ms: number; cpuMs: number }> {
   while (totalOf('messages') < count) await sleep(POLL_MS);
   return { ms: performance.now(), cpuMs: cpuMs() };

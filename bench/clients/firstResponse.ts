@@ -1,7 +1,7 @@
 import { subscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 
-/** More than all responses before the first fetch have together. */
+/** A socket that has read this many bytes is receiving messages: all responses before the first fetch add up to less. */
 const FETCHED_BYTES = 256 * 1024;
 
 /** Calls the listener for each socket of this process on which messages begin to arrive. */
@@ -13,7 +13,7 @@ export function onFirstResponse(listener: () => void): void {
       socket.off('data', check);
       listener();
     };
-    // Unlike `on`, this does not start the flow of data.
+    // Unlike `on`, `prependListener` does not switch the socket to flowing mode.
     socket.prependListener('data', check);
   });
 }

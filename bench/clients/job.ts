@@ -2,9 +2,9 @@ import type { ForEachOptions } from '../../lib';
 
 export type Settings = Readonly<Record<string, number>>;
 
-/** What the clients that share a program differ in. */
+/** The options that distinguish clients that run the same program. */
 export interface Manner {
-  /** All but the first two are for the connector. */
+  /** The API through which the client reads. Only the connector has others than 'batches' and 'messages'. */
   readonly delivery:
     | 'batches'
     | 'messages'
@@ -15,30 +15,30 @@ export interface Manner {
     | 'seekToOffset'
     | 'seekToTime';
   readonly forEachOptions?: Pick<ForEachOptions, 'concurrency' | 'order'> | undefined;
-  /** What require.ts loads. Default: this package. */
+  /** The module that require.ts loads. Default: this package. */
   readonly module?: string | undefined;
-  /** What another Node client gets instead of its defaults. */
+  /** Settings that override the defaults of another Node client, such as kafkajs. */
   readonly settings?: Settings | undefined;
-  /** For connectorWork.ts and the Scala connector. Default: 1. */
+  /** The number of streams in connectorWork.ts or the Scala connector. Default: 1. */
   readonly streams?: number | undefined;
   /** Whether connectorWork.ts uses `forEachInThread`. */
   readonly isInThreads?: true | undefined;
 }
 
-/** What a client has to read. It gets this as JSON in its first argument. */
+/** Describes one run of a client, which gets it as JSON in its first argument. */
 export interface Job extends Manner {
-  /** Includes the chroot. */
+  /** The value for `zookeeper.connect`, including the chroot. */
   readonly zookeeper: string;
   readonly broker: { readonly host: string; readonly port: number };
   readonly topic: string;
   readonly partitions: number;
-  /** A new group for each run. */
+  /** The group id, which is new for each run. */
   readonly group: string;
   /** Number of messages in the topic. */
   readonly messages: number;
   /** Whether to start at the end of the topic, and wait for the messages. */
   readonly isLive: boolean;
-  /** Steps of computing for each message, for clients that do work. With 0, they parse its JSON instead. */
+  /** Xorshift steps to compute for each message, in the part "threads". With 0, the client parses the JSON instead. */
   readonly steps: number;
   /** The kind of group, for the connector. */
   readonly membership: 'zookeeper' | 'coordinator';
@@ -61,7 +61,7 @@ export function percentilesOf(values: readonly number[]): Percentiles {
 
 /** How long a client blocks its event loop. */
 export interface EventLoopFigures {
-  /** Delay of timers. Other processes can add to it. */
+  /** How late timers fire. Other processes on the machine can increase this delay. */
   readonly delayMs: Percentiles;
   /** Processor time of the process between two turns of the event loop, including garbage collection threads. */
   readonly workMs: Percentiles;
@@ -71,16 +71,16 @@ export interface EventLoopFigures {
 export interface ClientReport {
   readonly messages: number;
   readonly checksum: number;
-  /** From the arrival of the first messages to the delivery of the last. */
+  /** The time from the arrival of the first messages to the delivery of the last. */
   readonly tookMs: number;
-  /** User and system time of the process during that time. */
+  /** User and system time of the process during `tookMs`. */
   readonly steadyCpuMs: number;
   /** Processor time of the process since its start. */
   readonly cpuMs: number;
   readonly maxRssBytes: number;
-  /** Only from clients that run in Node, and not with live traffic. */
+  /** Only Node clients report event loop figures, and not with live traffic. */
   readonly eventLoop?: EventLoopFigures | undefined;
-  /** From sending to delivery. Only with live traffic. */
+  /** The time from sending a message to its delivery. Only reported with live traffic. */
   readonly latencyMs?: Percentiles | undefined;
 }
 

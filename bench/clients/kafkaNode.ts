@@ -4,7 +4,7 @@ import { onFirstResponse } from './firstResponse';
 import { failAndExit, readJob, reportAndExit } from './job';
 import { Measure } from './Measure';
 
-/** Default settings, except that values are buffers, as with the other clients. */
+/** kafka-node runs with its default settings, except that it delivers values as buffers, like the other clients. */
 const job = readJob();
 const measure = new Measure(job);
 onFirstResponse(() => measure.begin());

@@ -26,7 +26,7 @@ async function main(): Promise<void> {
   }
   let isOver = false;
   await consumer.run({
-    // With autoCommit, it would commit after each batch despite the interval.
+    // With autoCommit, kafkajs would commit after each batch despite the interval.
     ...(autoCommitInterval !== undefined && { autoCommit: false, autoCommitInterval }),
     eachBatch: async (given) => {
       if (isOver) return;

@@ -1,23 +1,23 @@
-/** What a member has to join. It gets this as JSON in its first argument. */
+/** The group, topic and settings of a member process, which gets them as JSON in its first argument. */
 export interface MemberJob {
-  /** "host:port". */
+  /** The bootstrap broker, as "host:port". */
   readonly broker: string;
   readonly topic: string;
   readonly group: string;
   readonly heartbeatMs: number;
   readonly sessionMs: number;
-  /** Further settings, by the names of the Java consumer. */
+  /** Further settings, under the names that the Java consumer uses. */
   readonly settings?: Readonly<Record<string, string>>;
 }
 
-/** A write for each message would slow the member down. */
+/** Output is buffered for this long, because a write for each message would slow the member down. */
 const PRINT_INTERVAL_MS = 100;
 
 export function readMemberJob(): MemberJob {
   return JSON.parse(process.argv[2] ?? '{}') as MemberJob;
 }
 
-/** Returns a function that prints a line a little later. The process exits when its stdin ends. */
+/** Returns a function that buffers a line for the next write to stdout. Also exits the process when stdin ends. */
 export function startPrinting(): (line: string) => void {
   let lines = '';
   setInterval(() => {

@@ -1,10 +1,10 @@
 /**
- * Reads a topic again and again, with the code for metrics switched on and off in turns, and prints the CPU times. One
- * connector serves both sides: V8 compiles two equal copies so differently that this would hide the effect.
+ * Reads a topic again and again, with the code for metrics switched on and off in turns, and prints the CPU times. Both
+ * cases use the same connector, because V8 compiles two equal copies so differently that this would hide the overhead.
  */
 import { Registry } from 'prom-client';
 
-// The built entry point has its own copies of these classes.
+// Import the classes from their own modules. The bundled entry point has copies, which `addSwitches` would not patch.
 import type { KafkaStream } from '../../lib';
 import { Events } from '../../lib/common/events';
 import { HealthCheck } from '../../lib/monitoring/HealthCheck';
@@ -43,7 +43,7 @@ const LOOPS = {
 let isOn = true;
 
 function addSwitches(): void {
-  // The hot path has its own function, so that V8 inlines it as usual.
+  // `count` is on the hot path, so it gets its own wrapper, which V8 can inline as usual.
   const count = Reflect.get(BlockingQueue.prototype, 'count');
   BlockingQueue.prototype.count = function (...args) {
     if (isOn) count.apply(this, args);
@@ -80,7 +80,7 @@ async function main({
   let unscrapedMs = 0;
   for (let round = -WARM_UPS; round < rounds; round += 1) {
     const ns = { on: 0, off: 0 };
-    // A fixed order could fall in step with the garbage collector.
+    // The order is random, because a fixed one could fall in step with the garbage collector.
     for (const side of Math.random() < 0.5 ? (['on', 'off'] as const) : (['off', 'on'] as const)) {
       isOn = side === 'on';
       const [before, startedMs] = [process.cpuUsage(), performance.now()];

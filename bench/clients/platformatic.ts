@@ -4,7 +4,7 @@ import { onFirstResponse } from './firstResponse';
 import { failAndExit, readJob, reportAndExit } from './job';
 import { Measure } from './Measure';
 
-/** Events are the fastest way to read its stream. */
+/** Reads with 'data' events, which are the fastest way to consume this client's stream. */
 async function main(): Promise<void> {
   const job = readJob();
   const measure = new Measure(job);

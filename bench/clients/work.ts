@@ -1,22 +1,22 @@
 import type { Message } from '../../lib';
 import { checksumOf } from './Measure';
 
-/** What the work of one stream needs. It can be cloned for a thread. */
+/** The settings for the message handler of one stream. They can be cloned for a worker thread. */
 export interface WorkSettings {
-  /** See `Job`. */
+  /** Xorshift steps to compute for each message. With 0, the handler parses the JSON instead. */
   readonly steps: number;
-  /** In shared memory, with the fields of TALLY. Only this stream's work writes to it. */
+  /** Counters in shared memory, indexed by TALLY. Only this stream's handler writes to them. */
   readonly tally: Int32Array;
 }
 
-/** `result` is stored so that the compiler cannot leave the work out. */
+/** The indexes of the counters in a tally. `result` is stored so that the compiler cannot optimize the work away. */
 export const TALLY = { messages: 0, checksum: 1, result: 2 } as const;
 /** Keeps the tallies of two threads in different cache lines. */
 const TALLY_BYTES = 256;
 
 export const newTally = (): Int32Array => new Int32Array(new SharedArrayBuffer(TALLY_BYTES));
 
-/** Returns the work, which is the same function on the event loop and in a thread. */
+/** Returns the message handler, which is the same function on the event loop and in a thread. */
 export function workOf({ steps, tally }: WorkSettings): (message: Message) => void {
   let [messages, checksum] = [0, 0];
   return ({ value }) => {

@@ -36,7 +36,7 @@ const RULES: readonly Rule[] = [
     title: 'Single messages of 50 ms: the longest wait of a live message, ms',
     target: { bound: 'at most', limit: 2_000 },
     digits: 0,
-    // The first batch of a process has the full size, and a live message has to wait for it.
+    // Batch loops are exempt: the first batch of a process has the full size, and a live message has to wait for it.
     covers: (cell) => cell.handler === '50 ms' && !readsBatches(cell),
     figure: ({ liveWaitMs }) => liveWaitMs ?? NaN,
   },

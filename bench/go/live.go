@@ -16,7 +16,7 @@ type latencies struct {
 	ms        []float64
 }
 
-// Returns false for a message that only warms up.
+// Records the latency of a message. Returns false for a warm-up message, which does not count.
 func (l *latencies) add(value []byte) bool {
 	if !l.isReading {
 		l.isReading = true

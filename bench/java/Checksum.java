@@ -4,7 +4,7 @@
  */
 final class Checksum {
     static final int ID_DIGITS = 10;
-    /** Position after {"id":" */
+    /** The byte offset of the id in a value, which starts with {"id":" */
     private static final int ID_AT = 7;
 
     private int messages;

@@ -4,9 +4,12 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 
-/** Reads COUNT messages with the consumer from these jars and prints a report. Arguments: BROKER TOPIC GROUP COUNT. */
+/**
+ * Reads COUNT messages with the KafkaConsumer on the class path, and prints a report.
+ * Arguments: BROKER TOPIC GROUP COUNT.
+ */
 public class ConsumerClient {
-    // Only poll(long) exists in both the oldest and the newest release.
+    // This uses the deprecated poll(long), the only poll that both Kafka 0.10 and 3.9 have.
     @SuppressWarnings("deprecation")
     public static void main(String[] args) throws Exception {
         int count = Integer.parseInt(args[3]);
@@ -14,7 +17,7 @@ public class ConsumerClient {
         properties.put("bootstrap.servers", args[0]);
         properties.put("group.id", args[2]);
         properties.put("auto.offset.reset", "earliest");
-        // See throughput/peerSettings.ts.
+        // throughput/peerSettings.ts explains why CRC checks are off.
         properties.put("check.crcs", "false");
         properties.put("key.deserializer", "org.apache.kafka.common.serialization.ByteArrayDeserializer");
         properties.put("value.deserializer", "org.apache.kafka.common.serialization.ByteArrayDeserializer");

@@ -11,7 +11,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 public class Member {
     private static final long PRINT_INTERVAL_MS = 100;
 
-    // Only poll(long) exists in both the oldest and the newest release.
+    // This uses the deprecated poll(long), the only poll that both Kafka 0.10 and 3.9 have.
     @SuppressWarnings("deprecation")
     public static void main(String[] args) {
         Parent.exitWithIt();

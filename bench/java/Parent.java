@@ -1,7 +1,7 @@
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** The process that started this one. */
+/** Ties the lifetime of this process to the process that started it. */
 final class Parent {
     private Parent() {}
 

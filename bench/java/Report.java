@@ -33,7 +33,7 @@ final class Report {
             SYSTEM.getProcessCpuTime() / 1e6, maxRssBytes());
     }
 
-    /** 0 without /proc. */
+    /** The peak resident size, or 0 without /proc. */
     private static long maxRssBytes() throws Exception {
         Path status = Paths.get("/proc/self/status");
         if (!Files.exists(status)) return 0;

@@ -67,7 +67,7 @@ public class ScalaClient {
         private final KafkaStream<byte[], byte[]> stream;
         private final int steps;
         private int sum;
-        /** Is stored so that the compiler cannot leave the work out. */
+        /** The result of the work is stored so that the compiler cannot optimize the work away. */
         private int result;
 
         Worker(KafkaStream<byte[], byte[]> stream, int steps) {

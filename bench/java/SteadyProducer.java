@@ -24,7 +24,7 @@ public class SteadyProducer {
                 records.add(new ProducerRecord<>(topic, partition, null, value));
             }
         }
-        // Otherwise a slice could match the share of one member.
+        // Without shuffling, a slice could consist of exactly the partitions of one member.
         Collections.shuffle(records, new Random(1));
         Properties properties = new Properties();
         properties.put("bootstrap.servers", args[0]);

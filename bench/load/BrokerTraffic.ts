@@ -8,11 +8,10 @@ const FETCH = 1;
 const LENGTH_BYTES = 4;
 const CLIENT_ID_AT = 10;
 
-/** One connection to a broker. */
 export interface ConnectionTraffic {
   readonly brokerId: number;
   clientId: string | null;
-  /** Those that have their response. */
+  /** The number of fetch requests that have been answered. */
   fetches: number;
   fetchBytes: number;
 }
@@ -33,7 +32,7 @@ export class BrokerTraffic implements AsyncDisposable {
     return this.#proxies[0]?.address ?? '';
   }
 
-  /** All that this client has opened so far. */
+  /** All connections that this client has opened so far, including closed ones. */
   connectionsOf(clientId: string): ConnectionTraffic[] {
     return this.#connections.filter((connection) => connection.clientId === clientId);
   }

@@ -15,7 +15,7 @@ export interface LoadSurroundings {
   readonly log: (line: string) => void;
 }
 
-/** Real brokers behind proxies that count, and the members that read from them. */
+/** Real brokers behind proxies that count connections and fetches. Also starts the members that read from them. */
 export class LoadCluster implements AsyncDisposable {
   readonly servers: RealCluster;
   readonly traffic: BrokerTraffic;
@@ -48,7 +48,7 @@ export class LoadCluster implements AsyncDisposable {
     }
   }
 
-  /** The only member of a new group, whose name is also its client id. */
+  /** Starts the only member of a new group. The group id is also its client id. */
   startMember(client: LoadClient, group: string, settings: Readonly<Record<string, string>>): MemberProcess {
     const { javaClasspath } = this.#surroundings;
     const job = {

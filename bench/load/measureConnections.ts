@@ -4,13 +4,16 @@ import { LoadCluster, TOPIC, type LoadSurroundings } from './LoadCluster';
 import { LOAD } from './plan';
 import type { ConnectionResult } from './results';
 
-/** Counts the connections of all clients at once, to two brokers with one partition each. Then the second one stops. */
+/**
+ * Counts the connections that each client opens to two brokers with one partition each: while it joins, in a steady
+ * state, and after the second broker has stopped. All clients run at the same time.
+ */
 export async function measureConnections(surroundings: LoadSurroundings): Promise<ConnectionResult[]> {
   const { clients, windowMs } = surroundings.plan;
   await using cluster = await LoadCluster.start(surroundings, 2);
   const { servers, traffic } = cluster;
   await servers.createTopic(TOPIC, { partitions: 2 });
-  // The first group waits for the brokers to create the offsets topic.
+  // Run a throwaway group first, because the first group has to wait for the brokers to create the offsets topic.
   {
     await using first = cluster.startMember('connector', 'first', {});
     await cluster.untilFetching(first, 'first');

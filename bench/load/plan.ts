@@ -16,13 +16,13 @@ export interface LoadPlan {
 }
 
 export const LOAD = {
-  /** The default of ZooKeeper groups. That of coordinator groups and of Java is 500, which makes idling cheaper. */
+  /** The default fetch wait of ZooKeeper groups. Coordinator groups and Java use 500 ms, which makes idling cheaper. */
   fetchWaitMs: 100,
-  /** Shorter than any default, so that a window includes several refreshes. */
+  /** `metadata.max.age.ms` is shorter than any default, so that a measurement includes several metadata refreshes. */
   metadataAgeMs: 3_000,
   messagesPerSecond: 200,
   messageBytes: 100,
-  /** Before each window. */
+  /** How long a client gets to settle before each measurement. */
   settleMs: 3_000,
 } as const;
 

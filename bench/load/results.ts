@@ -4,17 +4,17 @@ import type { LoadClient } from './plan';
 /** The connections that one client has opened. */
 export interface ConnectionResult {
   readonly client: LoadClient;
-  /** Until it has read from all partitions, by broker. */
+  /** For each broker, the connections that the client opened until it had read from all partitions. */
   readonly toJoin: readonly { readonly fetching: number; readonly others: number }[];
-  /** To all brokers, in the window after that. */
+  /** The number of new connections to all brokers in the steady state after joining. */
   readonly steady: number;
   readonly withoutLeader: number;
 }
 
-/** What one client costs in one window. */
+/** The load that one client causes during one measurement window. */
 export interface WindowFigures {
   readonly fetchesPerSecond: number;
-  /** Of the request and the response. */
+  /** The size of a fetch request plus that of its response. */
   readonly bytesPerFetch: number;
   readonly brokerMsPerSecond: number;
   readonly clientMsPerSecond: number;
@@ -24,7 +24,7 @@ export interface FetchRun {
   readonly client: LoadClient;
   readonly partitions: number;
   readonly idle: WindowFigures;
-  /** With the median time from sending a message to its delivery. */
+  /** The figures while messages arrive. `delayMs` is the median time from sending a message to its delivery. */
   readonly busy: WindowFigures & { readonly delayMs: number };
 }
 

@@ -59,7 +59,7 @@ function rowsOf(groups: MigrationRuns, columns: (rounds: readonly SwitchFigures[
   return STORES.flatMap((store) =>
     DIRECTIONS.map((direction) => {
       const [run, start] = [groups[store], [STORE_TITLES[store], direction]];
-      // The lines after the first are the members' log.
+      // Show only the first line of the error. The rest is the members' log.
       if (isRed(run)) return [...start, `**RED: ${run.red.split('\n')[0] ?? ''}**`];
       return [...start, ...columns(run.switches.filter((one) => one.direction === direction))];
     }),
@@ -77,7 +77,7 @@ function figureColumns(rounds: readonly SwitchFigures[]): string[] {
   ];
 }
 
-/** A member can miss a short phase. */
+/** Lists the median time in each phase. A member can miss a short phase, which counts as 0 ms in that round. */
 function phaseColumns(rounds: readonly SwitchFigures[]): string[] {
   const phases = new Set(rounds.flatMap(({ phasesMs }) => Object.keys(phasesMs)));
   const medianMs = (phase: string): number => medianOf(rounds.map(({ phasesMs }) => phasesMs[phase] ?? 0));

@@ -1,6 +1,9 @@
 import type { PhaseChange } from '../rebalance/GroupProcess';
 
-/** The time in each phase that has begun since then, and has ended. A phase that comes twice gets the sum. */
+/**
+ * The time spent in each migration phase that began at `sinceMs` or later and has ended. If a phase occurs twice, its
+ * times are added.
+ */
 export function phaseTimesOf(changes: readonly PhaseChange[], sinceMs: number): Record<string, number> {
   const times: Record<string, number> = {};
   for (const [at, { phase, timeMs }] of changes.entries()) {

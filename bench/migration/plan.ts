@@ -7,7 +7,7 @@ export type Store = (typeof STORES)[number];
 
 export const STORE_TITLES: Readonly<Record<Store, string>> = { zookeeper: 'ZooKeeper', kafka: 'Kafka' };
 
-/** The commands of a round. */
+/** The two commands of a round: switch the group to the coordinator, and then back to ZooKeeper. */
 export const DIRECTIONS = ['switch', 'back'] as const;
 
 export type Direction = (typeof DIRECTIONS)[number];
@@ -24,7 +24,7 @@ export const MIGRATION = {
   calmMs: 1_000,
 } as const;
 
-/** For the longest silence at the switch, in ms. */
+/** The limits for the longest delivery pause at the switch to the coordinator, in ms. */
 export const SILENCE_TARGETS: Readonly<Record<Store, Target>> = {
   zookeeper: { bound: 'at most', limit: 2_400 },
   kafka: { bound: 'at most', limit: 2_700 },

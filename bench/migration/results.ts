@@ -3,10 +3,10 @@ import type { GroupSilences } from '../rebalance/silences';
 import type { RunFacts } from '../results';
 import type { Direction, Store } from './plan';
 
-/** One command. */
+/** The figures of one switch, to the coordinator or back. */
 export interface SwitchFigures extends GroupSilences {
   readonly direction: Direction;
-  /** Until the command has returned, and all partitions deliver again. */
+  /** The time from the start of the command until it has returned and all partitions deliver again. */
   readonly tookMs: number;
   /** The time that one member has spent in each phase on the way. */
   readonly phasesMs: Readonly<Record<string, number>>;

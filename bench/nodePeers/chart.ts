@@ -6,7 +6,7 @@ import { LABELS, OURS } from './plan';
 
 export const CHART_FILE = 'latest.svg';
 
-/** In pixels. A column has a label, a bar and a figure in each line. */
+/** The chart's layout, in pixels. Each line of a column has a label, a bar and a figure. */
 const SIZE = { margin: 20, top: 62, line: 17, label: 175, bar: 170, figure: 115 } as const;
 const COLUMN = SIZE.label + SIZE.bar + SIZE.figure;
 

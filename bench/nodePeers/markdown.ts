@@ -43,7 +43,9 @@ export function peersReport({ peers, sweeps, cells }: PeerFigures): Report {
   return { summary, details, raw: cellSections(cells), checks: [], failures };
 }
 
-/** The defaults count if they beat the tuned settings. */
+/**
+ * Says how much faster this package is than the peer, with the peer's tuned or default settings, whichever are faster.
+ */
 function leadText({ name, label }: NodePeer, cells: readonly CellResult[]): string[] {
   const clients = [name, `${name}-tuned`] as const;
   const leads = cells.map((cell) =>

@@ -12,11 +12,14 @@ import { withMaxRounds } from '../throughput/plan';
 import { LABELS, NODE_PEERS, OURS, PEER_CELLS, SWEEP_PERCENT } from './plan';
 
 export interface PeerFigures extends Pick<BenchResults, 'peers' | 'cells'> {
-  /** For each cell, one run of each candidate. */
+  /** For each cell, one trial run with each candidate for the tuned settings. */
   readonly sweeps: readonly CellResult[];
 }
 
-/** In each cell, tries the candidates of each Node client, and then measures the fastest beside its defaults. */
+/**
+ * In each cell, tries the candidate settings of each Node client, and then measures the client with the fastest of them
+ * and with its defaults.
+ */
 export async function measurePeers(
   { percent, rounds }: BenchOptions,
   log: Surroundings['log'],
@@ -31,7 +34,7 @@ export async function measurePeers(
     for (const cell of PEER_CELLS.map((whole) => scaled(whole, percent))) {
       log(cell.name);
       const isInstalled = (client: Client): boolean => canRead(client, cell);
-      // Our run warms up the broker for the first candidate.
+      // This package runs first, to warm up the broker for the first candidate.
       const tried = [clientNamed(OURS), ...candidates].filter(isInstalled);
       const sweep = await measureCell(surroundings, scaled(cell, SWEEP_PERCENT), tried, 1);
       const clients = LABELS.map(([name]) => ({

@@ -2,10 +2,10 @@ import { CELLS, isMainCell } from '../cells';
 import type { Settings } from '../clients/job';
 import type { ClientName } from '../clientTable';
 
-/** Some clients need minutes for a backlog, so they read only the uncompressed ones. */
+/** The comparison uses only the uncompressed backlogs, because some clients need minutes for each backlog. */
 export const PEER_CELLS = CELLS.filter((cell) => isMainCell(cell) && cell.codec === 'none');
 
-/** The share of a cell's messages with which each candidate is tried. */
+/** The percentage of a cell's messages with which each candidate for the tuned settings is tried. */
 export const SWEEP_PERCENT = 20;
 
 export interface NodePeer {
@@ -15,7 +15,10 @@ export interface NodePeer {
 }
 
 const FETCH_BYTES = [64, 256, 1024, 4096].map((kib) => kib * 1024);
-/** Two of the clients would otherwise commit after each fetch, which counts against small ones. */
+/**
+ * The commit interval of kafkajs and @platformatic/kafka. Without one, they commit after each fetch, which penalizes
+ * small fetch sizes.
+ */
 const COMMIT_MS = 5000;
 
 export const NODE_PEERS: readonly NodePeer[] = [
@@ -32,7 +35,8 @@ export const NODE_PEERS: readonly NodePeer[] = [
   {
     name: 'confluent',
     label: 'Confluent (Node)',
-    // By default it moves 1.5 s of messages into JavaScript at once, and stops fetching for 1 s when its queue is full.
+    // By default, this client moves 1.5 s of messages into JavaScript at once, and stops fetching for 1 s when its
+    // queue is full.
     candidates: [64, 256, 1024, 4096].map((messages) => ({
       'js.consumer.max.batch.size': messages,
       'js.consumer.max.cache.size.per.worker.ms': 1,
@@ -43,7 +47,7 @@ export const NODE_PEERS: readonly NodePeer[] = [
 
 export const OURS = 'connector-batches';
 
-/** All clients of the comparison. */
+/** All clients of the comparison, with their labels in the table and the chart. */
 export const LABELS: readonly (readonly [ClientName, string])[] = [
   [OURS, 'this package'],
   ['franz-go', 'franz-go'],

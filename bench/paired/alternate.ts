@@ -6,8 +6,9 @@ import { ROUNDS } from './plan';
 import { byTraffic, redRunOf, SIDES, type Pair, type Side, type Sides } from './results';
 
 /**
- * Runs both sides in each cell, round after round, and swaps their order each time. Unless `rounds` is given, it goes on
- * until the verdict is clear, first for live traffic and then for backlogs. A failed run ends it at once.
+ * Runs the earlier commit and the working tree in each cell, round after round, and swaps their order each time. Unless
+ * `rounds` is given, the rounds go on until the verdict is clear, first for live traffic and then for backlogs. A
+ * failed run ends all rounds at once.
  */
 export async function alternate(
   client: ClientName,
@@ -27,7 +28,7 @@ export async function alternate(
   return pairs;
 }
 
-/** The same for a program of which only the time is compared. */
+/** Like `alternate`, but for a program of which only the duration is compared. */
 export async function alternateTimes(
   rounds: number | null,
   msOf: (side: Side) => Promise<number>,

@@ -9,7 +9,10 @@ import { UsageError } from '../options';
 
 const run = promisify(execFile);
 
-/** Builds a commit's package in `build`, unless an earlier run has. `folder` has the working tree's clients, which load it. */
+/**
+ * Builds a commit's package in the folder `build`, unless an earlier run has done so. `folder` gets a copy of the
+ * working tree's client programs, which load that package.
+ */
 export async function buildCommit(
   revision: string,
 ): Promise<{ commit: string; build: string; folder: string }> {
@@ -40,7 +43,7 @@ async function buildLib(commit: string, build: string): Promise<void> {
     await run('git', ['archive', '--output', archive, commit], { cwd: ROOT });
     await run('tar', ['-xf', archive], { cwd: sources });
     await compile(sources, 'tsconfig.build.json', 'dist');
-    // Last, so that an interrupted build is not taken for a finished one.
+    // Rename last, so that an interrupted build is not mistaken for a finished one.
     await rename(path.join(sources, 'dist'), path.join(build, 'lib'));
   } finally {
     await rm(sources, { recursive: true });

@@ -1,11 +1,11 @@
 import { CELLS, type Cell } from '../cells';
 import { CLIENT_NAMES, clientNamed, type ClientName } from '../clientTable';
 
-/** How much worse than before a mean may be. */
+/** The fraction by which a mean of the working tree may be worse than that of the earlier commit. */
 export const TOLERANCE = 0.1;
 /** A mean that is this many standard errors away from its limit needs no more rounds. */
 export const CLEAR_ERRORS = 2.5;
-/** Fewer rounds say too little about the error. */
+/** The range for the number of rounds. Fewer than the minimum give too poor an estimate of the standard error. */
 export const ROUNDS = { min: 6, max: 30 } as const;
 
 /** The clients that read with this package's public API. */
@@ -19,7 +19,7 @@ export const LOOPS: readonly ClientName[] = [
   'connector-pipeline',
 ];
 
-/** The speed of a machine drifts, so the time goes into many short pairs of runs instead of a few long ones. */
+/** Shorter versions of three cells. A machine's speed drifts, so many short pairs of runs beat a few long ones. */
 const SHORTENED: Readonly<Record<string, Partial<Cell>>> = {
   'live-12-2000': { messages: 5000, warmUpMessages: 6000 },
   'backlog-100-none': { messages: 1_000_000 },

@@ -4,7 +4,7 @@ import type { Pair, Sides } from './results';
 
 /** A figure of the working tree, divided by that of the commit. */
 export interface Ratio {
-  /** NaN if a run has failed. */
+  /** The ratio, or NaN if a run has failed. */
   readonly value: number;
   /** The standard error, as a share of the value. NaN after a single round. */
   readonly error: number;
@@ -16,9 +16,9 @@ const meanOf = (values: readonly number[]): number => sumOf(values) / values.len
 export const valuesOf = (runs: readonly Run[], figure: Figure): number[] =>
   runs.map((run) => (isRed(run) ? NaN : figure(run)));
 
-/** Null if the figure applies to none of the cells. */
+/** The mean ratio of a figure over the cells, or null if the figure applies to none of them. */
 export function meanRatioOf(pairs: readonly Pair[], figure: Figure): Ratio | null {
-  // The producer sets the speed of live traffic.
+  // Speed does not apply to live traffic, where the producer sets the rate.
   const cells = pairs
     .filter(({ cell }) => figure !== speed || cell.kind !== 'live')
     .map(({ before, now }) => ({ before: valuesOf(before, figure), now: valuesOf(now, figure) }));

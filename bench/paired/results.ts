@@ -2,7 +2,7 @@ import type { Cell } from '../cells';
 import type { ClientName } from '../clientTable';
 import { isRed, type RedRun, type Run } from '../figures';
 
-/** The commit, and the working tree. */
+/** The two sides of a comparison: 'before' is the earlier commit, and 'now' is the working tree. */
 export const SIDES = ['before', 'now'] as const;
 export type Side = (typeof SIDES)[number];
 export type Sides<T> = Readonly<Record<Side, readonly T[]>>;
@@ -14,14 +14,14 @@ export interface Pair extends Sides<Run> {
 }
 
 export interface PairedResults {
-  /** The hash of the commit. */
+  /** The hash of the earlier commit. */
   readonly against: string;
   readonly pairs: readonly Pair[];
 }
 
 export const redRunOf = ({ before, now }: Pair): RedRun | undefined => [...before, ...now].find(isRed);
 
-/** Each is judged by itself, so that a gain in one cannot hide a loss in the other. */
+/** Live traffic and backlogs get separate verdicts, so that a gain in one cannot hide a loss in the other. */
 const TRAFFICS = ['live traffic', 'backlogs'] as const;
 export type Traffic = (typeof TRAFFICS)[number];
 

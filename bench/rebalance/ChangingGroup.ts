@@ -15,7 +15,7 @@ import type { ChangeFigures } from './results';
 import { hasMovesSince, silencesOf, type Silences } from './silences';
 import { zookeeperOf, type Stage } from './stages';
 
-/** A group that still moves partitions after so many periods does not settle. */
+/** How often `#watch` waits for a period in which no partition moves, before it gives up. */
 const MAX_PERIODS = 5;
 
 /** The names sort in the order in which the members start, so `range` moves the same partitions in every round. */
@@ -44,7 +44,7 @@ export class ChangingGroup {
     this.#topics = topics;
   }
 
-  /** Starts the members that stay. */
+  /** Starts the members that stay in the group for all rounds. */
   async start(): Promise<void> {
     const { members, topics, partitionsPerTopic } = this.#plan;
     const names = Array.from({ length: members }, () => memberName(this.#started++));
@@ -53,7 +53,7 @@ export class ChangingGroup {
     await this.#untilAllRead(Date.now());
   }
 
-  /** A round that is not watched. */
+  /** Lets a member join and leave without measuring anything. */
   async warmUp(): Promise<void> {
     const name = memberName(this.#started++);
     await this.#join(name, this.#topics);
@@ -95,7 +95,7 @@ export class ChangingGroup {
     await change();
     await delay(Math.max(0, fromMs + TIMING.watchMs - Date.now()));
     for (let period = 0; period < MAX_PERIODS; period++) {
-      // The longest of many waits grows with their number, so both periods have the same length.
+      // The calm period is as long as the change, because a longer period would tend to have a longer maximum wait.
       const calmMs = Date.now();
       const toMs = calmMs + (calmMs - fromMs);
       await delay(toMs - calmMs);
@@ -110,19 +110,25 @@ export class ChangingGroup {
     throw new Error('the group does not settle');
   }
 
-  /** Both clients count their heartbeats from the last rebalance. */
+  /**
+   * Waits for this point (0 to 1) of the heartbeat interval. The connector and Java both start the interval at the last
+   * rebalance.
+   */
   async #untilPhase(phase: number): Promise<void> {
     const heartbeatMs = usesConsumerProtocol(this.#name) ? TIMING.consumerHeartbeatMs : TIMING.heartbeatMs;
     const passedMs = (Date.now() - this.#members.rebalancedMs(memberName(0))) % heartbeatMs;
     await delay((phase * heartbeatMs - passedMs + heartbeatMs) % heartbeatMs);
   }
 
-  /** Waits for the messages that were sent before this time. */
+  /** Waits until each partition has delivered the messages that were sent before this time. */
   #untilAllRead(timeMs: number): Promise<void> {
     return this.#members.untilAllDeliver(timeMs - TIMING.loadIntervalMs * TIMING.slices);
   }
 
-  /** The server numbers all writes, also those that fail, such as a claim of a partition that has an owner. */
+  /**
+   * Returns ZooKeeper's last transaction id (zxid), as a count of writes. It includes failed writes, such as a claim of
+   * a partition that has an owner.
+   */
   async #writes(): Promise<number> {
     const server = zookeeperOf(this.#cluster)?.zookeeperServers[0];
     if (server === undefined) return 0;

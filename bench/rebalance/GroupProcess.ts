@@ -13,11 +13,11 @@ export interface PhaseChange {
 export class GroupProcess implements AsyncDisposable {
   readonly #process: LineProcess;
   #readings: Reading[] = [];
-  /** The last reading of each partition. */
+  /** The last delivered message of each partition. */
   readonly #newest = new Map<string, Reading>();
   /** When each member last finished a rebalance. */
   readonly #rebalancedMs = new Map<string, number>();
-  /** By member. */
+  /** The migration phases that each member has seen. */
   readonly #phases = new Map<string, readonly PhaseChange[]>();
 
   constructor([command, args]: Command) {
@@ -36,7 +36,7 @@ export class GroupProcess implements AsyncDisposable {
     return this.#phases.get(member) ?? [];
   }
 
-  /** Keeps only the last reading of each partition. */
+  /** Discards the recorded messages, except for the last one of each partition. */
   forget(): void {
     this.#readings = [...this.#newest.values()];
   }
@@ -49,7 +49,7 @@ export class GroupProcess implements AsyncDisposable {
     this.#process.writeLine(`leave ${member}`);
   }
 
-  /** Waits until the last readings of the partitions meet the condition. */
+  /** Waits until the last delivered messages of the partitions meet the condition. */
   async until(description: string, condition: (newest: readonly Reading[]) => boolean): Promise<void> {
     await waitFor(() => condition([...this.#newest.values()]), {
       description,
@@ -70,7 +70,7 @@ export class GroupProcess implements AsyncDisposable {
     );
   }
 
-  /** Each group is used once, so its members need not leave it. */
+  /** Kills the process. Each group is used only once, so its members need not leave it cleanly. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.#process.kill();
   }

@@ -4,13 +4,13 @@ import { javaCommand } from '../commands';
 import { bootstrapServersOf } from '../surroundings';
 import type { Stage } from './stages';
 
-/** In each interval, one of the slices of the partitions gets a message. */
+/** The producer divides the partitions into `slices`. In each interval, it writes to each partition of one slice. */
 interface Pace {
   readonly loadIntervalMs: number;
   readonly slices: number;
 }
 
-/** New topics, to which java/SteadyProducer.java writes. */
+/** Creates topics, and keeps writing to them with java/SteadyProducer.java. */
 export class SteadyLoad implements AsyncDisposable {
   readonly #producer: LineProcess;
 
@@ -28,7 +28,7 @@ export class SteadyLoad implements AsyncDisposable {
     const servers = bootstrapServersOf(cluster);
     const load = [servers, topics.join(), partitions, TOPIC_KIND.sizeBytes, loadIntervalMs, slices];
     const [command, args] = javaCommand(javaClasspath, 'SteadyProducer', load);
-    // The optimizing compiler would take more processor time than it saves.
+    // Switch off the JVM's optimizing compiler, which would take more processor time than it saves.
     return new SteadyLoad(
       new LineProcess({ command, args: ['-XX:TieredStopAtLevel=1', ...args], onLine: () => false }),
     );

@@ -31,12 +31,12 @@ export function rebalanceChecksOf({ groups, assignor }: RebalanceFigures): Check
   ];
 }
 
-/** How much longer than usual the partitions that stay are silent. NaN if the run failed. */
+/** How much longer than usual the partitions that keep their owner pause during the change. NaN if the run failed. */
 export function stayMsOf(run: GroupRun, change: Change): number {
   return isRed(run) ? NaN : summaryOf(run, change).longerMs.median;
 }
 
-/** How long the partitions that move are silent. NaN if the run failed. */
+/** How long the partitions that change their owner pause. NaN if the run failed. */
 export function moveMsOf(run: GroupRun, change: Change): number {
   return isRed(run) ? NaN : summaryOf(run, change).meanMoveMs;
 }

@@ -104,7 +104,7 @@ function silenceTable({ groups }: RebalanceResults): string[] {
 }
 
 function silenceColumns(run: GroupRun, change: Change): string[] {
-  // The lines after the first are the members' log.
+  // Show only the first line of the error. The rest is the members' log.
   if (isRed(run)) return [`**RED: ${run.red.split('\n')[0] ?? ''}**`];
   const { stayMs, calmMs, longerMs, moved, moveMs, meanMoveMs, repeated } = summaryOf(run, change);
   return [

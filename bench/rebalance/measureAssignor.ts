@@ -10,18 +10,21 @@ const PARTITIONS = 10_000;
 const MEMBERS = 1000;
 
 export interface AssignorFigures {
-  /** Such as "1,000 topics, chain, half are new". */
+  /** A description of the group, such as "1,000 topics, chain, half are new". */
   readonly shape: string;
-  /** For the plan and the withholding. */
+  /** The time that `stickyAssignment` and `withhold` take together. */
   readonly ms: number;
   /** The longest time between two turns of the event loop. */
   readonly longestBlockMs: number;
 }
 
-/** The topics of the member with this index. */
+/** Returns the topics that the member with this index subscribes to. */
 type Subscription = (topics: readonly string[], index: number, draw: Draw) => readonly string[];
 
-/** Each member reads the topics from its own place on, as far as those of so many members go. */
+/**
+ * Overlapping subscriptions. The topics are divided evenly among all members, and each member subscribes to `members`
+ * consecutive shares, starting with its own.
+ */
 const chain =
   (members: number): Subscription =>
   (topics, index) =>
@@ -80,7 +83,7 @@ function idOf(index: number): string {
   return `member-${String(index).padStart(4, '0')}`;
 }
 
-/** All members, of which the earlier ones have divided the partitions among themselves. */
+/** Returns `all` members, with the partitions that they own after a rebalance among only the `earlier` ones. */
 async function afterRebalance(
   all: readonly ClaimingMember[],
   earlier: readonly ClaimingMember[],

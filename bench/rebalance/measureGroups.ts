@@ -48,7 +48,7 @@ async function measureOn(
     });
     load.assertRunning();
     runs.push([name, run]);
-    // The end of a session is a write, which must not count for the next group.
+    // ZooKeeper counts the end of a session as a write, which must not be attributed to the next group.
     await waitFor(async () => (await countSessions()) <= sessions, {
       description: "the members' sessions end",
     });

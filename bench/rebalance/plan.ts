@@ -1,11 +1,11 @@
 /**
- * In the order in which they run. The first has no target, and warms up the broker. Java comes last, so it finds the
- * coordinator's code compiled.
+ * The groups that run on the cluster with ZooKeeper, in their order. The first has no limit, and warms up the broker.
+ * Java comes last, so that the coordinator's code is already compiled.
  */
 export const CLASSIC_GROUPS = ['zookeeper-eager', 'zookeeper-cooperative', 'coordinator', 'java'] as const;
 /**
- * With `group.protocol=consumer`, on a broker of their own. Here Java warms it up: its only figure with a target depends on
- * the interval of heartbeats, not on the broker's speed.
+ * The groups with `group.protocol=consumer`, which run on their own broker. Java goes first and warms the broker up,
+ * because the only Java figure that a limit uses depends on the heartbeat interval, not on the broker's speed.
  */
 export const CONSUMER_GROUPS = ['java-consumer', 'consumer'] as const;
 export const GROUP_NAMES = [...CLASSIC_GROUPS, ...CONSUMER_GROUPS] as const;
@@ -31,11 +31,14 @@ export const CHANGES = ['join', 'leave'] as const;
 
 export type Change = (typeof CHANGES)[number];
 
-/** With heartbeats of 5 s, each change takes long, so only those that have a target are measured. */
+/**
+ * The changes that are measured. With the protocol `consumer`, heartbeats of 5 s make each change slow, so only joins
+ * are measured, which have a limit.
+ */
 export const changesOf = (name: GroupName): readonly Change[] =>
   usesConsumerProtocol(name) ? ['join'] : CHANGES;
 
-/** What the member that joins and leaves reads. The others read all topics. */
+/** The subscription of the member that joins and leaves. The other members always read all topics. */
 export type Subscription = 'all topics' | 'one topic';
 
 export const TIMING = {
@@ -45,9 +48,14 @@ export const TIMING = {
    */
   loadIntervalMs: 25,
   slices: 20,
-  /** Far shorter than the default, so that a few rounds cover the interval in small steps. */
+  /**
+   * The heartbeat interval of classic groups. It is far shorter than the default, so that a few rounds cover the
+   * interval in small steps.
+   */
   heartbeatMs: 250,
-  /** The brokers' default. Members with `group.protocol=consumer` have no say in it. */
+  /**
+   * The heartbeat interval with `group.protocol=consumer`. This is the brokers' default, which members cannot change.
+   */
   consumerHeartbeatMs: 5_000,
   sessionMs: 10_000,
   fetchWaitMs: 500,
@@ -56,7 +64,7 @@ export const TIMING = {
 } as const;
 
 export const REBALANCE_TARGETS = {
-  /** How much longer than usual the partitions that stay are silent, in ms. */
+  /** Limits for how much longer than usual the partitions that keep their owner pause, in ms. */
   stay: {
     coordinator: {
       join: { bound: 'at most', limit: 140 },
@@ -65,7 +73,7 @@ export const REBALANCE_TARGETS = {
     consumer: { bound: 'at most', limit: 110 },
     zookeeper: { bound: 'at most', limit: 300 },
   },
-  /** The silence of the partitions that move, divided by that with Java. */
+  /** Limits for the pause of the partitions that move, divided by the same pause with the Java client. */
   move: {
     coordinator: {
       join: { bound: 'at most', limit: 1.8 },
@@ -73,19 +81,22 @@ export const REBALANCE_TARGETS = {
     },
     consumer: { bound: 'at most', limit: 1 },
   },
-  /** Writes per moved partition with one topic, divided by those with all. If they grew with all partitions, it would be 10. */
+  /**
+   * The limit for ZooKeeper writes per moved partition if the new member reads one topic, divided by the same figure if
+   * it reads all topics. If writes grew with the total number of partitions, the ratio would be 10.
+   */
   writes: { bound: 'at most', limit: 2 },
   assignorMs: { bound: 'at most', limit: 2_900 },
 } as const;
 
 export interface RebalancePlan {
-  /** Without the one that joins and leaves. */
+  /** The number of members, not counting the one that joins and leaves. */
   readonly members: number;
   readonly topics: number;
   readonly partitionsPerTopic: number;
-  /** Rounds that do not count. */
+  /** The number of warm-up rounds, which are not measured. */
   readonly warmUps: number;
-  /** Of classic coordinator groups. In each round, a member joins and leaves again. */
+  /** The number of rounds for classic coordinator groups. In each round, a member joins and leaves again. */
   readonly rounds: number;
 }
 
@@ -102,7 +113,10 @@ export function warmUpsOf(name: GroupName, { warmUps }: RebalancePlan): number {
   return usesConsumerProtocol(name) ? Math.min(warmUps, 1) : warmUps;
 }
 
-/** ZooKeeper groups do not depend on heartbeats, so they need fewer. Writes hardly vary. */
+/**
+ * The number of rounds for each subscription. ZooKeeper groups do not depend on heartbeats, so they need fewer rounds.
+ * 'one topic' only counts writes, which hardly vary, so one round is enough.
+ */
 export function roundsOf(name: GroupName, { rounds }: RebalancePlan): Record<Subscription, number> {
   if (usesConsumerProtocol(name)) return { 'all topics': Math.ceil(rounds / 2.5), 'one topic': 0 };
   if (!isInZookeeper(name)) return { 'all topics': rounds, 'one topic': 0 };

@@ -4,11 +4,11 @@ import type { Silences } from './silences';
 import type { AssignorFigures } from './measureAssignor';
 import type { Change, GroupName, RebalancePlan, Subscription } from './plan';
 
-/** One join or leave. */
+/** The figures of one join or leave. */
 export interface ChangeFigures extends Silences {
   readonly change: Change;
   readonly subscription: Subscription;
-  /** ZooKeeper's transactions. */
+  /** The number of ZooKeeper transactions during the change. */
   readonly writes: number;
 }
 

@@ -3,27 +3,27 @@ import { groupBy } from '../../lib/common/groupBy';
 /** A message that a member has delivered to its application. Times are of the wall clock, which all processes share. */
 export interface Reading {
   readonly member: string;
-  /** With its topic. */
+  /** The partition, as "TOPIC/PARTITION". */
   readonly partition: string;
   readonly offset: number;
   readonly sentMs: number;
   readonly readMs: number;
 }
 
-/** A change of the group from `fromMs` to `calmMs`, and the time without a change from then to `toMs`. */
+/** The group changes from `fromMs` to `calmMs`. The calm period, without a change, lasts from `calmMs` to `toMs`. */
 export interface Periods {
   readonly fromMs: number;
   readonly calmMs: number;
   readonly toMs: number;
 }
 
-/** A silence is the time that a message waits for its first delivery. These are the longest of any partition. */
+/** The figures of one change of a group. A silence is the time from sending a message to its first delivery. */
 export interface Silences {
-  /** Of the partitions that stay, during the change. */
+  /** The longest silence during the change, among the partitions that keep their owner. */
   readonly stayMs: number;
-  /** Of the same partitions, without a change. */
+  /** The longest silence in the calm period, among the partitions that keep their owner. */
   readonly calmMs: number;
-  /** Of the partitions that move. */
+  /** The longest silence during the change, among the partitions that move. */
   readonly moveMs: number;
   /** The number of partitions that more than one member has read. */
   readonly moved: number;
@@ -32,11 +32,14 @@ export interface Silences {
 }
 
 export interface GroupSilences extends Pick<Silences, 'calmMs' | 'repeated'> {
-  /** Of all partitions, during the change. */
+  /** The longest silence of any partition during the change. */
   readonly silenceMs: number;
 }
 
-/** The readings must begin before the change, so that they show the earlier owners. Throws if messages were skipped. */
+/**
+ * Computes the silences of one change. The readings must begin before the change, so that they show the earlier owners.
+ * Throws if messages were skipped.
+ */
 export function silencesOf(readings: readonly Reading[], { fromMs, calmMs, toMs }: Periods): Silences {
   const partitions = byPartition(readings).map((all) => ({ firsts: firstsOf(all), hasMoved: hasMoved(all) }));
   const stayed = partitions.flatMap(({ firsts, hasMoved }) => (hasMoved ? [] : firsts));
@@ -51,7 +54,7 @@ export function silencesOf(readings: readonly Reading[], { fromMs, calmMs, toMs 
   };
 }
 
-/** The same for a change that pauses all partitions, whether they move or not. */
+/** Like `silencesOf`, but for a change that pauses all partitions, whether they move or not. */
 export function groupSilencesOf(
   readings: readonly Reading[],
   { fromMs, calmMs, toMs }: Periods,
@@ -72,7 +75,7 @@ export function hasMovesSince(readings: readonly Reading[], timeMs: number): boo
   });
 }
 
-/** A wait that overlaps a change counts for it in full. */
+/** Matches the messages whose wait for delivery overlaps the period. Their whole wait counts for that period. */
 function overlaps(fromMs: number, toMs: number): (reading: Reading) => boolean {
   return ({ sentMs, readMs }) => readMs >= fromMs && sentMs < toMs;
 }

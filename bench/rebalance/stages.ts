@@ -5,7 +5,10 @@ import { TOPIC_KIND } from '../cells';
 import { BROKER_FLAGS } from '../surroundings';
 import { CONSUMER_KAFKA } from './plan';
 
-/** The serial collector of the specs stops the broker every few seconds, for as long as the targets allow or longer. */
+/**
+ * The brokers use ZGC. The serial collector, which the specs use, pauses a broker every few seconds, for as long as the
+ * limits allow or longer.
+ */
 const jvmFlags = [...BROKER_FLAGS, '-Xms1g', '-Xmx1g', '-XX:-UseSerialGC', '-XX:+UseZGC'];
 
 /** A running cluster, and the Java clients of its release. */

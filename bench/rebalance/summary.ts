@@ -2,11 +2,14 @@ import { spreadOf, type Spread } from '../figures';
 import type { Change, Subscription } from './plan';
 import type { ChangeFigures, GroupFigures } from './results';
 
-/** The rounds of one kind of change in one group. */
+/** Statistics over the rounds of one kind of change (join or leave) in one group. */
 type Summary = Readonly<
   Record<'stayMs' | 'calmMs' | 'longerMs' | 'moveMs' | 'moved' | 'repeated' | 'writes', Spread>
 > & {
-  /** The rounds cover the heartbeat interval evenly, so their mean is what a change at a random time takes. */
+  /**
+   * The mean of `moveMs`. The rounds cover the heartbeat interval evenly, so this is the expected pause for a change at
+   * a random time.
+   */
   readonly meanMoveMs: number;
   readonly writesPerMove: number;
 };

@@ -21,12 +21,12 @@ export class MemberProcess implements AsyncDisposable {
     this.process = new LineProcess({ command, args, onLine: (line) => this.#record(line) });
   }
 
-  /** The partitions of which it has delivered a message after this time. */
+  /** The partitions from which this member has delivered a message after this time. */
   partitionsAfter(timeMs: number): number[] {
     return [...this.#lastMs].filter(([, lastMs]) => lastMs > timeMs).map(([partition]) => partition);
   }
 
-  /** Each group is used once, so its members need not leave it. */
+  /** Kills the process. Each group is used only once, so its members need not leave it cleanly. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.process.kill();
   }

@@ -21,7 +21,7 @@ export function targetChecksOf({ joins, backlog }: Comparisons, rounds: number):
   return checks.map((check) => ({ ...check, isTooShort }));
 }
 
-/** Null if one of the runs failed. */
+/** The median and the range of a figure over the runs, or null if one of them failed. */
 export function silenceOf(runs: readonly JoinRun[], figure: keyof JoinFigures): Spread | null {
   const values = runs.flatMap((run) => (isRed(run) ? [] : [run[figure]]));
   return values.length === runs.length ? spreadOf(values) : null;

@@ -12,7 +12,7 @@ export async function compare(
   rounds: number,
   percent: number,
 ): Promise<Comparisons> {
-  // This comes first, because it also warms up the broker for the joins, where milliseconds count.
+  // The backlog is read first, because that also warms up the broker for the joins, where milliseconds count.
   surroundings.log(SPEED.title);
   const cell = scaled({ ...TOPIC_KIND, messages: SPEED.messages }, percent);
   const backlog = await measureCell(surroundings, cell, SPEED.clients.map(clientNamed), rounds);

@@ -52,7 +52,7 @@ function joinTable(joins: readonly JoinResult[]): string[] {
 
 function silenceColumns(runs: readonly JoinRun[]): string[] {
   const [join, alone] = [silenceOf(runs, 'joinMs'), silenceOf(runs, 'aloneMs')];
-  // The lines after the first are the members' logs.
+  // Show only the first line of the error. The rest is the members' logs.
   if (join === null || alone === null) return [`**RED: ${runs.find(isRed)?.red.split('\n')[0] ?? ''}**`];
   return [String(join.median), `${join.min} to ${join.max}`, String(alone.median)];
 }

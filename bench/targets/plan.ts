@@ -6,7 +6,7 @@ export const JOIN = {
   partitionCounts: [12, 100],
   /** Each partition gets a message this often, so no silence is shorter. */
   loadIntervalMs: 10,
-  /** Shorter than the default, to keep runs short: the first member learns of the second from a heartbeat. */
+  /** Heartbeats are more frequent than by default, to keep runs short: the first member learns of a join from one. */
   heartbeatMs: 500,
   sessionMs: 10_000,
   /** How long the group is watched before the second member starts, and after it has taken over. */
@@ -26,7 +26,7 @@ export const MEMBER_TITLES: Readonly<Record<MemberName, string>> = {
   java: 'KafkaConsumer (Java)',
 };
 
-/** For our silence divided by the peer's, by the number of partitions. */
+/** Limits for the connector's longest silence divided by the other client's, by the number of partitions. */
 export const JOIN_TARGETS: Readonly<Record<PartitionCount, Record<Peer, Target>>> = {
   12: {
     kafkajs: { bound: 'at most', limit: 2.4 },
@@ -38,11 +38,11 @@ export const JOIN_TARGETS: Readonly<Record<PartitionCount, Record<Peer, Target>>
   },
 };
 
-/** Two clients read the same topic. */
+/** The speed comparison of the two kinds of group, whose clients read the same topic. */
 export const SPEED = {
   title: 'A coordinator group is as fast as a ZooKeeper group',
   clients: ['connector-coordinator', 'connector-batches'],
-  /** For the first one's messages per second divided by the second one's. */
+  /** The limit for the first client's messages per second divided by the second client's. */
   target: { bound: 'at least', limit: 0.8 },
   messages: 5_000_000,
 } as const;

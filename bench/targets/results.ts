@@ -4,9 +4,9 @@ import type { MemberName, PartitionCount } from './plan';
 
 /** The longest silence of any partition in one run. */
 export interface JoinFigures {
-  /** While the first member was alone. */
+  /** The longest silence while the first member was alone. */
   readonly aloneMs: number;
-  /** While the second member joined. */
+  /** The longest silence while the second member joined. */
   readonly joinMs: number;
 }
 
@@ -14,7 +14,7 @@ export type JoinRun = JoinFigures | RedRun;
 
 export interface JoinResult {
   readonly partitions: PartitionCount;
-  /** One run per round. */
+  /** The runs of each client, one per round. */
   readonly runs: Readonly<Record<MemberName, readonly JoinRun[]>>;
 }
 

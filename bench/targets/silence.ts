@@ -13,8 +13,8 @@ export function parseDelivery(line: string): Delivery | null {
 }
 
 /**
- * The longest time between two new messages of one partition, of those that overlap the period. A repeated message is
- * no progress, so it does not end a silence. Throws if messages were skipped.
+ * Returns the longest gap between two new messages of one partition, among the gaps that overlap the period. A repeated
+ * message is no progress, so it does not end a gap. Throws if messages were skipped.
  */
 export function maxSilenceMs(deliveries: readonly Delivery[], fromMs: number, toMs: number): number {
   const newest = new Map<number, Delivery>();

@@ -3,19 +3,22 @@ import type { Target } from '../limits';
 
 /** The last release with the Scala connector. It includes Jackson. */
 export const SCALA_KAFKA = '1.1.1';
-/** A newer broker would convert each message to the old format for the Scala connector, on the same cores. */
+/**
+ * The broker is old because a newer one would convert each message to the old format for the Scala connector, on the
+ * cores that the client needs.
+ */
 export const CLUSTER_KIND = { kafka: '0.10.2.2', latencyMs: 0 } as const;
-/** About 100 µs on a Xeon with 2 GHz. */
+/** Xorshift steps for each message. They take about 100 µs on a 2 GHz Xeon. */
 export const COMPUTING_STEPS = 30_000;
 
 export interface WorkCell extends Cell {
-  /** For how many times as fast two threads are as the event loop. */
+  /** The limit for the speed of two threads divided by the speed on the event loop. */
   readonly target: Target;
 }
 
 const TOPIC = { ...TOPIC_KIND, ...CLUSTER_KIND, kind: 'work' } as const;
 
-/** Each takes the event loop about five seconds. In a shorter run, compiling would hide the difference. */
+/** Each cell takes about five seconds on the event loop. In a shorter run, JIT compilation would hide the difference. */
 export const WORK_CELLS: readonly WorkCell[] = [
   {
     ...TOPIC,

@@ -4,9 +4,12 @@ import type { Check } from '../limits';
 import type { CellResult } from '../results';
 import { processorTime, ratioIn, type Figure } from './medians';
 
-/** Of both sides, for a verdict. */
+/** The number of rounds that both clients of a ratio need for a verdict. */
 export const MIN_ROUNDS = 3;
-/** For a published ratio to franz-go. The two clients are so close that fewer rounds cannot tell which is ahead. */
+/**
+ * The number of rounds for a published ratio to franz-go. The two clients are so close that fewer rounds cannot tell
+ * which is ahead.
+ */
 export const FRANZ_GO_ROUNDS = 9;
 
 const FIGURES = {
@@ -17,7 +20,7 @@ const FIGURES = {
 
 type Pair = readonly [ours: ClientName, theirs: ClientName];
 
-/** Our median divided by theirs. */
+/** A ratio in one cell: the first client's median of a figure, divided by the second client's. */
 interface Comparison {
   /** The name of a cell. */
   readonly place: string;
@@ -36,7 +39,10 @@ const LIMITS: readonly (Comparison & { readonly limit: number })[] = [
   },
 ];
 
-/** Besides those of `batches()` in each cell. They depend too much on the machine to have a limit. */
+/**
+ * The ratios to other clients that are published besides those of `batches()` in each cell. They depend too much on the
+ * machine to have a limit.
+ */
 const PEER_RATIOS: readonly Comparison[] = [
   ...CELLS.filter(({ kind }) => kind === 'live').flatMap(({ name }) =>
     (['connector-await', 'connector-foreach'] as const).flatMap((ours): Comparison[] => [
@@ -59,7 +65,7 @@ export const clientsWithLimitIn = (cell: Cell): ClientName[] =>
 export const clientsWithRatioIn = (cell: Cell): ClientName[] =>
   PEER_RATIOS.flatMap((one) => (appliesTo(one, cell) ? one.pair : []));
 
-/** Null if the run lacks its cell or one of its clients. */
+/** The value of the ratio, or null if its cell or one of its clients has not run. */
 function valueOf(one: Comparison, cells: readonly CellResult[]): number | null {
   const cell = cells.find((measured) => appliesTo(one, measured));
   return cell === undefined ? null : ratioIn(cell, ...one.pair, FIGURES[one.figure]);

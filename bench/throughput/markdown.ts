@@ -38,7 +38,7 @@ const CELL_TEXTS = {
 
 export function throughputReport(results: ThroughputFigures): Report {
   const { cells } = results;
-  // The parts with cells share a page, which needs the legend and the method only once.
+  // "throughput", "workloads" and "brokers" share a page, so only the first of them writes the legend and the method.
   const isFirstPart = cells.some((cell) => partOf(cell) === 'throughput');
   const backlogs = cells.filter(({ kind }) => kind !== 'live');
   const ratios = peerRatiosOf(cells).map(({ title, value }) => [
@@ -83,7 +83,7 @@ export function throughputReport(results: ThroughputFigures): Report {
   };
 }
 
-/** Nothing if a partial run has no table for it. */
+/** A section with a table. It is left out if the table is empty, as it can be in a partial run. */
 function section(heading: string, text: string, tableLines: readonly string[]): string[] {
   return tableLines.length === 0 ? [] : ['', heading, '', text, '', ...tableLines];
 }
@@ -125,7 +125,7 @@ function speedTable(cells: readonly CellResult[]): string[] {
   return columnTable(cells, [ours, ...PEERS], speedText);
 }
 
-/** Empty if the client did not run. */
+/** Formats the client's speed and peak memory. Returns an empty string if the client did not run. */
 export function speedText(cell: CellResult, client: ClientName): string {
   const [perSecond, mib] = [medianIn(cell, client, speed), medianIn(cell, client, peakMib)];
   if (perSecond === null || mib === null) return '';
@@ -150,7 +150,7 @@ function latencyText(rounds: readonly number[]): string {
   return hasFailed ? '**RED**' : `${rough(medianOf(rounds))} (${roughRange(rounds)})`;
 }
 
-/** Leaves out empty rows and columns. */
+/** A table with a row for each cell and a column for each client. Empty rows and columns are left out. */
 function columnTable(
   cells: readonly CellResult[],
   all: readonly Column[],

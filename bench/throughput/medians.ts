@@ -16,7 +16,7 @@ export function medianIn(cell: CellResult, client: ClientName, figure: Figure): 
   return values.length === runs.length ? medianOf(values) : NaN;
 }
 
-/** The first client's median divided by the second's. Null and NaN mean the same as above. */
+/** The first client's median divided by the second's. Null if either did not run, and NaN if a run failed. */
 export function ratioIn(
   cell: CellResult,
   first: ClientName,

@@ -1,4 +1,4 @@
-/** The client, the settings in its program, and what its own documentation says. */
+/** The rows of the table "Settings of the other clients": a client, its settings here, and what its own docs advise. */
 export const PEER_SETTINGS: readonly (readonly [client: string, settings: string, source: string])[] = [
   [
     'Java',

@@ -12,7 +12,7 @@ function gateClientsIn(cell: Cell): ClientName[] {
 }
 
 function comparedClientsIn(cell: Cell): ClientName[] {
-  // The part "peers" compares `batches()` in its cells. Another run would publish a second figure for each.
+  // The part "peers" already compares `batches()` in PEER_CELLS. Doing so here too would publish each figure twice.
   if (cell.name === TOPIC_KIND.name) return [...gateClientsIn(cell), 'connector-await'];
   if (PEER_CELLS.some(({ name }) => name === cell.name)) return [];
   const names: ClientName[] = [...gateClientsIn(cell), ...clientsWithRatioIn(cell), 'franz-go'];
@@ -39,7 +39,10 @@ export function clientsIn(
     .filter((client) => canRead(client, cell));
 }
 
-/** Only a ratio to franz-go needs many rounds, and some of the other clients take minutes for one. */
+/**
+ * Limits the other Node clients and Java to MIN_ROUNDS, unless `rounds` is set. Only a ratio to franz-go needs more
+ * rounds, and some of those clients take minutes for one.
+ */
 export function withMaxRounds(client: Client, rounds: BenchOptions['rounds']): Client {
   const needsAll = rounds !== null || client.program === 'connector' || client.program === 'go';
   return needsAll ? client : { ...client, maxRounds: MIN_ROUNDS };
