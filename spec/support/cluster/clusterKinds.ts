@@ -2,7 +2,7 @@
 export const CLUSTER_KINDS = ['embedded', 'real'] as const;
 export type ClusterKind = (typeof CLUSTER_KINDS)[number];
 
-/** The kind in CLUSTERS: in this process (`embedded`, the default) or in a JVM (`real`). */
+/** Returns the kind of cluster that the environment variable CLUSTERS selects. The default is `embedded`. */
 export function clusterKind(): ClusterKind {
   const name = process.env['CLUSTERS'] ?? 'embedded';
   const kind = CLUSTER_KINDS.find((one) => one === name);
@@ -10,5 +10,5 @@ export function clusterKind(): ClusterKind {
   throw new Error(`Unknown value "${name}" of CLUSTERS. Valid values: ${CLUSTER_KINDS.join(', ')}`);
 }
 
-/** The releases of Kafka 4 that this kind of cluster can start. */
+/** The releases of Kafka 4 that the current kind of cluster can start. */
 export const KAFKA_4: readonly string[] = clusterKind() === 'real' ? ['4.0.0', '4.4.0'] : ['4.0.0'];

@@ -43,19 +43,23 @@ interface KraftOptions extends KraftClusterOptions {
 
 type Options = EmbeddedOptions | CommonOptions | RealOptions | KraftOptions;
 
-/** An embedded cluster with all its controls, such as `produce` and `failNextRequest`. */
+/** Starts an embedded cluster with all its controls, such as `produce` and `failNextRequest`. */
 export function startCluster(options?: EmbeddedOptions & TapOptions): Promise<Started>;
-/** Real brokers and ZooKeeper in a JVM. */
+/** Starts real brokers and ZooKeeper in a JVM. */
 export function startCluster(options: RealOptions & TapOptions): Promise<Started<RealCluster>>;
 /**
- * A cluster with the controls that both kinds have. With 'both' it is embedded, and real when the runner repeats the spec.
+ * Starts a cluster with the controls that embedded and real clusters share. With `on: 'both'`, the cluster is embedded,
+ * except when the runner repeats the spec on real servers.
  */
 export function startCluster(options: CommonOptions & TapOptions): Promise<Started<TestCluster>>;
-/** Real brokers without ZooKeeper. */
+/** Starts real KRaft brokers, which have no ZooKeeper. */
 export function startCluster(
   options: KraftOptions & { readonly on: 'real'; readonly kraft: true } & TapOptions,
 ): Promise<Started<KraftCluster>>;
-/** Brokers that may have no ZooKeeper. The embedded cluster imitates only Kafka 4.0.0 without it. */
+/**
+ * Starts brokers that use KRaft or ZooKeeper, depending on `kraft`. With KRaft, an embedded cluster always imitates
+ * Kafka 4.0.0.
+ */
 export function startCluster(options: KraftOptions & TapOptions): Promise<Started<Brokers>>;
 export async function startCluster({ taps: wanted, ...options }: Options & TapOptions = {}): Promise<
   Started<Brokers>
@@ -88,7 +92,10 @@ function startServers(options: Options): Promise<Brokers> {
   return kraft ? imitateKraft(others) : EmbeddedTestCluster.start(others);
 }
 
-/** An integration spec that is missing from `REPEATED_SPECS` would pass without ever running on real servers. */
+/**
+ * Throws if the current integration spec is missing from `REPEATED_SPECS`, because it would then pass without ever
+ * running on real servers.
+ */
 function assertSpecIsRepeated(): void {
   // Tools and child processes run outside jest.
   if (typeof expect === 'undefined') return;
@@ -103,7 +110,7 @@ function assertSpecIsRepeated(): void {
 }
 
 async function imitateKraft(options: KraftClusterOptions): Promise<Brokers> {
-  // Embedded brokers ask for their properties at each restart, real ones only once.
+  // Embedded brokers ask for their properties at each restart, but real ones only once, so cache the first result.
   const given: BrokerProperties[] = [];
   const cluster = await EmbeddedCluster.start({
     kafka: '4',

@@ -8,7 +8,7 @@ export let cluster: Started<TestCluster>;
 export let producer: Producer;
 export let zookeeper: ZookeeperAdmin;
 
-/** Calls `startCluster` for both kinds of servers before the tests of the file or describe block, and stops it after them. */
+/** Starts a cluster with `on: 'both'` before the tests of the file or describe block, and stops it after them. */
 export function useCluster(options: TestClusterOptions & TapOptions): void {
   let hasStarted = false;
 

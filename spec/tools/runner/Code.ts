@@ -5,16 +5,19 @@ import path from 'node:path';
 
 import { importsOf } from './plan';
 
-/** Prose, and what the checks write themselves. */
+/** Files that do not count as code: documentation, and the results that the checks write. */
 const NOT_CODE = /\.md$|^docs\/|^bench\/results\/|^spec\/tools\/matrix\/results\.json$/;
-/** The folder of a tool, or of a kind of spec. All other code is shared by every step. */
+/** Matches the folder of a tool or of a kind of spec. Code outside these folders is shared by every step. */
 const OWN_FOLDER = /^(bench|spec\/tools\/(?!runner\/)[^/]+|spec\/(?!(support|fixtures|tools)\/)[^/]+)\//;
 
 const isSpec = (name: string): boolean => name.endsWith('.spec.ts');
 const folderOf = (name: string): string | undefined => OWN_FOLDER.exec(name)?.[0];
 const hash = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex').slice(0, 12);
 
-/** Hashes of the code that is in a clone at one moment, committed or not. They show which results still count. */
+/**
+ * A snapshot of the hashes of all code in a clone, committed or not. The release tier uses it to decide which earlier
+ * results are still valid.
+ */
 export class Code {
   readonly #files = new Map<string, { readonly hash: string; readonly imports: readonly string[] }>();
 
@@ -29,8 +32,9 @@ export class Code {
   }
 
   /**
-   * The hash of the shared code, these spec files and folders, and all that they import. A spec also depends on each
-   * folder from which it imports, because helpers and tools start programs beside them by their paths.
+   * Returns one hash for the shared code, the given spec files and folders, and everything that they import. A spec
+   * also depends on each whole folder from which it imports, because helpers and tools start other programs in their
+   * folder by path.
    */
   hashOf(sources: readonly string[]): string {
     const names = [...this.#files.keys()];

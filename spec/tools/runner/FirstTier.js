@@ -3,8 +3,9 @@ const path = require('node:path');
 const { default: Sequencer } = require('@jest/test-sequencer');
 
 /**
- * Leaves out the specs of higher tiers, unless a path asks for them. Unlike `testMatch`, a sequencer knows the paths, even
- * those typed in watch mode. JavaScript, because jest does not compile it.
+ * A jest sequencer that leaves out the specs of higher tiers, unless a path argument selects them. Unlike `testMatch`,
+ * a sequencer sees the path arguments, even those typed in watch mode. This file is JavaScript, because jest does not
+ * compile sequencers.
  */
 module.exports = class FirstTier extends Sequencer {
   #config;

@@ -3,7 +3,10 @@ const path = require('node:path');
 
 const { default: Sequencer } = require('@jest/test-sequencer');
 
-/** Gives jest the runs that main.ts has planned, in their order. JavaScript, because jest does not compile it. */
+/**
+ * A jest sequencer that selects the runs that main.ts has planned, in the planned order. This file is JavaScript,
+ * because jest does not compile sequencers.
+ */
 module.exports = class PlannedOrder extends Sequencer {
   shard(tests, options) {
     return super.shard(this.sort(tests), options);

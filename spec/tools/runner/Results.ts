@@ -1,24 +1,24 @@
 import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
-/** A run of a spec file, or a command. It passes or is repeated as a whole. */
+/** A run of a spec file, or a command. If any part of a step fails, the whole step must run again. */
 export interface Step {
   readonly name: string;
-  /** Its row in the table. */
+  /** The name of the row in the results table that counts this step. */
   readonly part: string;
-  /** The spec files and the folders of the tools that it runs, relative to the repository. */
+  /** The spec files and tool folders that the step runs, relative to the repository root. */
   readonly sources: readonly string[];
-  /** The hash of its code, in the release tier. Only results with the same hash count. */
+  /** The hash of the step's code, which only the release tier sets. A result counts only if it has the same hash. */
   readonly code?: string | undefined;
 }
 
-/** Numbers of tests. A command counts as one. */
+/** The test counts and the duration of a step. A command counts as one test. */
 type Figures = Readonly<Record<'passed' | 'failed' | 'skipped' | 'ms', number>>;
 type Result = Figures & Pick<Step, 'name' | 'code'>;
 
 const NOT_RUN: Figures = { passed: 0, failed: 0, skipped: 1, ms: 0 };
 
-/** A file with a line for each step that has ended. The last line of a step counts. */
+/** A results file, which gets a line whenever a step ends. If a step has several lines, the last one counts. */
 export class Results {
   readonly file: string;
 
@@ -59,7 +59,9 @@ export class Results {
     return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped'), ms: sum('ms') };
   }
 
-  /** Markdown. It also names the failures that a repetition would otherwise hide. */
+  /**
+   * Returns the results as a Markdown table, followed by the failed steps, including those that passed in a later run.
+   */
   table(steps: readonly Step[]): string {
     const rows = [...new Set(steps.map(({ part }) => part))].map((part) => {
       const own = steps.filter((step) => step.part === part);

@@ -1,7 +1,7 @@
 /**
- * Imported by npm scripts ahead of their program, which it sends SIGTERM when the shell that started it has ended. npm
- * passes SIGTERM on to its shell only, and some shells, such as Debian's, end without their child. "exec" in the script
- * would replace the shell, but there is no such command on Windows.
+ * Sends SIGTERM to this process when its parent shell has exited. npm scripts import this file before their program,
+ * because npm forwards SIGTERM only to its shell, and some shells, such as Debian's, exit without ending their child.
+ * "exec" in the script would avoid the shell, but Windows has no such command.
  */
 const POLL_MS = 200;
 

@@ -7,21 +7,23 @@ import { TestEnvironment } from 'jest-environment-node';
 import { disableStorages } from './disableStorages';
 import { stopWatching, watch } from './watchdog';
 
-/** How long after the last test everything must be closed. */
+/** How long sockets, servers, timers and child processes may stay open after the last test of a file. */
 const CLOSE_LIMIT_MS = 30_000;
 const POLL_MS = 10;
-/** How much longer than a test's time limit a file may show no progress. */
+/** The watchdog kills a spec file that shows no progress for the test timeout plus this margin. */
 const HANG_MARGIN_MS = 2 * CLOSE_LIMIT_MS;
 
 /**
- * Fails a spec file that leaves a socket, server, timer or child process open: the same would keep an application
- * alive. Fails a file in which a partition makes an illegal state transition, and ends a file that hangs. Also
- * sets the variables in the project's `testEnvironmentOptions.env`.
+ * The jest environment of all specs. It fails a spec file that leaves a socket, server, timer or child process open,
+ * because such a leak would keep an application alive. It also fails a file in which a partition makes an illegal state
+ * transition, kills a file that hangs, and sets the variables in the project's `testEnvironmentOptions.env`.
  */
 export default class SpecEnvironment extends TestEnvironment {
   readonly #openBefore: readonly string[];
   readonly #file: string;
-  /** The longest time limit in this file, since tests can run concurrently. */
+  /**
+   * The longest test timeout seen in the spec file. The watchdog uses the longest, because tests can run concurrently.
+   */
   #limitMs = 0;
   #hasFailed = false;
   readonly #illegalTransitions: Error[] = [];
@@ -31,7 +33,8 @@ export default class SpecEnvironment extends TestEnvironment {
   };
 
   constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
-    // Specs get a copy of this environment, and their child processes the original.
+    // Set the variables before `super` copies `process.env`: specs see that copy, and their child processes inherit the
+    // original.
     Object.assign(process.env, config.projectConfig.testEnvironmentOptions['env']);
     super(config, context);
     // If a test fails and its `await using` then fails too, the code that swc 1.16 generates creates a
@@ -41,7 +44,7 @@ export default class SpecEnvironment extends TestEnvironment {
         super([ofTest, ofDisposal], 'The test has failed, and so has its clean-up');
       }
     };
-    // Node opens these at their first use, which must not look like a leak.
+    // Node opens stdout and stderr lazily. Open them now, so that their first use does not look like a leak.
     for (const stream of [process.stdout, process.stderr]) stream.uncork();
     this.#openBefore = process.getActiveResourcesInfo();
     this.#file = context.testPath;
@@ -69,7 +72,7 @@ export default class SpecEnvironment extends TestEnvironment {
     let open = this.#opened();
     while (open.length > 0 && performance.now() < deadline) {
       await delay(POLL_MS);
-      // A timer counts as open until the code that it has resumed is done.
+      // Node lists the timer of this delay as active until the code that it has resumed yields.
       await nextTurn();
       open = this.#opened();
     }
@@ -80,7 +83,9 @@ export default class SpecEnvironment extends TestEnvironment {
     state.unhandledErrors.push(new Error(text));
   }
 
-  /** What keeps the process alive now, and did not before this file. */
+  /**
+   * Returns the resources that keep the process alive now, without those that were open before this spec file started.
+   */
   #opened(): string[] {
     const open = process.getActiveResourcesInfo();
     for (const kind of this.#openBefore) {

@@ -9,7 +9,10 @@ const on = (clusters, project) => ({
   testEnvironmentOptions: { env: { CLUSTERS: clusters } },
 });
 
-/** What main.ts adds to the configuration: a project that repeats specs on real servers, and the choice of files. */
+/**
+ * The jest configuration for main.ts. It adds a project that repeats specs on real servers, a reporter, and a sequencer
+ * that selects the planned files.
+ */
 module.exports = {
   ...base,
   rootDir,

@@ -13,7 +13,7 @@ import { belowSpec, idlePatterns, selectCommands, selectRuns } from './select';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const MAX_WORKERS = 12;
-/** Only ends a command that hangs. */
+/** The timeout of a command. It is generous, because it is only meant to end a command that hangs. */
 const COMMAND_LIMIT_MS = 4 * 3_600_000;
 const RUNS_NO_TESTS = ['listTests', 'collectTests', 'showConfig', 'clearCache'];
 
@@ -26,10 +26,10 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
   const { tier, kinds, full, patterns, jest, jestArgs } = options;
   const planFile = path.join(folder, 'plan.json');
   writeFileSync(planFile, JSON.stringify(runs));
-  // JVMs and coverage need more processor time than other runs.
+  // Runs with JVMs or coverage need more CPU time, so they get fewer workers.
   const perCore = runs.some(usesJava) || jest.coverage ? 2.5 : 4;
   const workers = Math.min(MAX_WORKERS, Math.ceil(perCore * availableParallelism()));
-  // The plan is fixed, so it would miss new files, and the patterns that are typed while watching.
+  // Where it can, watch mode runs without the plan, which would miss new files and the patterns typed while watching.
   const isPlanned = !isWatching(options) || tier !== undefined || kinds.includes('real');
   return runProgram(
     process.execPath,
@@ -41,10 +41,11 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
         path.join(isPlanned ? __dirname : ROOT, 'jest.config.js'),
       ],
       ...(jest.runInBand || jest.maxWorkers !== undefined ? [] : [`--maxWorkers=${workers}`]),
-      // Jest must find all that is planned, and "spec/a" also selects spec/unit/a.
+      // Jest must find every planned file. For the runner, the pattern "spec/a" also selects spec/unit/a, so pass "a"
+      // as well.
       ...patterns.map(belowSpec).filter((pattern) => !patterns.includes(pattern)),
       ...jestArgs,
-      // This option replaces the reporters of the configuration.
+      // --reporters replaces the configured reporters, so the runner's own must be added again.
       ...(jest.reporters && isPlanned ? ['--reporters', require.resolve('./reporter.js')] : []),
     ],
     'SIGKILL',
@@ -63,7 +64,7 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
 async function runCommand({ name, code, args }: Command, results: Results): Promise<void> {
   console.log(`\n== ${name} ==`);
   const startedMs = performance.now();
-  // SIGTERM lets a command end the process groups that it has made.
+  // SIGTERM, unlike SIGKILL, lets a command kill the process groups that it has started.
   const passed = Number(await runProgram('npm', args, 'SIGTERM', { timeout: COMMAND_LIMIT_MS }));
   results.add({ name, code, passed, failed: 1 - passed, skipped: 0, ms: performance.now() - startedMs });
 }
@@ -83,7 +84,7 @@ async function runAndCount(options: Options): Promise<boolean> {
   const commands = isRelease ? selectCommands(options).map(withCode) : [];
   const specs = selectRuns(options).map(stepOf).map(withCode);
   const steps = [...specs, ...commands];
-  // Otherwise a renamed spec would drop out of `npm run test:release` in silence.
+  // A pattern that matches nothing is an error, or a renamed spec would silently drop out of `npm run test:release`.
   const idle = isRelease ? idlePatterns(options, specs, commands) : [];
   if (idle.length > 0) throw new Error(`No step of the release tier matches ${idle.join(' or ')}`);
   if (steps.length === 0 && !options.jest['passWithNoTests'])
@@ -95,16 +96,19 @@ async function runAndCount(options: Options): Promise<boolean> {
   const open = results.open(specs);
   const possible = open.filter((run) => whatLacks(run) === null);
   const counted = (): Step[] => {
-    // A file that jest was told to leave out is not a skipped one.
+    // Files that a jest option has left out do not count as skipped.
     if (options.isPartial)
       return [...results.ended(possible), ...open.filter((run) => !possible.includes(run))];
-    // A step may have been edited after it has passed.
+    // Hash the code again, because a step's code may have been edited after the step passed.
     const now = code && new Code(ROOT);
     return steps.map((step) => ({ ...step, code: now?.hashOf(step.sources) }));
   };
   const print = options.jest.json ? console.error : console.log;
   let running: readonly Step[] = [];
-  /** A step whose code has been edited since the start may have run either version. */
+  /**
+   * Drops the results of running steps whose code has been edited since the start, because they may have run either
+   * version.
+   */
   const dropEdited = (): void => {
     const now = code && new Code(ROOT);
     const edited = running.filter((step) => step.code !== now?.hashOf(step.sources));
@@ -119,14 +123,14 @@ async function runAndCount(options: Options): Promise<boolean> {
     running = next;
     return start().finally(dropEdited);
   };
-  // Also after Ctrl-C.
+  // Print the totals in an exit handler, so that they also appear after Ctrl-C.
   process.prependOnceListener('exit', (status) => {
     dropEdited();
     if (isRelease)
       console.log(`\nResults in ${path.relative(ROOT, results.file)}\n\n${results.table(counted())}`);
     const { passed, failed, skipped } = results.total(counted());
     const hasOtherFailure = status !== 0 && failed + skipped === 0;
-    // Other programs read this line, which is the last one.
+    // Other programs parse this line, so it must be the last one.
     print(`${passed} passed, ${hasOtherFailure ? 1 : failed} failed, ${skipped} skipped`);
   });
 

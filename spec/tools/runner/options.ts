@@ -34,24 +34,24 @@ const OWN = {
   help: { type: 'boolean', short: 'h', default: false },
 } as const;
 
-/** The options of jest that are known to leave out no test, and to weaken none. */
+/** The jest options that are known not to skip or weaken any test. */
 const NEUTRAL = ['coverage', 'maxWorkers', 'runInBand', 'verbose', 'silent'];
 
 export interface Options extends Readonly<Record<'full' | 'slices' | 'help', boolean>> {
   readonly tier: 'ci' | 'release' | undefined;
   readonly kinds: readonly ClusterKind[];
   readonly patterns: readonly string[];
-  /** All arguments but the runner's own options. */
+  /** The command-line arguments without the runner's own options. */
   readonly jestArgs: readonly string[];
-  /** The same, as jest reads them. */
+  /** `jestArgs`, as parsed by jest. */
   readonly jest: Config.Argv;
-  /** Whether jest may run less than what is planned. */
+  /** True if a jest option, such as -t or --shard, may leave out some of the planned tests. */
   readonly isPartial: boolean;
 }
 
 export async function readOptions(args: string[]): Promise<Options> {
   const own = parseArgs({ args, options: OWN, strict: false, tokens: true }).tokens.flatMap((token) => {
-    // The "h" in "-t=hello" is a token, too.
+    // parseArgs also yields a token for the "h" in "-t=hello", so check that the argument starts with the option.
     if (token.kind !== 'option' || !(token.name in OWN) || !args[token.index]?.startsWith(token.rawName))
       return [];
     return token.inlineValue === false ? [token.index, token.index + 1] : [token.index];

@@ -8,7 +8,10 @@ import { REAL_IN_CI, tierOf, type Tier } from './tiers';
 const SPEC = path.resolve(__dirname, '../..');
 const RELATIVE_IMPORT = /\b(?:from |import |import\()'(\.[^']*)'/g;
 
-/** Slow specs start first, so that no worker is left alone with one at the end. */
+/**
+ * The order in which specs start, by path prefix. Slow specs come first, so that the run does not end with one busy
+ * worker.
+ */
 const START_ORDER = [
   'interop/scala/releases',
   'package/checks',
@@ -28,9 +31,9 @@ const startRank = (file: string): number => START_ORDER.findIndex((start) => fil
 
 /** One run of a spec file. */
 export interface Run {
-  /** Path below spec/. */
+  /** The path of the spec file, relative to spec/. */
   readonly file: string;
-  /** What `startCluster` starts for `on: 'both'`. */
+  /** The kind of cluster that `startCluster` starts for `on: 'both'` in this run. */
   readonly clusters: ClusterKind;
 }
 
@@ -65,7 +68,10 @@ export function allRuns(): Run[] {
   ];
 }
 
-/** Each run is in one tier. Only specs of which CI runs a selection of releases or kinds come again in full in the release tier. */
+/**
+ * Whether a tier includes a run. Each run belongs to one tier, with one exception: a spec that imports `isFull` covers
+ * only some releases or kinds of member in its own tier, so the release tier runs it again in full.
+ */
 export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');
   return (
@@ -73,7 +79,7 @@ export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   );
 }
 
-/** The runs on these kinds of clusters. A file that has no choice runs once in any case. */
+/** Returns the runs on the given kinds of cluster. A spec that is not repeated on real servers keeps its only run. */
 export function onClusters(runs: readonly Run[], kinds: readonly ClusterKind[]): Run[] {
   const hasChoice = (file: string): boolean => runs.filter((run) => run.file === file).length > 1;
   return runs.filter(({ file, clusters }) => kinds.includes(clusters) || !hasChoice(file));

@@ -6,7 +6,7 @@ import type { Step } from './Results';
 import { tierOf } from './tiers';
 
 export interface Command extends Step {
-  /** The arguments of npm. */
+  /** The arguments to pass to npm. */
   readonly args: readonly string[];
 }
 
@@ -20,7 +20,10 @@ const whole = (part: string, sources: readonly string[], args: readonly string[]
   args,
 });
 
-/** `argsOf` gets the number of a slice's first item, counted from 1, and how many it has. */
+/**
+ * Splits `total` items into commands of at most `size` items. `argsOf` returns the arguments for one slice, given the
+ * number of its first item, counted from 1, and its number of items.
+ */
 function slices(
   part: string,
   sources: readonly string[],
@@ -70,12 +73,18 @@ export const COMMANDS: readonly Command[] = [
   })),
 ];
 
-/** These steps are the likeliest to call for a change to lib/, after which everything must run again. */
+/**
+ * Whether a step runs before the others. These steps are the most likely to find a bug in lib/, and after a fix there,
+ * every step must run again.
+ */
 export const runsFirst = ({ name }: Step): boolean => /^embedded-seeds|schedules\.plantedDefects/.test(name);
 
 const SHARDS = 12;
 
-/** Parallel jobs, each with its argument for `npm run test:all`. Leaves out the benchmarks, which need a quiet machine. */
+/**
+ * The parallel jobs of the weekly workflow, each with its argument for `npm run test:all`. The benchmarks are left out,
+ * because they need a quiet machine.
+ */
 export const SLICES: readonly Readonly<Record<'name' | 'argument', string>>[] = [
   ...Array.from({ length: SHARDS }, (_, index) => ({
     name: `specs ${index + 1}/${SHARDS}`,

@@ -1,7 +1,10 @@
 const { appendFileSync, readFileSync } = require('node:fs');
 const path = require('node:path');
 
-/** Adds each file to the `Results` as soon as it has ended. JavaScript, like the sequencers. */
+/**
+ * A jest reporter that appends each spec file's result to the `Results` file as soon as the spec file has ended. This
+ * file is JavaScript, because jest does not compile reporters.
+ */
 module.exports = class ResultOfEachFile {
   #plan = JSON.parse(readFileSync(process.env.SPEC_PLAN, 'utf8'));
   #wanted;

@@ -18,7 +18,7 @@ export async function runProgram(
     try {
       if (child.pid !== undefined) process.kill(hasGroups ? -child.pid : child.pid, endSignal);
     } catch {
-      // Nothing was left.
+      // No process was left to kill.
     }
   };
   process.prependOnceListener('exit', killAll);

@@ -6,7 +6,10 @@ import { COMMANDS, type Command } from './release';
 import { tierOf } from './tiers';
 
 const SPEC = path.resolve(__dirname, '../..');
-/** An absolute path or a regular expression. Dots alone make none, so that ".ci." means what it says. */
+/**
+ * Matches a pattern that is an absolute path or a regular expression. Dots alone do not make a regular expression, so
+ * ".ci." is matched literally.
+ */
 const JEST_PATTERN = /^\/|[\\^$|*+?([]/;
 
 export const belowSpec = (pattern: string): string => pattern.replace(/^(\.\/)?spec\//, '');
@@ -26,7 +29,7 @@ export function selectCommands({ patterns }: Options): Command[] {
   return COMMANDS.filter(({ name }) => patterns.length === 0 || matches(patterns, name, [name]));
 }
 
-/** The patterns that name none of these runs and commands. */
+/** Returns the patterns that match none of the given runs and commands. */
 export function idlePatterns(
   { patterns }: Options,
   runs: readonly Run[],

@@ -1,4 +1,4 @@
-/** `npm test`, which needs only Node, `npm run test:ci` and `npm run test:all`. */
+/** The tiers of tests: `npm test`, which needs only Node, `npm run test:ci` and `npm run test:all`. */
 export type Tier = 'test' | 'ci' | 'release';
 
 /** The tier of the specs in each folder of spec/. The first match counts. */

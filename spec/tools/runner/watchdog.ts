@@ -1,6 +1,8 @@
 import { Worker } from 'node:worker_threads';
 
-/** Runs in a thread, because an endless loop also stops the timers with which jest ends a test. */
+/**
+ * The watchdog's code. It runs in a worker thread, because an endless loop in a test also blocks jest's own timeouts.
+ */
 const PROGRAM = `
   let timer;
   require('node:worker_threads').parentPort.on('message', (watch) => {
@@ -18,7 +20,10 @@ const PROGRAM = `
 const thread = new Worker(PROGRAM, { eval: true, execArgv: [] });
 thread.unref();
 
-/** Kills this process unless another call comes in time. Jest then fails the file, and starts a new worker. */
+/**
+ * Kills this process unless `watch` or `stopWatching` is called within `limitMs`. Jest then fails the spec file, and
+ * starts a new worker.
+ */
 export function watch(what: string, limitMs: number): void {
   thread.postMessage({ limitMs, text: `\nEnded after ${limitMs / 1000} s without progress: ${what}\n` });
 }
