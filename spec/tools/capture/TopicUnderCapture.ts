@@ -12,7 +12,7 @@ import { walkResponse, type WalkedResponse } from './walkResponse';
 const ALL_BYTES = 65_536;
 
 export interface ProduceOptions {
-  /** Default: the format of the release. */
+  /** The message format in which the broker stores the messages. The default is the newest format of its release. */
   readonly format?: 0 | 1 | 2;
   readonly fate?: 'aborted' | 'open';
   /** Whether messages get the broker's time instead of the producer's. */
@@ -63,7 +63,7 @@ export class TopicUnderCapture {
     this.#note(messages, await producer.send(this.topic, 0, messages), options);
   }
 
-  /** Sends an encoded set of format 0, and records the given messages as its content. */
+  /** Sends an encoded message set of format 0, and records the given messages as its content. */
   async produceRaw(messageSet: Buffer, messages: readonly JvmOutgoing[]): Promise<void> {
     await using producer = new Producer({ brokers: this.#cluster.brokers });
     const base = await producer.sendRaw(this.topic, 0, messageSet);
@@ -106,7 +106,10 @@ export class TopicUnderCapture {
     );
   }
 
-  /** Resolves when the log ends at this offset. Transaction markers are written after the response to a commit. */
+  /**
+   * Waits until the log end offset is `offset`. The broker writes a transaction marker only after it has responded to
+   * the commit.
+   */
   async endsAt(offset: number): Promise<void> {
     await using producer = new Producer({ brokers: this.#cluster.brokers });
     await waitFor(async () => (await producer.offset(this.topic, 0)) === offset, {
@@ -115,7 +118,7 @@ export class TopicUnderCapture {
     });
   }
 
-  /** Fetches with these versions, or with all that the broker supports. */
+  /** Captures a response for each of the given Fetch versions. The default is all `fetchVersions` of the release. */
   async captureAll(
     args: Partial<FetchArguments> = {},
     versions: readonly FetchVersion[] = releaseOf(this.#cluster.kafka).fetchVersions,
@@ -123,7 +126,10 @@ export class TopicUnderCapture {
     for (const version of versions) await this.#capture(version, { ...WHOLE, ...args });
   }
 
-  /** Like captureAll, but with so small a limit that each response ends inside an entry, or inside the first one. */
+  /**
+   * Captures truncated responses for each Fetch version: one that ends inside the last entry, and one that ends inside
+   * the first.
+   */
   async captureCut(): Promise<void> {
     for (const version of releaseOf(this.#cluster.kafka).fetchVersions) {
       const { recordsBytes } = await this.#fetch(version, WHOLE);
@@ -143,7 +149,10 @@ export class TopicUnderCapture {
     };
   }
 
-  /** If another version has returned the same response, only the version is added to it. */
+  /**
+   * Fetches and records a response. If another version has returned the same bytes, only adds this version to that
+   * capture.
+   */
   async #capture(version: FetchVersion, args: FetchArguments): Promise<void> {
     const { errorCode, highWatermark, endsAt, isCut, body } = await this.#fetch(version, args);
     const found = { errorCode, highWatermark, endsAt, isCut, body: body.toString('base64') };

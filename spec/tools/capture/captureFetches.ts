@@ -27,9 +27,9 @@ type Scenario = (cluster: RealCluster) => Promise<TopicUnderCapture>;
 
 const FOLDER = path.resolve(__dirname, '../../fixtures/fetch');
 const BROKER = { 'log.cleaner.enable': 'true', 'log.cleaner.backoff.ms': '100' };
-/** The timestamps of the messages are years old, so retention would delete them. */
+/** Disables retention, which would delete the messages because their timestamps are years old. */
 const KEEP = { 'log.retention.ms': '-1' };
-/** From 3.0 on, brokers store older formats only if the cluster may contain brokers before 3.0. */
+/** From Kafka 3.0 on, brokers store older message formats only if the inter-broker protocol is older than 3.0. */
 const OLD_FORMATS = { 'inter.broker.protocol.version': '2.8' };
 
 function scenariosOf(kafka: string): Scenario[] {
@@ -71,7 +71,7 @@ async function captureOn(
   }
 }
 
-/** One line per message and per capture. */
+/** Formats a fixture as JSON, with one line per message and per capture. */
 function jsonText({ messages, captures, ...head }: CapturedTopic): string {
   const list = (items: readonly unknown[]): string =>
     items.map((item) => JSON.stringify(item)).join(',\n    ');

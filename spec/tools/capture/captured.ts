@@ -9,7 +9,7 @@ export interface CapturedTopic {
   /** The codec of the producers. */
   readonly codec: string;
   readonly topic: string;
-  /** All messages produced to partition 0, as the producers know them. */
+  /** All messages produced to partition 0, as recorded on the producer's side. */
   readonly messages: readonly CapturedMessage[];
   readonly captures: readonly Capture[];
 }
@@ -23,16 +23,17 @@ export interface CapturedMessage {
   readonly offset: number;
   readonly key: string | null;
   readonly value: string | null;
-  /** As given by the producer, or as returned by the broker that set it; null if there is none. */
+  /** The timestamp that the producer has set, or with LogAppendTime the broker. Null if the message has none. */
   readonly timestamp: number | null;
   /** Who set the timestamp, if the message is stored in a format with timestamps. */
   readonly timestampType: 'create' | 'append' | null;
-  /** Missing if there are none. */
+  /** Omitted if the message has no headers. */
   readonly headers?: readonly CapturedHeader[];
   /** The format in which the broker stores the message. */
   readonly format: 0 | 1 | 2;
   /**
-   * Only for messages that some consumers do not get. `open`: the transaction had not ended at the time of the fetch.
+   * Why some consumers do not get the message. Omitted if all consumers get it. `open` means that a transaction was
+   * still open at the time of the fetch.
    */
   readonly fate?: 'aborted' | 'open' | 'compacted';
 }
@@ -40,14 +41,14 @@ export interface CapturedMessage {
 export type FetchVersion = 0 | 1 | 2 | 3 | 4 | 10;
 
 export interface FetchArguments {
-  /** Missing for read_uncommitted. */
+  /** The isolation level of the fetch. Omitted for read_uncommitted. */
   readonly isolation?: 'read_committed';
   readonly offset: number;
   readonly maxBytes: number;
 }
 
 export interface Capture extends FetchArguments {
-  /** All versions that returned the same bytes. */
+  /** All Fetch versions that returned this response, byte for byte. */
   readonly fetchVersions: readonly FetchVersion[];
   readonly errorCode: number;
   readonly highWatermark: number;

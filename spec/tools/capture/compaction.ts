@@ -10,7 +10,10 @@ import { messageFor, START_MS } from './scenarios';
 import { TopicUnderCapture } from './TopicUnderCapture';
 
 const SEGMENT_MS = 500;
-/** The time between batches, by the timestamps of the messages. Longer than a segment covers. */
+/**
+ * The difference between the timestamps of consecutive batches. It exceeds `SEGMENT_MS`, so each batch starts a new
+ * segment.
+ */
 const STEP_MS = 60_000;
 
 const COMPACTED = {
@@ -20,7 +23,10 @@ const COMPACTED = {
   'retention.ms': '-1',
 };
 
-/** Gaps at the start, in the middle and at the end of batches, and a tombstone. The last batch is not compacted. */
+/**
+ * Captures a compacted topic, with gaps at the start, in the middle and at the end of batches, and a tombstone. The
+ * last batch is not compacted.
+ */
 export async function compacted(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'compacted', codec, COMPACTED);
   await using producer = await JvmProducer.start({ kafka: cluster.kafka, brokers: cluster.brokers, codec });
@@ -28,13 +34,13 @@ export async function compacted(cluster: RealCluster, codec: Codec): Promise<Top
   await produceBatches(cluster, topic, batches, () => producer);
   await cleaned(cluster, topic);
   await topic.captureAll();
-  await topic.captureAll({ offset: 8 }); // a removed message at the end of a batch
+  await topic.captureAll({ offset: 8 }); // compaction has removed this offset from the end of its batch
   return topic;
 }
 
 /**
- * Batches of which only the header is left: the broker keeps the last batch of each idempotent producer, because it
- * contains the sequence numbers.
+ * Captures a batch that compaction has reduced to its header. The broker keeps the last batch of each idempotent
+ * producer, because it contains the sequence numbers.
  */
 export async function emptied(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'emptied', codec, COMPACTED);
@@ -58,7 +64,7 @@ export async function emptied(cluster: RealCluster, codec: Codec): Promise<Topic
   return topic;
 }
 
-/** One segment per batch. A key that starts with "-" makes a tombstone. */
+/** Produces each batch into its own log segment. A key that starts with "-" produces a tombstone. */
 async function produceBatches(
   cluster: RealCluster,
   topic: TopicUnderCapture,

@@ -2,11 +2,11 @@ import type { Codec } from '../../support/jvm/JvmProducer';
 import type { FetchVersion } from './captured';
 
 export interface Release {
-  /** The versions that this package also uses. */
+  /** The Fetch versions to capture. Both the release and this package support them. */
   readonly fetchVersions: readonly FetchVersion[];
-  /** The codecs of the release's own producers. */
+  /** The codecs that the release's own producer supports. */
   readonly codecs: readonly Codec[];
-  /** The newest format, which is the default. */
+  /** The newest message format of the release, which its brokers use by default. */
   readonly format: 0 | 1 | 2;
 }
 

@@ -6,10 +6,10 @@ import { craftedSet, craftedWrapper, GZIP } from '../../support/produce/craftedS
 import { releaseOf } from './releases';
 import { TopicUnderCapture } from './TopicUnderCapture';
 
-/** The first timestamp. Timestamps are fixed, so that repeated captures are the same. */
+/** The base of all message timestamps. It is fixed, so that repeated captures have the same timestamps. */
 export const START_MS = 1_500_000_000_000;
 
-/** A message with the fields that a format has: timestamps exist from format 1 on. */
+/** Returns the message with only the fields that the format supports: format 0 has no timestamp. */
 export function messageFor(
   format: 0 | 1 | 2,
   { timestamp = START_MS, ...message }: JvmOutgoing,
@@ -17,7 +17,10 @@ export function messageFor(
   return format === 0 ? message : { ...message, timestamp };
 }
 
-/** All kinds of keys and values but no headers, with compressible text and a timestamp that goes back. */
+/**
+ * Returns two batches of sample messages, with null, empty and compressible keys and values, and with one timestamp
+ * that is out of order. They have no headers.
+ */
 export function samples(format: 0 | 1 | 2): readonly [JvmOutgoing[], JvmOutgoing[]] {
   const first: JvmOutgoing[] = [
     {
@@ -40,7 +43,10 @@ export function samples(format: 0 | 1 | 2): readonly [JvmOutgoing[], JvmOutgoing
   return [first.map(known), second.map(known)];
 }
 
-/** Two batches of one codec. They are fetched completely, from the middle of the first batch, and cut off. */
+/**
+ * Captures two batches of one codec, fetched from the start and from the middle of the first batch. For "none" and
+ * gzip, it also captures truncated responses.
+ */
 export async function plainCodec(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const { format, fetchVersions } = releaseOf(cluster.kafka);
   const topic = await TopicUnderCapture.create(cluster, 'codec', codec);
@@ -57,8 +63,8 @@ export async function plainCodec(cluster: RealCluster, codec: Codec): Promise<To
 }
 
 /**
- * Headers, including duplicate names, missing values and empty values. They have their own topic because 0.11 responds
- * to fetches of older formats with error -1 if there are any headers.
+ * Captures messages with headers, including duplicate names, null values and empty values. Headers need their own
+ * topic, because Kafka 0.11 responds with error -1 to fetches of older formats if a message has any.
  */
 export async function headers(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'headers', codec);
@@ -81,7 +87,7 @@ export async function headers(cluster: RealCluster, codec: Codec): Promise<Topic
   return topic;
 }
 
-/** The broker replaces the producer's time with its own. */
+/** Captures a topic with LogAppendTime, where the broker replaces the producer's timestamps with its own. */
 export async function appendTime(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'append-time', codec, {
     'message.timestamp.type': 'LogAppendTime',
@@ -93,7 +99,10 @@ export async function appendTime(cluster: RealCluster, codec: Codec): Promise<To
   return topic;
 }
 
-/** A topic with a codec setting. Its broker checks the version of the fetch even if nothing has to be converted. */
+/**
+ * Captures a topic that sets `compression.type`. For such a topic, the broker checks the Fetch version even if it has
+ * nothing to convert.
+ */
 export async function topicCodec(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'topic-codec', codec, { 'compression.type': codec });
   await using producer = await JvmProducer.start({ kafka: cluster.kafka, brokers: cluster.brokers });
@@ -104,8 +113,8 @@ export async function topicCodec(cluster: RealCluster, codec: Codec): Promise<To
 }
 
 /**
- * A compressed set inside another one, from a producer that compresses twice. Kafka 0.8 unpacks both, and 0.10 and
- * later reject them. 0.9 stores them, but assigns offsets only to the entries of the outer set.
+ * Captures a compressed message set inside another one, as from a producer that compresses twice. Kafka 0.8 unpacks
+ * both, and 0.10 and later reject them. 0.9 stores them, but assigns offsets only to the entries of the outer set.
  */
 export async function nested(cluster: RealCluster): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'nested', 'gzip');
@@ -116,7 +125,10 @@ export async function nested(cluster: RealCluster): Promise<TopicUnderCapture> {
   return topic;
 }
 
-/** Messages of a producer that supports only format 0. The broker converts them, so they have no timestamp. */
+/**
+ * Captures messages from a producer that supports only format 0. The broker converts them to its own format, but they
+ * have no timestamp.
+ */
 export async function oldProducer(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'old-producer', codec);
   await using producer = await JvmProducer.start({ kafka: '0.8.2.2', brokers: cluster.brokers, codec });
@@ -125,7 +137,10 @@ export async function oldProducer(cluster: RealCluster, codec: Codec): Promise<T
   return topic;
 }
 
-/** The storage format is changed while messages are produced: one log contains all formats, plain and compressed. */
+/**
+ * Captures a log that contains all message formats, plain and compressed, because the topic's `message.format.version`
+ * changes between the batches.
+ */
 export async function mixedFormats(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const steps = [
     { format: 0, setting: '0.9.0' },
@@ -154,7 +169,7 @@ export async function mixedFormats(cluster: RealCluster, codec: Codec): Promise<
   return topic;
 }
 
-/** Brokers read the settings of their topics at the start. */
+/** Sets the topic's `message.format.version` in ZooKeeper, and restarts the broker so that it reads the setting. */
 async function storeAs(cluster: RealCluster, topic: string, version: string): Promise<void> {
   await using zookeeper = await cluster.zookeeper();
   const config = { 'message.format.version': version, 'retention.ms': '-1' };

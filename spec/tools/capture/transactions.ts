@@ -4,12 +4,15 @@ import { releaseOf } from './releases';
 import { messageFor, START_MS } from './scenarios';
 import { TopicUnderCapture } from './TopicUnderCapture';
 
-/** Messages and markers have timestamps that are years apart, which would otherwise start a new segment. */
+/**
+ * Keeps the log in one segment. The timestamps of messages and transaction markers are years apart, which would
+ * otherwise roll the segment.
+ */
 const ONE_SEGMENT = { 'segment.ms': '9000000000000' };
 
 /**
- * Transactions of two producers, committed and aborted, one after the other and overlapping, and one that is still
- * open at the time of the fetch. Markers have offsets, too.
+ * Captures committed and aborted transactions of two producers, first in sequence and then overlapping, and one that is
+ * still open at the time of the fetch. Each transaction marker takes up an offset, too.
  */
 export async function transactions(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'transactions', codec, ONE_SEGMENT);
@@ -19,34 +22,34 @@ export async function transactions(cluster: RealCluster, codec: Codec): Promise<
   await using b = await JvmProducer.start({ ...plain, transactionalId: 'b' });
   const aborted = { fate: 'aborted' } as const;
 
-  await topic.produce(outside, values('outside', 1)); // 0
+  await topic.produce(outside, values('outside', 1)); // offset 0
   await a.begin();
-  await topic.produce(a, values('aborted', 2), aborted); // 1, 2
+  await topic.produce(a, values('aborted', 2), aborted); // offsets 1 and 2
   await a.abort();
   await topic.endsAt(4);
   await a.begin();
-  await topic.produce(a, values('committed', 2)); // 4, 5
+  await topic.produce(a, values('committed', 2)); // offsets 4 and 5
   await a.commit();
   await topic.endsAt(7);
 
   await a.begin();
   await b.begin();
-  await topic.produce(a, values('aborted beside', 1), aborted); // 7
-  await topic.produce(b, values('committed beside', 1)); // 8
-  await topic.produce(outside, values('outside beside', 1)); // 9
-  await topic.produce(a, values('aborted later', 1), aborted); // 10
+  await topic.produce(a, values('aborted beside', 1), aborted); // offset 7
+  await topic.produce(b, values('committed beside', 1)); // offset 8
+  await topic.produce(outside, values('outside beside', 1)); // offset 9
+  await topic.produce(a, values('aborted later', 1), aborted); // offset 10
   await b.commit();
   await topic.endsAt(12);
   await a.abort();
   await topic.endsAt(13);
 
   await b.begin();
-  await topic.produce(b, values('open', 1), { fate: 'open' }); // 13
-  await topic.produce(outside, values('behind the open one', 1), { fate: 'open' }); // 14
+  await topic.produce(b, values('open', 1), { fate: 'open' }); // offset 13
+  await topic.produce(outside, values('behind the open one', 1), { fate: 'open' }); // offset 14
   const { fetchVersions } = releaseOf(cluster.kafka);
   const since011 = fetchVersions.filter((version) => version >= 4);
   await topic.captureAll({}, codec === 'none' ? fetchVersions : since011);
-  if (codec === 'none') await topic.captureAll({ offset: 3 }, [0, 2]); // the first marker
+  if (codec === 'none') await topic.captureAll({ offset: 3 }, [0, 2]); // offset of the first marker
   await topic.captureAll({ isolation: 'read_committed' }, since011);
   for (const offset of [2, 8]) await topic.captureAll({ offset, isolation: 'read_committed' }, [4]);
   await b.abort();

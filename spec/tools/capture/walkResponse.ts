@@ -4,19 +4,22 @@ export interface WalkedResponse extends Pick<Capture, 'errorCode' | 'highWaterma
   readonly recordsBytes: number;
 }
 
-/** What a capture stores about a response besides its bytes. Only the header, offsets and sizes are read. */
+/**
+ * Extracts the fields that a capture stores besides the response's bytes. Reads only the header, and the offsets and
+ * sizes of the entries.
+ */
 export function walkResponse(body: Buffer, fetchVersion: FetchVersion): WalkedResponse {
   let at = 0;
   const skip = (sizeBytes: number): number => (at += sizeBytes) - sizeBytes;
   if (fetchVersion >= 1) skip(4); // throttle time
-  if (fetchVersion >= 7) skip(6); // error, session
-  skip(4); // one topic
+  if (fetchVersion >= 7) skip(6); // error code and fetch session id
+  skip(4); // topic count, always 1
   skip(2 + body.readInt16BE(at));
-  skip(8); // one partition, its number
+  skip(8); // partition count, always 1, and partition index
   const errorCode = body.readInt16BE(skip(2));
   const highWatermark = Number(body.readBigInt64BE(skip(8)));
   if (fetchVersion >= 4) skip(8); // last stable offset
-  if (fetchVersion >= 5) skip(8); // start of the log
+  if (fetchVersion >= 5) skip(8); // log start offset
   if (fetchVersion >= 4) skip(16 * Math.max(body.readInt32BE(skip(4)), 0)); // aborted transactions
   const recordsBytes = Math.max(body.readInt32BE(skip(4)), 0);
   const end = at + recordsBytes;

@@ -135,7 +135,10 @@ export function configurationMarkdown(): string {
   return [HEAD, ...CONFIG_SUBJECTS.map(({ title, settings }) => subject(title, settings)), TAIL].join('\n');
 }
 
-/** If all settings of a subject are only for ZooKeeper groups, the page says so once, below the subject's heading. */
+/**
+ * Returns the section for one subject. If all its settings are only for ZooKeeper groups, the section says so once,
+ * below its heading.
+ */
 function subject(title: string, settings: Settings): string {
   const only = 'Only for ZooKeeper groups';
   const entries = Object.entries<Setting>(settings);
@@ -166,7 +169,10 @@ function jvmClasses(): string[] {
   return [...sources].sort().map((source) => `- \`${source}\``);
 }
 
-/** The facts of the setting's doc comment, without what the page says once for all settings, or what is obvious. */
+/**
+ * Returns a shorter form of `settingFacts`, without the facts that are obvious or that the page states once for all
+ * settings.
+ */
 function shortFacts(setting: Setting): string[] {
   const isRelaxedThere = setting.type === 'int' && setting.inCoordinatorGroups?.lowersOther === true;
   const mustBe = isRelaxedThere ? 'In ZooKeeper groups, it must also be' : 'It must be';
@@ -185,7 +191,7 @@ function shortFacts(setting: Setting): string[] {
     );
 }
 
-/** If coordinator groups have their own limit or default, says that the other one is for ZooKeeper groups. */
+/** Adds "in ZooKeeper groups" to a default or limit if coordinator groups have a different one. */
 function withZookeeperLabels(facts: readonly string[]): string[] {
   return facts.map((fact) =>
     fact.replace(/^(?:Default|Minimum|Allowed values)(?=:)/, (label) =>
@@ -201,7 +207,7 @@ function defaultsFirst(facts: readonly string[]): string[] {
   return [...facts.filter(isDefault), ...facts.filter((fact) => !isDefault(fact))];
 }
 
-/** Properties with the same reason share a line. */
+/** Lists the properties that the client does not need, with one line for each reason. */
 function notNeeded(): string {
   const namesByReason = new Map<string, string[]>();
   for (const [name, why] of NOT_NEEDED)
@@ -209,7 +215,7 @@ function notNeeded(): string {
   return Array.from(namesByReason, ([why, names]) => `- ${names.join(', ')}: ${why}`).join('\n');
 }
 
-/** Links to the sections of the settings. */
+/** Returns a comma-separated list of links to the sections of the settings. */
 function links(settings: Settings): string {
   return Object.keys(settings)
     .map((name) => `[${name}](#${name.replaceAll('.', '').toLowerCase()})`)
@@ -228,7 +234,7 @@ function caseInsensitive(): string[] {
     .map(([name]) => `\`${name}\``);
 }
 
-/** Formatted as prettier does it. */
+/** Returns a Markdown table, padded as Prettier would pad it. */
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = head.map((_, column) => Math.max(...[head, ...rows].map((row) => row[column]?.length ?? 0)));
   const line = (cells: readonly string[], fill = ' '): string =>

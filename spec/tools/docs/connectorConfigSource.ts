@@ -27,7 +27,10 @@ export function connectorConfigSource(): string {
   return `${HEAD}${properties.join('\n')}}\n\n${connectorSettings()}`;
 }
 
-/** The type of the constructor's argument, as what differs from ConnectorConfig. */
+/**
+ * Returns the source of `ConnectorSettings`, the type of the constructor's argument, which is derived from
+ * `ConnectorConfig`.
+ */
 function connectorSettings(): string {
   const wider = SETTINGS.filter(([, setting]) => widerTypes(setting).length > 0);
   const required = SETTINGS.filter(([, setting]) => setting.default === 'required');
@@ -43,7 +46,8 @@ function connectorSettings(): string {
       ]),
       '      }',
     ].join('\n');
-  // If no variant fits, TypeScript asks for the last. With `none`, every process would read everything.
+  // The order of the variants matters: if none matches, TypeScript's error suggests the last one. That must not be
+  // `none`, with which every process would read all partitions.
   return `/**
  * The settings that a connector takes: those of {@link ConnectorConfig}, and the values of the Java consumer.
  * \`zookeeper.connect\` is required, except with \`group.membership=coordinator\`, which requires \`bootstrap.servers\`.
@@ -68,24 +72,28 @@ function widerProperty(name: string, setting: Setting): string {
   return `  ${SEE_CONFIG}\n${declaration(name, '?', type)}`;
 }
 
-/** With `exactOptionalPropertyTypes`, an optional property accepts `undefined` only if its type says so. */
+/**
+ * Returns the declaration of a property. An optional one also gets the type `undefined`, which it would otherwise
+ * reject with `exactOptionalPropertyTypes`.
+ */
 function declaration(name: string, mark: '' | '?', type: string, spaces = 2): string {
   const indent = ' '.repeat(spaces);
   const start = `${indent}readonly '${name}'${mark}:`;
   const types = [...type.split(' | '), ...(mark === '?' ? ['undefined'] : [])];
   const union = `${types.join(' | ')};`;
-  // The layouts that Prettier tries, in its order.
+  // Try the same layouts as Prettier, in the same order.
   const fitting = [`${start} ${union}`, `${start}\n${indent}  ${union}`].find((text) =>
     text.split('\n').every((line) => line.length <= LINE_LENGTH),
   );
   return fitting ?? `${[start, ...types].join(`\n${indent}  | `)};`;
 }
 
-/** Types of values that only the constructor takes. */
+/** Returns the types that `ConnectorSettings` allows for a setting in addition to those in `ConnectorConfig`. */
 function widerTypes(setting: Setting): string[] {
   if (setting.type === 'choice') return Object.keys(setting.synonyms ?? {}).map((word) => `'${word}'`);
   if (setting.type === 'string' && setting.takesArray) return ['readonly string[]'];
-  // Names of classes, and lists. A misspelt name is still an error.
+  // A list setting also takes Java class names and several values. The types stay narrow enough to reject a misspelt
+  // name.
   if (setting.type !== 'list') return [];
   const more = (setting.inCoordinatorGroups?.choices ?? []).filter((word) => !setting.choices.includes(word));
   return [
@@ -118,7 +126,7 @@ function property(name: string, setting: Setting): string {
   ].join('\n');
 }
 
-/** What a program may give: a typed value, or its text. */
+/** Returns the type of a setting in `ConnectorConfig`, which allows a typed value or its string form. */
 function typeText(setting: Setting): string {
   switch (setting.type) {
     case 'int':
@@ -135,7 +143,7 @@ function typeText(setting: Setting): string {
   }
 }
 
-/** Lines of a comment, broken between words, but not inside backticks. */
+/** Wraps text into the lines of a comment. Lines break between words, but not inside backticks. */
 function wrapped(text: string, indent = ''): string[] {
   const lines: string[] = [];
   let line = '';

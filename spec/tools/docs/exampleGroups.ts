@@ -3,12 +3,12 @@ import { madeUpGroup, numbered } from '../../browser/support/madeUpGroup';
 
 const MINUTE_MS = 60_000;
 
-/** The ups and downs between commits. */
+/** A factor around 1 that imitates how the lag rises and falls between commits. */
 const ripple = (time: number, n: number): number =>
   1 + 0.3 * Math.sin(47 * time + n / 3) + 0.25 * Math.sin(131 * time + n) + 0.2 * Math.sin(19 * time);
 const after = (start: number, time: number): number => Math.max(0, time - start);
 
-/** A made-up cluster with some trouble, the worst group first. */
+/** Returns made-up groups for the screenshot of the monitor. Some have problems, and the worst comes first. */
 export function exampleGroups(): GroupView[] {
   const [one, two, three, four] = ['billing-1', 'billing-2', 'billing-3', 'billing-4'];
   return [

@@ -2,7 +2,10 @@ import { appliesTo } from '../../../lib/config/configTable';
 import { allowedText, defaultText } from '../../../lib/config/settingText';
 import type { Setting } from '../../../lib/config/settingTypes';
 
-/** What a page and a comment say about a setting after its description, one fact a line. */
+/**
+ * Returns the facts that follow a setting's description in configuration.md and in its doc comment, such as its
+ * default.
+ */
 export function settingFacts(setting: Setting): string[] {
   const { javaName, librdkafkaName } = setting;
   const only = onlyGroupOf(setting);

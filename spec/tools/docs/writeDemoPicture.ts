@@ -5,7 +5,7 @@ import path from 'node:path';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const FONT_PX = 13;
-/** Enough for the usual monospace fonts, whose characters are about 0.6 as wide as high. */
+/** The width of a character. It is enough for common monospace fonts, whose width is about 0.6 times the font size. */
 const CHARACTER_PX = 8;
 const LINE_PX = 16;
 const MARGIN_PX = 16;

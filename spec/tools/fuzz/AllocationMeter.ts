@@ -5,22 +5,22 @@ const TYPED_ARRAYS = [
   ...['ArrayBuffer', 'Uint8Array', 'Int8Array', 'Uint8ClampedArray', 'Uint16Array', 'Int16Array'],
   ...['Uint32Array', 'Int32Array', 'Float64Array', 'BigInt64Array', 'BigUint64Array'],
 ] as const;
-/** `new Array(n)` allocates its n elements immediately. */
+/** Plain arrays are counted too, because `new Array(n)` allocates its n elements immediately. */
 const ARRAY = 'Array';
 const BYTES_PER_PLACE = 8;
 
 /**
- * Counts the bytes requested from `Buffer.alloc` and similar functions, which node:zlib also uses, and from
- * `new Uint8Array(n)` and similar constructors, even if the allocation fails. Other memory grows step by
- * step, so the number of steps limits it.
+ * Counts the bytes requested from `Buffer.alloc` and similar functions, which node:zlib also uses, and from `new
+ * Uint8Array(n)` and similar constructors, even if the allocation fails. Other memory is not counted, because it can
+ * only grow gradually, so the running time limits it.
  */
 export class AllocationMeter {
   #bytes = 0;
   #isCounting = false;
-  /** Restores what was replaced. */
+  /** Functions that restore the original allocators. */
   readonly #undo: (() => void)[] = [];
 
-  /** Installs the counters for all code of this realm until `remove`. */
+  /** Replaces the global allocators with counting ones, until `remove` is called. */
   install(): void {
     for (const name of BUFFER_ALLOCATORS) {
       const original = Buffer[name].bind(Buffer) as Allocate;

@@ -16,7 +16,7 @@ import type {
 import { FUZZ_CORRUPTIONS } from '../../support/corruption/responses/corruptions';
 import { fixChecksums } from '../../support/corruption/responses/entries';
 
-/** How often the checksums are updated after the corruptions. */
+/** The share of cases whose checksums are recomputed after the corruptions. */
 const FIXED_CHECKSUMS_SHARE = 0.8;
 const MAX_TRIES = 40;
 
@@ -27,23 +27,23 @@ export interface FuzzCase {
   readonly body: Buffer;
   /** The corruptions that were applied. */
   readonly kinds: readonly string[];
-  /** True if the checksums of all entries are valid. */
+  /** True if the checksums of the entries were recomputed after the corruptions. */
   readonly hasFixedChecksums: boolean;
-  /** The responses that its bytes come from. */
+  /** The undamaged responses that the body was made from. */
   readonly samples: readonly Sample[];
   readonly isolationLevel: 'read_committed' | 'read_uncommitted';
-  /** Random source for the remaining choices. */
+  /** The random source for the choices during the check, such as the offset to read from. */
   readonly chance: Chance;
-  /** Random source for the response of any kind that the case also damages; see `LayoutCheck`. */
+  /** The random source for `LayoutCheck`, which damages a second response, to any request, in each case. */
   readonly layoutChance: Chance;
 }
 
-/** Corruptions, each repeated according to its weight. */
+/** The list that corruptions are drawn from. Each occurs as many times as its weight. */
 const DECK = FUZZ_CORRUPTIONS.flatMap((one) => new Array<FuzzCorruption>(one.weight ?? 1).fill(one));
 
 /**
- * The random source of one case. It depends only on seed and number, so a case is the same alone and in a
- * run.
+ * Returns the random source of one case. It depends only on the seed and the case number, so a single case can be
+ * repeated without the cases before it.
  */
 function chanceOf(seed: number, number: number): Chance {
   return new Chance(Math.imul(seed ^ 0x5bd1_e995, 0x85eb_ca6b) ^ Math.imul(number + 1, 0x9e37_79b1));
@@ -109,7 +109,9 @@ function recordsOf(response: FetchResponse, chance: Chance): Buffer {
   return all.length === 0 ? Buffer.alloc(0) : chance.of(all);
 }
 
-/** Writes valid checksums into the response; false if its layout has none. */
+/**
+ * Recomputes the checksums in the response, in place. Returns false if the response cannot be parsed or has no entries.
+ */
 function fixResponseChecksums(version: SpecFetchVersion, body: Buffer): boolean {
   try {
     const { topics } = readResponse(version, body);

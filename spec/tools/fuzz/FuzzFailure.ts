@@ -1,4 +1,4 @@
-/** The code under test has failed a case. */
+/** Thrown when the code under test fails a case. */
 export class FuzzFailure extends Error {
   override readonly name = 'FuzzFailure';
 }

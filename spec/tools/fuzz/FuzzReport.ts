@@ -1,16 +1,15 @@
-/** The results of the cases in a run. */
 export class FuzzReport {
   cases = 0;
   /** Cases whose checksums were updated after the corruptions. */
   withFixedChecksum = 0;
   /** Cases whose response has a valid layout for its version. */
   rightLayout = 0;
-  /** Those of them without a wrong checksum. */
+  /** Cases with a valid layout in which reading the messages found no wrong checksum. */
   pastChecksum = 0;
-  /** Sets read. */
+  /** The number of message sets that were read. */
   sets = 0;
   messages = 0;
-  /** By code, including errors in the layout of responses. */
+  /** The number of errors by error code, including errors in the layout of responses. */
   readonly errors = new Map<string, number>();
   /** How often each corruption was used. */
   readonly kinds = new Map<string, number>();

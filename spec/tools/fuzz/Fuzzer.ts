@@ -18,35 +18,40 @@ import { LayoutCheck } from './LayoutCheck';
 import { MAX_CASE_MS } from './limits';
 import { mustBeOriginal } from './originals';
 
-/** Cases share a timer because it costs as much as several of them. */
+/** How many cases share one timeout. Setting up a timeout costs as much as running several cases. */
 const CASES_PER_TIMER = 200;
-/** Measured in wall time, so it must be long enough for a machine that pauses for a while. */
+/**
+ * The default timeout for detecting a hang. It is in wall-clock time, so it must allow for a machine that pauses for a
+ * while.
+ */
 const CASE_TIMEOUT_MS = 120_000;
 
-/** A case that the code under test failed. */
 export interface FailedCase {
   readonly one: FuzzCase;
   readonly why: string;
 }
 
-/** Runs cases, which are the same for the same seed. Those with odd numbers run without the libraries for codecs and checksums. */
+/**
+ * Runs fuzz cases, which the seed determines. Cases with odd numbers run without the libraries for codecs and
+ * checksums.
+ */
 export class Fuzzer {
   readonly report = new FuzzReport();
   readonly #seed: number;
-  /** How long the cases of one timer may take. */
+  /** The timeout for each group of `CASES_PER_TIMER` cases. */
   readonly #timeoutMs: number;
   readonly #samples: readonly Sample[];
   readonly #meter = new AllocationMeter();
   readonly #layouts = new LayoutCheck(this.#meter);
-  /** The case that is running. */
+  /** The number of the current case, which is reported after a timeout. */
   #running = 0;
 
   constructor(seed: number, timeoutMs = CASE_TIMEOUT_MS) {
     loadLibraries();
     this.#seed = seed;
     this.#timeoutMs = timeoutMs;
-    // Captured responses are numerous and similar, so the generated ones, which all differ, count three
-    // times.
+    // The captured responses are numerous and similar, so the generated ones, which all differ, get three times the
+    // weight.
     const made = sampleResponses(seed);
     this.#samples = [...capturedResponses(), ...made, ...made, ...made];
   }
@@ -75,7 +80,7 @@ export class Fuzzer {
     }
   }
 
-  /** An endless loop can be stopped only from outside: node:vm can interrupt everything that it runs. */
+  /** Runs the cases with a timeout. It uses node:vm, which unlike a timer can interrupt an endless loop. */
   #runBounded(from: number, until: number): FailedCase | null {
     const work = (): FailedCase | null => {
       for (let number = from; number < until; number += 1) {
@@ -96,7 +101,7 @@ export class Fuzzer {
   #runCase(number: number): FailedCase | null {
     this.#running = number;
     const one = this.caseOf(number);
-    // Processor time, since other processes may keep the machine busy.
+    // Measure CPU time instead of wall-clock time, because other processes may keep the machine busy.
     const before = process.cpuUsage();
     try {
       if (number % 2 === 0) this.#check(one);
@@ -150,7 +155,7 @@ export class Fuzzer {
   }
 }
 
-/** The offset to read from: usually the beginning, otherwise at or near one of the entries. */
+/** Chooses the offset to read from: 0 in half of the cases, and otherwise at or near the offset of an entry. */
 function startIn(records: Buffer, chance: Chance): number {
   const { entries } = entriesIn(records);
   if (entries.length === 0 || chance.isTrue(0.5)) return 0;

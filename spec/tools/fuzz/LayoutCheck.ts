@@ -11,16 +11,19 @@ import { must } from './FuzzFailure';
 import { maxResponseBytes } from './limits';
 import { decoderOf, numberOf, skipTags, type Fields, type Value } from './readBySchema';
 
-/** The end of a response header without tagged fields, and with one. */
+/** Two versions of the tagged fields that end a response header: one with no field, and one with a single field. */
 const HEADERS = [Buffer.from([0]), Buffer.from([1, 9, 2, 0xff, 0xff])];
 
-/** One version of a response. */
+/** One version of one kind of response, with the client's request and the reference decoder for it. */
 interface Target extends KafkaMessage {
   readonly request: KafkaRequest<unknown>;
   readonly decode: (reader: SlowReader) => Fields;
 }
 
-/** Damages responses that Kafka has encoded, of all requests and versions in use, and compares the client with Kafka's schemas. */
+/**
+ * Damages responses that Kafka has encoded, for all requests and versions that the client uses. Checks that the client
+ * decodes them like a reference decoder that follows Kafka's schemas.
+ */
 export class LayoutCheck {
   readonly #meter: AllocationMeter;
   readonly #targets: readonly Target[];
@@ -70,7 +73,7 @@ export class LayoutCheck {
   }
 }
 
-/** The result, or its BROKER_ERROR; other errors are thrown. */
+/** Decodes a response with the client. Returns the result or a BROKER_ERROR, and throws any other error. */
 function byClient(request: KafkaRequest<unknown>, bytes: Buffer, version: number): unknown {
   try {
     return decodeResponse(request, bytes, { version, broker: 'broker:9092', isCut: false });
@@ -91,7 +94,10 @@ function byReference({ hasTaggedHeader, decode }: Target, bytes: Buffer): Fields
   }
 }
 
-/** Whether `ours` has all these values. It may have more fields: those of other versions. */
+/**
+ * Whether `ours` contains all values of `theirs`. It may also have fields that belong to other versions of the
+ * response.
+ */
 function hasAll(ours: unknown, theirs: Value): boolean {
   if (typeof theirs === 'bigint') return ours === numberOf(theirs);
   if (Buffer.isBuffer(theirs)) return Buffer.isBuffer(ours) && ours.equals(theirs);
@@ -103,7 +109,7 @@ function hasAll(ours: unknown, theirs: Value): boolean {
 
 const listOf = (value: Value | undefined): readonly Fields[] => (value ?? []) as readonly Fields[];
 
-/** A fetch of all topics in the response, whose names are their ids. */
+/** Returns a fetch request that knows every topic id in the response. Each id also serves as the topic's name. */
 function fetchOfTopicsIn(response: Fields | null): KafkaRequest<unknown> {
   const ids = listOf(response?.['responses']).flatMap(({ topicId }) =>
     typeof topicId === 'string' ? [topicId] : [],
@@ -111,7 +117,7 @@ function fetchOfTopicsIn(response: Fields | null): KafkaRequest<unknown> {
   return fetchRequest({ ...FETCH_ARGUMENTS, topicNames: new Map(ids.map((id) => [id, id])) });
 }
 
-/** What the hand-written decoder must return. */
+/** Converts the reference decoder's result into what the client's hand-written Fetch decoder must return. */
 function fetchResultOf({ throttleTimeMs = 0, errorCode = 0, sessionId = 0, responses }: Fields): Fields {
   const partitions = listOf(responses).flatMap(({ topicId = null, topic = topicId, partitions }) =>
     listOf(partitions).map(

@@ -19,7 +19,7 @@ function byReference({ version, body }: FuzzCase): FetchResponse | null {
   }
 }
 
-/** Both must have the same partitions with the same fields. */
+/** Throws unless both decoders have found the same partitions with the same fields. */
 function mustAgree(ours: LibResponse, theirs: FetchResponse): void {
   must(ours.errorCode === theirs.errorCode, () => `error ${ours.errorCode}, not ${theirs.errorCode}`);
   const expected = theirs.topics.flatMap(({ topic, partitions }) =>
@@ -50,8 +50,8 @@ function listText(
 }
 
 /**
- * Decodes the layout of a response with both decoders; null if the layout is invalid, which must be a
- * BROKER_ERROR.
+ * Decodes a response, but not its messages, with the client and the reference decoder, and compares the results.
+ * Returns null if the layout is invalid, which the client must report as a BROKER_ERROR.
  */
 export function checkResponse(
   one: FuzzCase,

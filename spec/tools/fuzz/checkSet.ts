@@ -13,7 +13,7 @@ import { must } from './FuzzFailure';
 import { MAX_INFLATED_BYTES, maxSetBytes, zstdOfLib } from './limits';
 import { readSetByLib, type LibMessage, type LibResult } from './readByLib';
 
-/** Above the output of any set here, and the maximum of node:zlib. */
+/** A decompression limit that no message set of the fuzzer reaches. It is the highest that node:zlib accepts. */
 const WITHOUT_LIMIT = 2 ** 32;
 
 function sameBytes(one: Buffer | null, other: Buffer | null): boolean {
@@ -104,8 +104,8 @@ export interface ReadPartition {
 }
 
 /**
- * Reads a set from an offset with both decoders. Throws FuzzFailure if they differ or the code under test
- * allocates too much.
+ * Reads a message set from an offset with the client and the reference decoder. Throws FuzzFailure if the results
+ * differ, or if the client allocates too much.
  */
 export function checkSet(
   { fetched, byReference }: ReadPartition,
@@ -139,7 +139,7 @@ export function checkSet(
   } else if (codes === 'MESSAGE_TOO_LARGE MESSAGE_CORRUPT') {
     mustHaveSameFailure(read(WITHOUT_LIMIT), theirs.failure, fetched, fromOffset);
   } else mustHaveSameFailure(ours, theirs.failure, fetched, fromOffset);
-  // A compressed set that is copied while it is being read is decompressed once more.
+  // The limit allows the client one decompression more than the reference decoder has needed.
   const max = maxSetBytes(records, theirs.setsOpened + 1);
   must(bytes <= max, () => `allocates ${bytes} bytes, above the maximum of ${max}`);
   return theirs;

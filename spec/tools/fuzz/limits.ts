@@ -3,11 +3,12 @@ import type { ZstdReader } from '../../support/records/openCompressed';
 import { TooLarge } from '../../support/records/TooLarge';
 
 /**
- * The maximum size of a decompressed set: above that of the samples, below that of their decompression bombs.
+ * The maximum size of a decompressed message set. The undamaged samples stay below it, and the decompression bombs
+ * exceed it.
  */
 export const MAX_INFLATED_BYTES = 256 * 1024;
 
-/** Generous: a case takes one or two milliseconds. */
+/** The limit on the CPU time of one case. It is generous, because a case usually takes one or two milliseconds. */
 export const MAX_CASE_MS = 5000;
 
 const FIXED_BYTES = 64 * 1024;
@@ -17,14 +18,14 @@ export function maxResponseBytes(body: Buffer): number {
   return FIXED_BYTES + 4 * body.length;
 }
 
-/** The most bytes that may be allocated to read a set with that many compressed sets. */
+/** The most bytes that may be allocated to read a message set, if that takes `setsOpened` decompressions. */
 export function maxSetBytes(records: Buffer, setsOpened: number): number {
   return FIXED_BYTES + 4 * records.length + setsOpened * (FIXED_BYTES + 3 * MAX_INFLATED_BYTES);
 }
 
 /**
- * Decodes zstd frames with entropy coding for the reference decoder by calling the code under test. For these
- * frames both results come from the same code.
+ * Decodes zstd frames with entropy coding for the reference decoder, by calling the code under test. So for these
+ * frames, the fuzzer has no independent result to compare with.
  */
 export const zstdOfLib: ZstdReader = (bytes, maxBytes) => {
   try {

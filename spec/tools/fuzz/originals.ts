@@ -8,7 +8,7 @@ import { MAX_INFLATED_BYTES, zstdOfLib } from './limits';
 
 /** The content of a response before it is damaged. */
 interface Content {
-  /** Messages without and with their offsets. */
+  /** The text of each message. `placed` has the same texts, each prefixed with the message's offset. */
   readonly messages: ReadonlySet<string>;
   readonly placed: ReadonlySet<string>;
   readonly entries: ReadonlySet<string>;
@@ -38,7 +38,7 @@ function contentOf(sample: Sample): Content {
   const messages = new Set<string>();
   const placed = new Set<string>();
   for (const records of allRecords(sample)) {
-    // Each entry by itself, so that an entry that follows one with a later offset is included.
+    // Decode each entry separately, because the decoder would skip an entry that follows one with a higher offset.
     for (const entry of entriesIn(records).entries) {
       const options = { fromOffset: 0n, maxInflatedBytes: MAX_INFLATED_BYTES, aborted: [], zstd: zstdOfLib };
       for (const message of decodeByReference(entry, options).messages) {
@@ -53,8 +53,8 @@ function contentOf(sample: Sample): Content {
 }
 
 /**
- * If the checksums were not updated, only original messages may get past them. The offsets of entries have no
- * checksum, so they are compared only if all entries are unchanged.
+ * Throws if a message was not in the undamaged samples. Unless the checksums were recomputed, no changed message may
+ * pass them. No checksum covers the offset of an entry, so offsets are compared only if all entries are unchanged.
  */
 export function mustBeOriginal(one: FuzzCase, messages: readonly ReferenceMessage[]): void {
   const contents = one.samples.map(contentOf);

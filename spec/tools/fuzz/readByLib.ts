@@ -17,7 +17,7 @@ export interface LibResult {
   readonly error: ConnectorError | null;
 }
 
-/** The response as the connector decodes it, or its ConnectorError; other errors are thrown. */
+/** Decodes a response as the connector does. Returns the response or a ConnectorError, and throws any other error. */
 export function readResponseByLib(version: SpecFetchVersion, body: Buffer): FetchResponse | ConnectorError {
   const request = fetchRequest({
     maxWaitMs: 0,
@@ -37,16 +37,19 @@ export function readResponseByLib(version: SpecFetchVersion, body: Buffer): Fetc
 export interface HowToRead {
   readonly fromOffset: number;
   /**
-   * The number of messages after which the cursor copies the rest out of the response; negative for never.
+   * The number of messages after which to call `unpin`, which copies the unread bytes out of the response. If it is
+   * negative, `unpin` is never called.
    */
   readonly unpinAt: number;
-  /** Reading stops above this number of messages, which is wrong anyway. */
+  /**
+   * The expected number of messages. Reading stops as soon as the cursor exceeds it, because the case has then failed.
+   */
   readonly maxMessages: number;
 }
 
 /**
- * Reads a set to its end or to its first ConnectorError, which must be thrown again on later calls. Other
- * errors are thrown.
+ * Reads a message set to its end or to the first ConnectorError, and checks that the cursor then keeps throwing that
+ * error. Throws any other error.
  */
 export function readSetByLib(
   { records, topic, partition }: FetchedPartition,
@@ -60,7 +63,7 @@ export function readSetByLib(
     while (cursor.advance()) {
       const { offset, key, value, timestamp, timestampType, headers } = cursor;
       messages.push({ offset, key, value, timestamp, timestampType, headers });
-      if (messages.length > maxMessages) break; // it may never end
+      if (messages.length > maxMessages) break; // a faulty cursor may never end
       if (messages.length === unpinAt) cursor.unpin();
     }
   } catch (error) {

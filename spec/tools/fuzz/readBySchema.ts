@@ -10,12 +10,12 @@ type Decoder = (reader: SlowReader) => Value;
 
 const SIZES: Readonly<Record<string, 1 | 2 | 4>> = { INT8: 1, INT16: 2, INT32: 4 };
 
-/** What the client makes of an int64. */
+/** Converts an int64 as the client does: a value outside the safe integers becomes Infinity or -Infinity. */
 export function numberOf(value: number | bigint): number {
   return Number.isSafeInteger(Number(value)) ? Number(value) : Math.sign(Number(value)) * Infinity;
 }
 
-/** Returns a function that throws Unreadable for an invalid message. Tagged fields are skipped. */
+/** Returns a decoder for the schema. The decoder skips tagged fields, and throws Unreadable for an invalid message. */
 export function decoderOf(schema: string): (reader: SlowReader) => Fields {
   const isFlexible = schema.includes('<');
   let withoutTags = schema;

@@ -25,7 +25,7 @@ function number(text: string | undefined, name: string): number | undefined {
   throw new Error(`--${name} must be a non-negative integer, not ${text}`);
 }
 
-/** Runs cases until one is decoded incorrectly. */
+/** Runs the cases that the arguments ask for, and stops at the first failure. Returns the exit code. */
 function run(): number {
   const { values } = parseArgs({
     options: {

@@ -7,36 +7,36 @@ import type { Load, TestGroup } from '../../support/group/TestGroup';
 import { JvmProducer } from '../../support/jvm/JvmProducer';
 import { isSince, type Codec } from './releases';
 
-/** Messages per request: when a topic is filled, and later under load. */
+/** The number of messages per produce request, first in `fill` and then under load. */
 const FILL_MESSAGES = 500;
 const LOAD_MESSAGES = 10;
 const PAUSE_MS = 20;
 const RETRY_PAUSE_MS = 50;
-/** Long enough for a broker to be stopped and restarted. */
+/** How long a failed send is retried. It is long enough for a broker to be stopped and restarted. */
 const LIMIT_MS = 90_000;
 /**
- * After the loss of a follower, brokers of 0.8 and 0.9 may respond only at the end of this timeout, which is
- * 10 to 30 s by default. The old producer uses one of the names, the new producer the other.
+ * Shortens the producer's ack timeout, which is 10 to 30 s by default. After the loss of a follower, brokers of 0.8 and
+ * 0.9 may respond only when it expires. The old and the new producer have different names for it.
  */
 const ACK_TIMEOUT = { 'request.timeout.ms': '2500', 'timeout.ms': '2500' };
-/** The first version of the new producer does not support sending immediately. */
+/** The producer of Kafka 0.8.2 has no flush(), so each send waits for `linger.ms`. */
 const LINGER = { 'linger.ms': '20' };
 
 /**
- * A topic whose messages are compressed with one codec, written by the producer of that Kafka release. Failed
- * requests are retried until the brokers accept them, so the log may contain some values twice.
+ * Writes to a topic with one codec, using the producer of the cluster's Kafka release. Failed requests are retried
+ * until the brokers accept them, so the log may contain some values twice.
  */
 export class CodecLoad implements Load {
   readonly codec: Codec;
   readonly topic: string;
   readonly partitions: readonly number[];
-  /** In the order of sending. The old producer does not learn the offsets. */
+  /** The messages in the order of sending. They have no offsets, because the old producer does not report any. */
   readonly produced: Produced[] = [];
   /** Why the load ended early. */
   readonly errors: string[] = [];
   readonly #producer: JvmProducer;
   readonly #stopping = new AbortController();
-  /** True when nothing more can be sent. */
+  /** True once the producer is being closed, which ends the retries. */
   #isClosed = false;
   /** Resolves when the load has ended. */
   #running: Promise<void> = Promise.resolve();
@@ -67,19 +67,19 @@ export class CodecLoad implements Load {
     return load;
   }
 
-  /** One large compressed set for each partition. */
+  /** Sends one large batch to each partition. */
   async fill(): Promise<void> {
     for (const partition of this.partitions) await this.#send(partition, FILL_MESSAGES);
   }
 
-  /** Sends a few messages to one partition after the other until `stop`. */
+  /** Starts sending small batches to the partitions in turn, until `stop` is called. */
   start(): void {
     this.#running = this.#run().catch((error: unknown) => {
       this.errors.push(`${this.topic} can no longer be written: ${String(error).split('\n')[0] ?? ''}`);
     });
   }
 
-  /** Ends the load. All leaders must be available. */
+  /** Ends the load, and waits for the send in flight, which succeeds only if its partition has a leader. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#running;

@@ -2,9 +2,9 @@ import type { ResponseFields } from '../../support/proxy/kafkaFrames';
 import type { KafkaTap } from '../../support/proxy/KafkaTap';
 import { fetchedSets, type FetchedSet } from './fetchedSets';
 
-/** How the messages arrived that the Node members have fetched. */
+/** Records the Fetch version, message format and codec of each message set that the Node members fetch. */
 export class Fetches {
-  /** Responses that could not be decoded. */
+  /** An error message for each response that could not be decoded. */
   readonly errors: string[] = [];
   readonly #sets: (FetchedSet & { readonly version: number })[] = [];
 
@@ -17,7 +17,7 @@ export class Fetches {
     }
   }
 
-  /** The different values that the message sets of a topic had, in ascending order. */
+  /** Returns the distinct values of a field among the fetched message sets of a topic, in ascending order. */
   valuesOf(topic: string, field: 'version' | 'format' | 'codec'): string[] {
     const values = this.#sets.filter((set) => set.topic === topic).map((set) => String(set[field]));
     return [...new Set(values)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));

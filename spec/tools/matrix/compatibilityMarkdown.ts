@@ -192,7 +192,7 @@ function table(rows: readonly (readonly string[])[]): string {
   ].join('');
 }
 
-/** The two marks are as wide as two letters. */
+/** Returns the width of a text in columns. The marks ✅ and ❌ take two columns each. */
 function widthOf(text: string): number {
   return text.length + (text.match(/[✅❌]/g)?.length ?? 0);
 }

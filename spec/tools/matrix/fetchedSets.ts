@@ -4,20 +4,20 @@ import { CODECS, type Codec } from './releases';
 /** One message, compressed set or record batch in a fetch response. */
 export interface FetchedSet {
   readonly topic: string;
-  /** Of its messages: 0, 1 or 2. */
+  /** The message format (magic byte): 0, 1 or 2. */
   readonly format: number;
   readonly codec: Codec;
 }
 
 /**
- * Positions in an entry: the length after the offset, and the attributes after the magic byte, which all
- * formats have at the same place.
+ * Byte positions in an entry. The length and the magic byte are at the same position in all message formats. In formats
+ * 0 and 1, the attributes follow the magic byte.
  */
 const LENGTH_AT = 8;
 const CONTENT_AT = 12;
 const MAGIC_AT = 16;
 const ATTRIBUTES_AT = 17;
-/** In a batch the checksum comes before the attributes, of which the second byte is the lower one. */
+/** The position of the low byte of a record batch's attributes, which follow the checksum. */
 const BATCH_ATTRIBUTES_AT = 22;
 const CODEC_BITS = 7;
 
@@ -27,7 +27,7 @@ export function fetchedSets({ responses }: ResponseFields<'Fetch'>): FetchedSet[
   );
 }
 
-/** Omits a truncated entry at the end. */
+/** Returns the entries in the records of one partition, without a truncated entry at the end. */
 function setsIn(topic: string, records: Buffer): FetchedSet[] {
   const sets: FetchedSet[] = [];
   for (let at = 0; at + CONTENT_AT <= records.length;) {

@@ -8,10 +8,10 @@ import type { CodecLoad } from './CodecLoad';
 import type { Cell } from './play';
 import type { CellFindings, CodecResult } from './results';
 
-/** How many messages an error names. */
+/** How many examples are listed for each kind of flaw. */
 const NAMED = 5;
 
-/** One line for each kind of flaw, such as "missing: 1 (t/0@5)". */
+/** Returns one line for each kind of flaw that was found, such as "missing: 1 (t/0@5)". */
 export function linesOf({ repeated, errors, ...flaws }: Flaws): string[] {
   const lists = {
     ...flaws,
@@ -23,7 +23,7 @@ export function linesOf({ repeated, errors, ...flaws }: Flaws): string[] {
     .map(([what, found]) => `${what}: ${found.length} (${found.slice(0, NAMED).join(', ')})`);
 }
 
-/** What the members and the taps have seen in a cell. */
+/** Collects the results of a cell from its members, its loads and the broker taps. */
 export function findingsOf(
   cell: Cell,
 ): Pick<CellFindings, 'codecs' | 'jvmDelivered' | 'rebalances' | 'errors'> {

@@ -9,9 +9,9 @@ import type { CodecLoad } from './CodecLoad';
 import type { Fetches } from './Fetches';
 import type { Codec } from './releases';
 
-/** The only codec that the original connector of 0.8.2.2 does not support. */
+/** The only codec that the Scala connector of Kafka 0.8.2.2 does not support. */
 const UNKNOWN_TO_JVM: Codec = 'zstd';
-/** Positions are stored rarely enough that a crash causes repeated messages. */
+/** The members' settings. Commits are rare enough that a crash causes repeated messages. */
 const PROPERTIES = { 'rebalance.backoff.ms': 300, 'auto.commit.interval.ms': 1000 };
 
 export interface Cell {
@@ -21,7 +21,10 @@ export interface Cell {
   readonly fetches: Fetches;
 }
 
-/** The steps of a cell, during which messages are produced continuously. */
+/**
+ * Takes the group of a cell through joins, a broker restart, an expired session and a crash, while messages are
+ * produced. Calls `next` with the name of each step.
+ */
 export async function play(cell: Cell, next: (step: string) => void): Promise<Flaws> {
   const { group, loads, taps } = cell;
   const { cluster } = group;
@@ -42,7 +45,7 @@ export async function play(cell: Cell, next: (step: string) => void): Promise<Fl
   next('a broker stops');
   await untilState(cell, 'both brokers in sync', ({ isr }) => isr.length === cluster.brokers.length);
   await cluster.stopBroker(1);
-  // In a JVM that keeps running, Kafka 0.8.1 leaves its connections open.
+  // A stopped broker of Kafka 0.8.1 leaves its connections open if its JVM keeps running, so cut them.
   taps.of(1).proxy.cut();
   await untilState(cell, 'the other broker as leader', ({ leader }) => leader === 2);
   await group.settle();
@@ -83,10 +86,7 @@ function topicsOf(loads: readonly CodecLoad[]): Record<string, number> {
   return Object.fromEntries(loads.map(({ topic }) => [topic, 1]));
 }
 
-/**
- * Resolves when the condition holds for the state of each partition in ZooKeeper, which the controller
- * writes.
- */
+/** Waits until the condition holds for the state node of each partition, which the controller writes to ZooKeeper. */
 async function untilState(
   { loads, group }: Cell,
   description: string,

@@ -10,7 +10,7 @@ export const WANTED_KAFKAS: readonly string[] = [
   ...['0.8.1.1', '0.8.2.2', '0.9.0.1', '0.10.2.2', '0.11.0.3', '1.1.1', '2.8.2', '3.9.1'],
 ];
 
-/** ZooKeeper versions or series that the matrix must cover: one of each entry is enough. */
+/** The ZooKeeper versions or series that the matrix must cover. If an entry lists several, one of them is enough. */
 export const WANTED_ZOOKEEPERS: readonly (readonly string[])[] = [
   ...[['3.4.6'], ['3.5'], ['3.6', '3.7'], ['3.8'], ['3.9'], ['3.10']],
 ];
@@ -25,8 +25,8 @@ const SINCE: Readonly<Record<Codec, string>> = {
 };
 
 /**
- * The versions in the name of a folder of jars: that of Kafka, and that of ZooKeeper if it differs from the
- * one that Kafka ships with.
+ * Parses the name of a folder of jars into its Kafka and ZooKeeper versions. `zookeeper` is null if the folder has the
+ * version that Kafka ships with.
  */
 export function versionsIn(release: string): { readonly kafka: string; readonly zookeeper: string | null } {
   const [kafka = '', zookeeper = null] = release.split('-zookeeper-');
@@ -45,8 +45,8 @@ export function formatOf(kafka: string): 0 | 1 | 2 {
 }
 
 /**
- * Which groups of our members alone are run on a release: coordinator groups since 0.9, and groups in ZooKeeper if the brokers do not use
- * it themselves. For the others, there is a whole matrix cell.
+ * Returns the kinds of group that `runGroup` tests on a release: coordinator groups from Kafka 0.9 on, and ZooKeeper
+ * groups from Kafka 4 on. On older brokers, which use ZooKeeper themselves, `runCell` tests ZooKeeper groups.
  */
 export function membershipsOn(release: string): readonly GroupKind[] {
   const { kafka, zookeeper } = versionsIn(release);

@@ -1,34 +1,30 @@
 import type { GroupKind } from '../../support/group/Member';
 import type { Codec } from './releases';
 
-/** The results for the messages of one codec. */
 export interface CodecResult {
-  /** Messages that the brokers have accepted. */
+  /** The number of messages that the brokers have accepted. */
   readonly produced: number;
-  /** How many of them were delivered, each counted once. */
+  /** The number of produced messages that were delivered at least once. */
   readonly delivered: number;
-  /**
-   * The message format and the version of the fetches with messages, as observed on the connections of the
-   * Node members.
-   */
+  /** The message formats that the Node members have received. `fetch` lists the Fetch versions of those responses. */
   readonly format: string;
   readonly fetch: string;
 }
 
 /** The results of one run against one real cluster. */
 export interface MatrixCell {
-  /** The folder of jars in spec/support/cluster/jars. */
+  /** The name of the release's folder in spec/support/cluster/jars. */
   readonly release: string;
-  /** According to the jars. */
+  /** The Kafka version, according to the names of the jars. */
   readonly kafka: string;
-  /** According to the server. */
+  /** The ZooKeeper version that the running server reports. */
   readonly zookeeper: string;
-  /** According to the producer. */
+  /** The producer's Kafka version, according to the name of its jar. */
   readonly producer: string;
   readonly codecs: Readonly<Partial<Record<Codec, CodecResult>>>;
-  /** Messages that the JVM member received. */
+  /** The number of messages that the Scala connector received. */
   readonly jvmDelivered: number;
-  /** Rebalances of the Node members that changed something. */
+  /** The number of rebalances of the Node members, not counting those that changed nothing. */
   readonly rebalances: number;
   readonly date: string;
   /** The commit of the code, with "+changes" if lib has uncommitted changes. */
@@ -38,7 +34,7 @@ export interface MatrixCell {
   readonly errors: readonly string[];
 }
 
-/** The results that the run itself determines. */
+/** The results of a cell, without the date, commit and Node version that `codeState` adds. */
 export type CellFindings = Omit<MatrixCell, 'date' | 'commit' | 'node'>;
 
 /** The results of one group without other clients (`joinLeaveKill`) on real brokers. */

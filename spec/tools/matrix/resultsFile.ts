@@ -8,7 +8,7 @@ import type { MatrixResults } from './results';
 const RESULTS = path.join(__dirname, 'results.json');
 const PAGE = path.resolve(__dirname, '../../../docs/reference/compatibility.md');
 
-/** No file means that nothing was run yet. */
+/** Reads results.json. Returns empty results if the file does not exist yet. */
 export function readResults(): MatrixResults {
   if (!existsSync(RESULTS)) return { cells: [] };
   return JSON.parse(readFileSync(RESULTS, 'utf8')) as MatrixResults;

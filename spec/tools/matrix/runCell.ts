@@ -10,12 +10,12 @@ import type { CellFindings } from './results';
 import { jarVersions, zookeeperVersion } from './versions';
 
 const BROKERS = 2;
-/** For each topic: two partitions for each of two members. */
+/** The number of partitions of each topic, so that each of two members gets two. */
 const PARTITIONS = 4;
 const CHROOT = '/matrix/cell';
 /**
- * A broker that is unavailable delays producers only briefly, a replica that is out of sync never becomes
- * leader, and leaders move only when the matrix stops a broker.
+ * With these broker properties, an unavailable broker delays producers only briefly, an out-of-sync replica never
+ * becomes leader, and leaders move only when the matrix stops a broker.
  */
 const BROKER = {
   'replica.lag.time.max.ms': '3000',

@@ -1,7 +1,7 @@
 import { codecsOf, formatOf, versionsIn, WANTED_KAFKAS, WANTED_ZOOKEEPERS } from './releases';
 import type { CellFindings, MatrixCell, MatrixResults } from './results';
 
-/** Why a cell is red; empty if it is green. */
+/** Returns the reasons why a cell has failed (is red), or an empty list if it has passed. */
 export function redReasons(cell: CellFindings): string[] {
   return [...cell.errors, ...wrongVersions(cell), ...wrongCounts(cell)];
 }
@@ -13,7 +13,7 @@ export interface Verdict {
   readonly reasons: readonly string[];
 }
 
-/** One row for each available or tested release, and the required versions that no row covers. */
+/** Returns a row for each available or tested release. `lacks` lists the required versions that no row covers. */
 export function verdictsOf(
   { cells }: MatrixResults,
   releases: readonly string[],

@@ -5,8 +5,8 @@ import { kafkaJars } from '../../support/cluster/kafkaJars';
 import { fourLetterWord } from '../../support/fourLetterWord';
 
 /**
- * The versions of brokers and producer according to the names of the jars, since only some jars contain a
- * version.
+ * Returns the Kafka versions of the brokers and the producer. They come from the file names of the jars, because not
+ * every jar has its version inside.
  */
 export async function jarVersions(
   release: string,
