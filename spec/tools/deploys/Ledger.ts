@@ -6,10 +6,13 @@ export interface Period {
 }
 
 export interface Entry {
-  /** It belongs to the message, so that it does not depend on the order in which a loop delivers. */
+  /**
+   * How long the handler takes for this message. It is fixed in advance, so it does not depend on the order of
+   * delivery.
+   */
   readonly workMs: number;
   readonly sentMs: number;
-  /** When the handler first began it, and first finished it. Infinity until then. */
+  /** When the handler first started on the message, and when it first finished. Each is Infinity until then. */
   begunMs: number;
   finishedMs: number;
   finishes: number;
@@ -17,9 +20,9 @@ export interface Entry {
 
 export const isLive = (partition: number): boolean => partition % 2 === 1;
 
-/** What has become of each message. */
+/** Records when each message was produced, and when and how often the handler processed it. */
 export class Ledger {
-  /** By partition and offset. */
+  /** The entry of each message, indexed by partition and then by offset. */
   readonly #entries: Entry[][] = [];
 
   add(partition: number, workMs: number): void {
@@ -63,7 +66,10 @@ export class Ledger {
     return (1_000 * finished.length) / (toMs - fromMs);
   }
 
-  /** A message that is not delivered within a period has waited until its end. */
+  /**
+   * Returns the longest time that a message of a live partition has waited within one of the periods. A message that is
+   * not delivered within a period counts as waiting until the period ends.
+   */
   longestLiveWaitMs(periods: readonly Period[]): number | null {
     const live = this.#entries.filter((_, partition) => isLive(partition)).flat();
     const waits = periods.flatMap(({ fromMs, toMs }) =>

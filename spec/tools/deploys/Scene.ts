@@ -10,7 +10,7 @@ import { Service, TOPIC } from './Service';
 import { RUN } from './Workload';
 
 const PRODUCER_BATCH = 50;
-/** Longer than the slowest call. */
+/** How long `catchUp` waits. It is longer than the slowest handler call. */
 const CATCH_UP_MS = 70_000;
 const VALUE = Buffer.alloc(RUN.valueBytes);
 
@@ -72,14 +72,17 @@ export class Scene {
     for (const { workMs } of messages) this.ledger.add(partition, workMs);
   }
 
-  /** Handles the messages in one call, which waits for as long as the first of them takes. */
+  /** Simulates one asynchronous handler call for all the messages. The call takes the `workMs` of the first message. */
   async call(messages: readonly Message[]): Promise<void> {
     const entries = messages.map((message) => this.ledger.begin(message));
     if (this.#isSlow) await sleep(entries[0]?.workMs);
     for (const entry of entries) this.ledger.finish(entry);
   }
 
-  /** Blocks the member's process for as long as all the messages take, while the cluster runs on. Returns that time. */
+  /**
+   * Simulates CPU-bound work: blocks the member's process for the total `workMs` of the messages, while the cluster
+   * keeps running. Returns that time.
+   */
   async compute(messages: readonly Message[]): Promise<number> {
     const entries = messages.map((message) => this.ledger.begin(message));
     const ms = this.#isSlow ? entries.reduce((sum, { workMs }) => sum + workMs, 0) : 0;
@@ -92,7 +95,10 @@ export class Scene {
     return ms;
   }
 
-  /** Lets the group read the rest at full speed. Only then do repeats and losses show. */
+  /**
+   * Lets the group read the remaining messages at full speed. Repeated and lost messages can be counted only after
+   * that.
+   */
   async catchUp(): Promise<void> {
     this.#isSlow = false;
     await sleep(CATCH_UP_MS);

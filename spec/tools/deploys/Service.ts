@@ -12,7 +12,7 @@ export class Service {
   readonly #partitions: number;
   readonly #read: (stream: KafkaStream) => Promise<void>;
   readonly #members: { process: SimulatedProcess; connector: ZookeeperConsumerConnector }[] = [];
-  /** Counts down, so that a new member sorts first and gets partition 0. */
+  /** The number in the next member's id. It counts down, so that a new member sorts first and gets partition 0. */
   #nextId = 9;
 
   constructor(
@@ -46,7 +46,7 @@ export class Service {
     await this.#settle();
   }
 
-  /** The process exits after its shutdown, so a message that was committed too early is lost. */
+  /** Shuts down the oldest member and then kills its process, so a message that was committed too early is lost. */
   async stopOldest(): Promise<void> {
     const oldest = this.#members.shift();
     if (oldest === undefined) throw new Error('No member runs');
@@ -65,7 +65,10 @@ export class Service {
     );
   }
 
-  /** The caller continues in its own process, where the member's exit does not drop its timers. */
+  /**
+   * Runs the action in a member's process. The caller then continues in its own process, so the member's exit does not
+   * cancel the caller's timers.
+   */
   #runIn(process: SimulatedProcess, action: () => Promise<void>): Promise<void> {
     const simulation = this.#simulation;
     const caller = simulation.current;

@@ -9,7 +9,7 @@ export type Loop =
 
 export type Keys = 'even' | 'Zipf' | 'hot' | 'clustered' | 'interleaved';
 
-/** How long the handler takes. A plain time is for each message. */
+/** How long the handler takes. A time without "per batch" is per message. */
 export type Handler = `${number} ms` | 'heavy tail' | `${number} ms per batch`;
 
 export interface Workload {
@@ -20,8 +20,9 @@ export interface Workload {
 }
 
 /**
- * A deploy replaces each member, and a join hands the only partition to a second member. Even partitions have a backlog of
- * this many messages, and odd ones get live messages, so that each member of a deploy has both.
+ * The group for each kind of change. A deploy replaces each member, and a join hands the only partition to a second
+ * member. Even partitions start with `backlog` messages, and odd ones get live messages, so that each member of a
+ * deploy owns both kinds.
  */
 export const GROUPS = {
   deploy: { members: 3, partitions: 24, backlog: 12_000 },
@@ -31,13 +32,22 @@ export const GROUPS = {
 export const RUN = {
   valueBytes: 200,
   concurrency: 10,
-  /** Before and after the change. A full batch at 50 ms per message fits into it. */
+  /**
+   * How long the group runs undisturbed before and after the change. A full batch at 50 ms per message fits into this
+   * time.
+   */
   calmMs: 60_000,
-  /** The same for calls of 500 ms. In less time, what a loop reads ahead at its start would pass for lasting speed. */
+  /**
+   * Replaces `calmMs` for handlers of 500 ms. In a shorter time, what a loop reads ahead at its start would inflate the
+   * throughput.
+   */
   longCalmMs: 600_000,
-  /** From the end of one rebalance to the next step of a deploy. */
+  /** The pause between the end of one rebalance and the next step of a deploy. */
   stepMs: 3_000,
-  /** No multiple of a handler's time, so that live messages arrive at all points of a turn. */
+  /**
+   * The interval between live messages. It is not a multiple of a handler's duration, so that live messages arrive at
+   * all points of a partition's turn.
+   */
   liveIntervalMs: 470,
 } as const;
 
@@ -45,9 +55,9 @@ export interface Figures {
   /** How often the handler finished a message that it had finished before. */
   readonly repeats: number;
   readonly lost: number;
-  /** Distinct messages of the whole group, before the change. */
+  /** The throughput of the whole group before the change, not counting repeated messages. */
   readonly perSecondBefore: number;
-  /** The same before, during and after it. */
+  /** The throughput over the whole run: before, during and after the change. */
   readonly perSecond: number;
   /** The longest wait of a live message between two rebalances. Null without live messages. */
   readonly liveWaitMs: number | null;

@@ -5,7 +5,10 @@ import { fourLetterWord } from '../../support/fourLetterWord';
 import type { Simulation } from '../schedules/simulated/Simulation';
 import { Service, TOPIC } from './Service';
 
-/** Lets the last rebalance end, also if it has not begun when the partitions are first counted. */
+/**
+ * The wait before each request count. It lets the last rebalance end, even one that began after all partitions seemed
+ * assigned.
+ */
 const SETTLE_MS = 1_000;
 
 export interface LargeGroup {
@@ -14,13 +17,16 @@ export interface LargeGroup {
   readonly partitions: number;
 }
 
-/** The requests that ZooKeeper receives from the whole group, including heartbeats. */
+/**
+ * How many requests ZooKeeper receives from the whole group, including heartbeats, when a member joins and when one
+ * leaves.
+ */
 export interface RequestCounts {
   readonly join: number;
   readonly leave: number;
 }
 
-/** Lets one member join an idle group, and then another one leave. */
+/** Counts the requests to ZooKeeper while one member joins an idle group, and then while another one leaves. */
 export async function countRequests(
   simulation: Simulation,
   { protocol, members, partitions }: LargeGroup,
@@ -37,7 +43,7 @@ export async function countRequests(
       // A new member sorts first, so that nearly all partitions move.
       'consumer.id': `member-${999 - number}`,
       'rebalance.protocol': protocol,
-      // Keeps the periodic check out of the counts.
+      // Keeps the members' periodic metadata checks out of the request counts.
       'metadata.max.age.ms': 3_600_000,
     });
   const received = async (): Promise<number> => {

@@ -8,13 +8,16 @@ import type { LargeGroup, RequestCounts } from './largeGroup';
 import type { UnevenFigures, UnevenWork } from './unevenWork';
 import type { Figures, Workload } from './Workload';
 
-/** Below the repository, so that the program finds its packages. */
+/** The folder for the bundled worker. It is inside the repository, so that the bundle can resolve node_modules. */
 const FOLDER = path.join(ROOT, 'build', 'deploys');
 const SEED = 1;
-/** Only ends a program that spins. */
+/** The worker's timeout. It is generous, because it is only meant to end an endless loop. */
 const LIMIT_MS = 300_000;
 
-/** Plays the workload in a process of its own, because the simulation replaces its timers and sockets for good. */
+/**
+ * Runs the workload in a child process, because the simulation permanently replaces the timers and sockets of its
+ * process.
+ */
 export function measure(workload: Workload): Promise<Figures>;
 export function measure(workload: UnevenWork): Promise<UnevenFigures>;
 export function measure(workload: LargeGroup): Promise<RequestCounts>;

@@ -4,7 +4,7 @@ import type { Handler, Keys } from './Workload';
 const KEY_COUNT = 1_000;
 const CLUSTER_SIZE = 40;
 
-/** The key of rank n is in this list 1/n times as often as the first. */
+/** A list to draw keys from with a Zipf distribution: the key of rank n occurs 1/n times as often as the first key. */
 const ZIPF = Array.from({ length: KEY_COUNT }, (_, key) =>
   Array<number>(Math.round((10 * KEY_COUNT) / (key + 1))).fill(key),
 ).flat();
@@ -15,7 +15,10 @@ const DRAW_KEY = {
   hot: (draw: Draw) => (draw.chance(0.25) ? 0 : draw.number(KEY_COUNT)),
 };
 
-/** Each key belongs to one partition, so a key that is frequent in the topic dominates its partition. */
+/**
+ * Draws the key of a message. `belongs` limits random keys to those of one partition, so a key that is frequent in the
+ * topic dominates its partition.
+ */
 export function drawKey(keys: Keys, offset: number, belongs: (key: number) => boolean, draw: Draw): number {
   if (keys === 'clustered') return Math.floor(offset / CLUSTER_SIZE);
   if (keys === 'interleaved') return 3 * Math.floor(offset / (3 * CLUSTER_SIZE)) + (offset % 3);

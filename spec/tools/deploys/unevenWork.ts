@@ -1,4 +1,4 @@
-/** Live traffic and uneven work, which rules that are made for steady backlogs can easily harm. */
+/** Workloads with live traffic and uneven work. Rules that are tuned for steady backlogs can easily slow these down. */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { ForEachOptions } from '../../../lib';
@@ -14,7 +14,7 @@ interface UnevenCase extends SceneOptions {
   readonly play: (scene: Scene) => Promise<UnevenFigures>;
 }
 
-/** Returns from half to one and a half times as much. */
+/** Returns a random time between 0.5 and 1.5 times `ms`. */
 const about = (ms: number, draw: Draw): number => ms / 2 + draw.number(ms + 1);
 
 const times = (length: number, make: (index: number) => Sent): Sent[] =>
@@ -29,7 +29,10 @@ const byKey =
       ...options,
     });
 
-/** Every 100 ms, a new key gets one message of 50 ms, and one key gets `countAt` messages of `workMs`. */
+/**
+ * A case with one busy key, which measures how long the other keys wait. Every 100 ms, a new key gets one message that
+ * takes about 50 ms, and the busy key gets `countAt(tick)` messages that take about `workMs` each.
+ */
 function besideOneKey(workMs: number, countAt: (tick: number) => number): UnevenCase {
   return {
     read: byKey(),
@@ -48,7 +51,9 @@ function besideOneKey(workMs: number, countAt: (tick: number) => number): Uneven
   };
 }
 
-/** Messages compute for 1 ms, and a few for `expensiveMs`. */
+/**
+ * A case with CPU-bound work: most messages block the process for 1 ms, and the given share of them for `expensiveMs`.
+ */
 function computing(share: number, expensiveMs: number): UnevenCase {
   let longBlocks = 0;
   return {
@@ -58,7 +63,8 @@ function computing(share: number, expensiveMs: number): UnevenCase {
       }),
     async play(scene) {
       const { draw, ledger, service } = scene;
-      // The first batch is cheap, because a session that it lost would make the connector cautious for minutes.
+      // The first 1,000 messages are cheap. If the first batch lost the session, the connector would keep its batches
+      // small for minutes.
       scene.produce(
         0,
         times(200_000, (key) => ({ key, workMs: key >= 1_000 && draw.chance(share) ? expensiveMs : 1 })),
@@ -69,7 +75,7 @@ function computing(share: number, expensiveMs: number): UnevenCase {
   };
 }
 
-/** 500 messages a second, and one insert for each batch. */
+/** A case with 500 live messages a second, whose handler simulates one database insert per batch. */
 function liveInserts(loop: 'batches' | 'forEachBatch', partitions: number, insertMs: number): UnevenCase {
   return {
     brokers: 3,
@@ -107,7 +113,10 @@ function backlog(concurrency: number, messageAt: (offset: number, draw: Draw) =>
   };
 }
 
-/** A quarter of the live messages have one key, which falls behind. A member joins when the lag is about 900. */
+/**
+ * A case that counts the repeats when a member joins at a lag of about 900. A quarter of the live messages have the
+ * same key, which falls behind.
+ */
 function joinAtShortLag(options: ForEachOptions): UnevenCase {
   return {
     read: byKey(options),

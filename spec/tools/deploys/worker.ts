@@ -1,4 +1,7 @@
-/** Plays one workload and prints its figures. Clock, sockets and random numbers are simulated, so they are always the same. */
+/**
+ * Runs one workload and prints its figures. The clock, sockets and random numbers are simulated, so every run has the
+ * same figures.
+ */
 import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
 
 import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
@@ -24,7 +27,8 @@ Object.assign(net, {
   connect: (options: TcpNetConnectOpts) => network.connect(options),
   createServer: (options: ServerOpts, accept: () => void) => network.createServer(options, accept),
 });
-// There are no proxies, but this also leads the other ways to open a connection to the function above.
+// No proxies are needed, but `redirect` also sends `net.createConnection` and `net.connect(port, host)` to the
+// simulated network.
 redirect(() => ({}));
 Object.defineProperty(EventLoopTurn, 'shared', { get: () => simulation.current.turn });
 Math.random = randomOf(seed);

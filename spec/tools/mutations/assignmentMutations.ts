@@ -3,7 +3,7 @@ import { SPECS } from './specNames';
 
 const REGISTRY = 'lib/group/zookeeper/ConsumerRegistry.ts';
 
-/** Faults in members, topics and assignment. */
+/** Faults in how a ZooKeeper group tracks its members and topics, and assigns partitions. */
 export const ASSIGNMENT_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'changes of members are not watched',

@@ -12,7 +12,7 @@ const cooperative = spec('integration/coordinatorGroup/cooperative.ci');
 const faults = spec('integration/coordinatorGroup/cooperativeFaults.ci');
 const inZookeeper = spec('integration/zookeeperGroup/cooperativeFaults.ci');
 
-/** Faults in cooperative rebalances. The schedules have more, as planted defects. */
+/** Faults in cooperative rebalances. The random schedules cover more of them, in schedules/command/defects.ts. */
 export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   {
     fault: "a cooperative member offers kafkajs's eager strategy",

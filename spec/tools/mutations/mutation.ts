@@ -1,4 +1,4 @@
-/** Replaces a text in a file of lib/ that must occur there exactly once. */
+/** A replacement in a file of lib/. The text `find` must occur exactly once in that file. */
 export interface Edit {
   readonly file: string;
   readonly find: string;
@@ -7,9 +7,9 @@ export interface Edit {
 
 /** The test that must fail. */
 export interface NamedSpec {
-  /** Path below spec/. */
+  /** The path of the spec file, relative to spec/. */
   readonly file: string;
-  /** Full name: the titles of the describe blocks and of the test, joined by blanks. */
+  /** The test's full name: the titles of its describe blocks and its own title, joined by spaces. */
   readonly test: string;
 }
 
@@ -21,7 +21,7 @@ export interface Mutation {
   readonly spec: NamedSpec;
 }
 
-/** How often a text contains another. */
+/** Counts the occurrences of `part` in `text`. */
 export function timesIn(text: string, part: string): number {
   return text.split(part).length - 1;
 }

@@ -11,7 +11,7 @@ import { OWNERSHIP_MUTATIONS } from './ownershipMutations';
 import { REBALANCE_MUTATIONS } from './rebalanceMutations';
 import { SESSION_MUTATIONS } from './sessionMutations';
 
-/** Faults in rebalances, ownership, sessions, logins and the view of the cluster, each with the test that notices it. */
+/** All mutations. Each is a fault in lib/, with the test that must catch it. */
 export const MUTATIONS: readonly Mutation[] = [
   ...REBALANCE_MUTATIONS,
   ...CONSUMPTION_MUTATIONS,

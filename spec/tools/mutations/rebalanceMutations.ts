@@ -22,7 +22,7 @@ const inMember = editIn('group/Member');
 const inHandover = editIn('group/Handover');
 const inRuns = editIn('group/RebalanceRuns');
 
-// Both kinds of group must notice these two.
+// coordinatorMutations.ts reuses these two edits, because the specs of both kinds of group must catch them.
 export const NO_STOP = inHandover(STOP, "await step('stop-fetchers', async () => undefined);");
 export const NO_COMMIT = inHandover(COMMIT, "await step('commit', async () => undefined);");
 

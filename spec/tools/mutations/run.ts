@@ -8,10 +8,13 @@ import { MUTATIONS } from './mutations';
 import { runJest } from './runJest';
 
 const ROOT = path.resolve(__dirname, '../../..');
-/** The files that jest needs: these are copied, everything else is linked. */
+/** Each working copy gets its own copy of these files, and symbolic links to those in `LINKED`. */
 const COPIED = ['lib', 'spec', 'package.json', 'jest.config.js'];
 const LINKED = ['node_modules', '.cluster'];
-/** The tests mostly wait, a test that notices a fault often until its time limit. */
+/**
+ * How many mutations run at once. There can be more than cores, because the tests mostly wait: one that catches a fault
+ * often waits until it times out.
+ */
 const COPIES = Math.min(12, 3 * availableParallelism());
 
 interface Outcome {
@@ -55,7 +58,7 @@ async function main(wanted: readonly string[], isVerbose: boolean): Promise<numb
   }
 }
 
-/** Works on all copies of the code at once, with one item at a time in each. */
+/** Distributes the items over the working copies, which run in parallel. Each copy handles one item at a time. */
 async function inCopies<T>(
   copies: readonly string[],
   items: Iterable<T>,
@@ -69,7 +72,10 @@ async function inCopies<T>(
   );
 }
 
-/** Runs the tests without any fault: they must exist and pass. */
+/**
+ * Runs the mutations' tests on the unchanged code. Returns the outcomes of those that fail or do not exist, by test
+ * name.
+ */
 async function namesThatDoNotPass(
   copies: readonly string[],
   mutations: readonly Mutation[],
@@ -97,7 +103,7 @@ async function outcomeOf(folder: string, { edits, spec }: Mutation): Promise<Out
       await writeFile(file, edited(text, edit));
     }
     const result = (await runJest(folder, spec.file, new Set([spec.test]))).get(spec.test);
-    // Without a result the code could not be loaded, which shows nothing.
+    // A missing result means that the mutated code could not be loaded, which does not count as catching the fault.
     if (result === undefined) return { word: 'broken', failure: '' };
     return { word: result.status === 'failed' ? 'caught' : 'NOT CAUGHT', failure: result.failure };
   } finally {

@@ -2,9 +2,12 @@ import { spawn } from 'node:child_process';
 import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 
-/** Longer than any test takes. */
+/** The timeout for the whole jest process. It is longer than any test takes. */
 const LIMIT_MS = 1_800_000;
-/** Some faults make their test hang. Without a fault, it has to pass within the same time. */
+/**
+ * The timeout for each test, because some faults make their test hang. The test must also pass within it on the
+ * unchanged code.
+ */
 const TEST_LIMIT_MS = 180_000;
 
 interface JestReport {
@@ -54,7 +57,7 @@ export async function runJest(
   return results;
 }
 
-/** The message without colours and stack. */
+/** Returns the first 12 lines of a failure message, without colours and the stack trace. */
 function shortened(message: string): string {
   // eslint-disable-next-line no-control-regex
   const plain = message.replace(/\u001b\[\d+m/g, '');

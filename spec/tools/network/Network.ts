@@ -19,8 +19,8 @@ function ip(args: readonly string[], lines: readonly string[] = []): string {
 }
 
 /**
- * Hosts in network namespaces, none of which has a route out. The bridge between them and its rules are in one more
- * namespace, the switch. Faults drop packets there, so the sender learns nothing.
+ * A network of hosts, each in its own network namespace with no route to the outside. One more namespace, the switch,
+ * holds the bridge between them and its firewall rules. Faults drop packets in the switch, so the sender gets no error.
  */
 export class Network {
   readonly #name: string;
@@ -34,9 +34,10 @@ export class Network {
     return `${this.#name}-${host}`;
   }
 
-  /** The namespaces last until this process ends. */
+  /** Creates the namespaces. They are deleted when this process ends. */
   create(): void {
-    // A shell outside the terminal's reach waits for that. A second Ctrl-C would kill the commands of an exit handler.
+    // A detached shell deletes the namespaces when its stdin closes. An exit handler would not do, because a second
+    // Ctrl-C would kill its commands.
     const names = (['switch', ...HOSTS] as const).map((host) => this.namespaceOf(host));
     spawn('/bin/sh', ['-c', 'read line; for name; do ip netns delete "$name"; done', 'sh', ...names], {
       detached: true,
@@ -55,18 +56,18 @@ export class Network {
     }
   }
 
-  /** The host still sends, but no TCP packet reaches it. */
+  /** Drops all TCP packets to the host. Its outgoing packets still pass. */
   deafen(host: Host): void {
     this.#drop('postrouting', `oifname ${host} meta l4proto tcp`);
   }
 
-  /** Like pulling the host's cable. */
+  /** Drops all packets to and from the host, as if its cable were pulled. */
   unplug(host: Host): void {
     this.#drop('prerouting', `iifname ${host}`);
     this.#drop('postrouting', `oifname ${host}`);
   }
 
-  /** Like a firewall between the host and these others. */
+  /** Drops the TCP packets between the host and the others, in both directions, as a firewall would. */
   separate(host: Host, others: readonly Host[]): void {
     this.#drop('forward', `iifname ${host} oifname { ${others.join()} } meta l4proto tcp`);
     this.#drop('forward', `oifname ${host} iifname { ${others.join()} } meta l4proto tcp`);
@@ -79,7 +80,7 @@ export class Network {
     return counters.reduce((sum, [, packets]) => sum + Number(packets), 0);
   }
 
-  /** During the work, connections from the host to these others fail at once. */
+  /** Runs `work` while the host has no route to the others, so that its connections to them fail at once. */
   async withoutRoutes(host: Host, others: readonly Host[], work: () => Promise<void>): Promise<void> {
     const change = (verb: string): void =>
       this.#configure(

@@ -17,15 +17,16 @@ import { addressOf, BROKERS, ZOOKEEPERS, type Host, type Network } from './Netwo
 
 export const KAFKA = '3.9.1';
 const CLIENT_PORT = 2181;
-/** The hosts have no name server. */
+/** Makes the JVMs resolve names from /etc/hosts only, because the namespaces have no DNS server. */
 const JVM_FLAGS = ['-Djdk.net.hosts.file=/etc/hosts'];
 
 export const zookeeperOn = (host: Host): ServerAddress => ({ host: addressOf(host), port: CLIENT_PORT });
 const brokerOn = (host: Host, id: number): BrokerAddress => ({ id, host: addressOf(host), port: 9092 });
 
 /**
- * Three ZooKeeper servers with the timeouts of zoo_sample.cfg and three brokers with Kafka's, each in a JVM on its own
- * host. Broker 1 is the controller, and broker 3 coordinates all groups.
+ * Three ZooKeeper servers and three brokers, each in a JVM on its own host. ZooKeeper has the timeouts of
+ * zoo_sample.cfg, and the brokers have Kafka's defaults. Broker 1 is the controller, and broker 3 coordinates all
+ * groups.
  */
 export class NetworkCluster implements Cluster, AsyncDisposable {
   readonly kafka = KAFKA;

@@ -6,7 +6,7 @@ import { NodeMember } from '../../support/members/NodeMember';
 import type { Host, Network } from './Network';
 import type { NetworkCluster } from './NetworkCluster';
 
-/** All other settings have their defaults. */
+/** The connector settings of each kind of group. All other settings keep their defaults. */
 const SETTINGS = {
   zookeeper: {},
   'cooperative-zookeeper': { 'rebalance.protocol': 'cooperative' },
@@ -14,9 +14,15 @@ const SETTINGS = {
 } satisfies Record<string, Partial<ConnectorConfig>>;
 export type Kind = keyof typeof SETTINGS;
 
-/** Only broker 1 follows the others, so that a failed coordinator holds up no writes but those that it leads. */
+/**
+ * The replicas of each partition. Broker 3, the coordinator, is never a follower, so its failure delays writes only to
+ * the partitions that it leads.
+ */
 const ASSIGNMENT = [1, 2, 3, 1, 2, 3].map((leader) => [leader, leader === 1 ? 2 : 1]);
-/** 24 messages per second, from a producer that soon gives up on a silent leader. */
+/**
+ * The load is 24 messages per second. The producer's timeout is short, so that it soon gives up on an unresponsive
+ * leader.
+ */
 const LOAD = { pauseMs: 750, attemptMs: 2000 };
 
 export interface Place {
@@ -43,7 +49,7 @@ export class NetworkGroup extends TestGroup<NetworkCluster> {
     this.#kind = kind;
   }
 
-  /** Resolves when members on the first two hosts are reading. */
+  /** Starts members on the hosts member1 and member2, and resolves when both are reading. */
   async start(): Promise<void> {
     await this.setUp();
     await this.joinOn('member1');

@@ -10,11 +10,11 @@ export type Reader = Pick<NodeMember, 'consumerId' | 'messages' | 'events'>;
 export interface Counts {
   readonly lost: number;
   readonly repeated: number;
-  /** Repeated messages other than those that were uncommitted when a session was lost. */
+  /** The number of repeated messages, not counting those that were uncommitted when a session was lost. */
   readonly unexplained: number;
-  /** Deliveries from a partition while another member was reading it, too. */
+  /** The number of messages that were delivered while another member was also reading their partition. */
   readonly twoReaders: number;
-  /** Deliveries out of order, or with another value. */
+  /** The number of messages that were delivered out of order or with a wrong value. */
   readonly wrong: number;
   readonly lostSessions: number;
 }
@@ -35,7 +35,10 @@ export function countsOf(produced: readonly Produced[], members: readonly Reader
   };
 }
 
-/** For each partition, the times between its deliveries after `fromMs`. The first one counts from `fromMs`. */
+/**
+ * Returns, for each partition, the intervals between its deliveries after `fromMs`. The first interval starts at
+ * `fromMs`.
+ */
 export function pausesOf(members: readonly Reader[], fromMs: number): number[][] {
   const later = members.flatMap(({ messages }) => messages).filter(({ timeMs }) => timeMs >= fromMs);
   later.sort((a, b) => a.timeMs - b.timeMs);
@@ -44,7 +47,7 @@ export function pausesOf(members: readonly Reader[], fromMs: number): number[][]
   );
 }
 
-/** The member's messages, in one list for each time that it has owned a partition. */
+/** Splits a member's messages into tenures: one list for each period in which the member owned a partition. */
 function tenuresOf({ messages, events }: Reader): NodeMessage[][] {
   const ends = events.flatMap(({ at, event, payload }) =>
     event === 'partitions:released' || event === 'partitions:lost'

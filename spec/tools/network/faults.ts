@@ -12,18 +12,18 @@ export interface Scene extends Place {
   readonly groups: readonly NetworkGroup[];
   /** The ZooKeeper server to which each group's first member is connected, and its second member is not. */
   readonly server: Host;
-  /** Reports what has happened, with the time since the start of the fault. */
+  /** Prints an event, with the time since the start of the fault. */
   readonly note: (text: string) => void;
 }
 
 export interface Fault {
-  /** The groups that go through it together. */
+  /** The kinds of group to test. One group of each kind runs during the fault. */
   readonly kinds: readonly Kind[];
   /** The role of `Scene.server`. Default: 'follower'. */
   readonly server?: 'leader';
-  /** Starts the fault, and rejects unless it takes effect. The network is healed afterwards. */
+  /** Starts the fault, and rejects if it does not have the expected effect. The caller heals the network afterwards. */
   readonly play: (scene: Scene) => Promise<void>;
-  /** The highest counts that pass, where they differ from those in play.ts. */
+  /** Returns the highest counts that are allowed for this fault. They override `LIMITS` in play.ts. */
   readonly limits?: (counts: Counts) => Partial<Counts>;
 }
 
@@ -31,7 +31,7 @@ const POLLING = { timeoutMs: 90_000, intervalMs: 250 };
 const IN_ZOOKEEPER: readonly Kind[] = ['zookeeper', 'cooperative-zookeeper'];
 const OF_BOTH: readonly Kind[] = ['zookeeper', 'coordinator'];
 
-/** A member has at most one message in progress. */
+/** Allows one repeated message per lost session, because a member has at most one message in flight. */
 const onlyUnfinished = ({ lostSessions }: Counts): Partial<Counts> => ({ repeated: lostSessions });
 
 export const FAULTS: Readonly<Record<string, Fault>> = {
@@ -52,8 +52,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     limits: onlyUnfinished,
     async play(scene) {
       scene.network.separate(scene.server, ZOOKEEPERS);
-      // A member that finds the old leader in time keeps its session. One that finds it later may be told that its
-      // session has expired, although the other servers still have it.
+      // Keep member2 away from the old leader. A member that reaches the old leader in time keeps its session. One that
+      // reaches it later may be told that its session has expired, although the other servers still have the session.
       await scene.network.withoutRoutes('member2', [scene.server], () => untilSessionsLost(scene));
       await untilElected(scene);
       await untilReading(scene);
@@ -78,7 +78,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       await untilTakenOver(scene);
     },
   },
-  // It could still fetch, so only its lease keeps it from being a second reader.
+  // The isolated member can still fetch, so only its session lease keeps it from reading alongside the new owner.
   'member-isolated': {
     kinds: OF_BOTH,
     async play(scene) {
@@ -95,8 +95,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'coordinator-deposed': {
     kinds: ['coordinator'],
-    // Members need a few seconds to learn of the change. A second reader that stayed would exceed this even on a
-    // single partition, which gets 240 messages in the minute below.
+    // The limits allow for the few seconds that members need to find the new coordinator. A second reader that never
+    // stopped would exceed them even on one partition, which gets 240 messages during the 60 s delay below.
     limits: () => ({ repeated: 199, unexplained: 199, twoReaders: 199 }),
     async play(scene) {
       scene.network.separate('broker3', ZOOKEEPERS);
@@ -163,7 +163,10 @@ async function untilTakenOver(scene: Scene): Promise<void> {
   await untilReading(scene);
 }
 
-/** As the controller knows them, since a broker that is cut off still takes itself for the coordinator. */
+/**
+ * Reads a group's coordinator and offsets through broker 1, the controller, because an isolated broker still claims to
+ * be the coordinator.
+ */
 const offsetsOf = ({ cluster, name }: NetworkGroup): GroupOffsets =>
   new GroupOffsets(cluster.brokers.slice(0, 1), name);
 

@@ -1,4 +1,7 @@
-/** Plays faults from the switch's namespace, where the hosts can be reached. Arguments: DIRECTORY FAULT... */
+/**
+ * Plays the faults. run.ts starts this program in the switch's namespace, which can reach all hosts. Arguments:
+ * DIRECTORY FAULT...
+ */
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 

@@ -7,7 +7,10 @@ import { range, seconds, type Fault, type Scene } from './faults';
 import { ZOOKEEPERS } from './Network';
 import { NetworkGroup, type Place } from './NetworkGroup';
 
-/** Gives the members finished work that they have not committed yet. */
+/**
+ * How long the groups run before the fault, so that the members have processed messages that they have not committed
+ * yet.
+ */
 const BEFORE_MS = 10_000;
 /** How long a fault goes on after the groups have recovered, and how long they run after its end. */
 const AFTER_MS = 15_000;
@@ -39,7 +42,10 @@ export async function play(fault: Fault, place: Place): Promise<string[]> {
   }
 }
 
-/** Goes on after a failure, because the counts help to explain it. */
+/**
+ * Plays the fault, heals the network and ends the groups. It continues after a failure, because the final counts help
+ * to explain it.
+ */
 async function goThrough(fault: Fault, scene: Scene): Promise<string[]> {
   const failures: string[] = [];
   const fail = (error: unknown): void => void failures.push(errorText(error));

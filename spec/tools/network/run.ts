@@ -41,7 +41,7 @@ async function main(): Promise<void> {
   for (const name of names) faultOf(name);
   const lack = whatLacks();
   if (lack !== null) throw new Error(lack);
-  // Maven can download nothing from inside the namespaces.
+  // Download the jars now, because Maven has no internet access from inside the namespaces.
   await ClusterProcess.prepare(KAFKA);
 
   const directory = mkdtempSync(path.join(tmpdir(), 'faults-'));

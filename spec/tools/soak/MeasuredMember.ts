@@ -12,7 +12,7 @@ const SCRIPT = path.join(__dirname, 'memberProcess.ts');
 const LIMIT_MS = 120_000;
 
 export interface MemberPlan extends Omit<MemberJob, 'config'> {
-  /** Also its `client.id`. */
+  /** The member's name in the output, which is also its `client.id`. */
   readonly name: string;
   readonly group: string;
   readonly membership: GroupKind;
@@ -20,7 +20,7 @@ export interface MemberPlan extends Omit<MemberJob, 'config'> {
   readonly settings?: Pick<ConnectorSettings, 'queued.max.bytes'>;
 }
 
-/** A member in a process of its own, so that its figures include nothing else. */
+/** A group member in its own process, so that nothing else affects its memory and resource counts. */
 export class MeasuredMember implements AsyncDisposable {
   readonly plan: MemberPlan;
   readonly #process: LineProcess;

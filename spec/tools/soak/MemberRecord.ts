@@ -6,14 +6,16 @@ import { trendsOf } from './verdict';
 
 const MIN_RECONNECTS = 100;
 const LIMIT_BYTES = FETCH_SETTINGS['queued.max.bytes'].default;
-/** Garbage comes on top of the limit. */
+/**
+ * How much a member's resident size may grow. It is twice `queued.max.bytes`, to leave room for uncollected garbage.
+ */
 const MAX_GROWTH_BYTES = 2 * LIMIT_BYTES;
 
-/** What was measured of one member during a run. */
+/** Collects the samples of one member during a soak run, and checks them at the end. */
 export class MemberRecord {
   readonly #member: MeasuredMember;
   readonly #samples: Figures[] = [];
-  /** The rounds in which it has opened new connections, however many. */
+  /** The number of rounds in which the member has opened at least one new connection. */
   #reconnects = 0;
   #openedSockets = 0;
 
@@ -21,7 +23,10 @@ export class MemberRecord {
     this.#member = member;
   }
 
-  /** Waits for a message, because the figures of a member that has stopped would be flat, too. */
+  /**
+   * Takes a sample after the member's next message. Without that wait, a stalled member would pass, because its figures
+   * do not grow.
+   */
   async sample(): Promise<void> {
     const member = this.#member;
     const { readBytes } = await member.progress();
@@ -42,7 +47,10 @@ export class MemberRecord {
     );
   }
 
-  /** @param isFull - whether the run was long enough for all reconnects and the whole topic */
+  /**
+   * Returns the member's summary and failures. Only a run of full length (`isFull`) must also reach `MIN_RECONNECTS`
+   * and read the size of the large topic.
+   */
   async result(isFull: boolean): Promise<{ summary: string; failures: string[] }> {
     const { name } = this.#member.plan;
     const { readBytes, lostSessions, startResidentBytes, peakResidentBytes, cpuMs } =

@@ -10,7 +10,7 @@ type EventName = string | symbol;
  */
 export class ResourceCounts {
   openedSockets = 0;
-  /** By async id. */
+  /** The async ids of the open sockets and of the active timers. */
   readonly #sockets = new Set<number>();
   readonly #timers = new Set<number>();
   readonly #targets = new Set<WeakRef<Target>>();

@@ -6,7 +6,10 @@ import type { MeasuredMember } from './MeasuredMember';
 import { COMPRESSED, LARGE } from './topics';
 
 const OUTAGE_MS = 500;
-/** Members that decompress 1.2 GB after each new session lose only one in this many, to save processor time. */
+/**
+ * The members on the compressed topic decompress 1.2 GB after each new session. To save CPU time, their sessions expire
+ * only once in this many cycles.
+ */
 const COSTLY_EXPIRY_EVERY = 4;
 
 /** Causes the fault of this round, and ends it. Each fault breaks connections of every member. */
@@ -32,7 +35,7 @@ async function restartServers(cluster: EmbeddedCluster, cycle: number): Promise<
   await delay(OUTAGE_MS);
   await cluster.startZookeeper();
   for (const id of ids) await cluster.startBroker(id);
-  // Otherwise one broker would lead all partitions from now on.
+  // Spread the leaders again, or one broker would lead all partitions after the restart.
   for (const { name, partitions } of [LARGE, COMPRESSED]) {
     for (let partition = 0; partition < partitions; partition += 1) {
       cluster.moveLeader(name, partition, ids[(partition + cycle) % ids.length] as number);
@@ -44,7 +47,7 @@ async function expireSession(cluster: EmbeddedCluster, member: MeasuredMember): 
   const { name, group, membership } = member.plan;
   const { sessionId, lostSessions } = await member.until('a session', ({ isRunning }) => isRunning);
   if (membership === 'zookeeper') {
-    // On a busy machine, it may just have expired by itself.
+    // On a busy machine, the session may just have expired by itself.
     if (cluster.sessions().some(({ id }) => id === sessionId)) cluster.expireSession(sessionId);
   } else {
     const silence = cluster.network.blackHole({ client: name });

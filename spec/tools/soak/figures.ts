@@ -2,7 +2,9 @@ import type { Health } from '../../../lib';
 
 export const MIB = 1024 * 1024;
 
-/** What must not grow in a process. Memory is in bytes, after a garbage collection. */
+/**
+ * The measurements of a member's process that must not grow. Memory is in bytes, measured after a garbage collection.
+ */
 export interface Figures {
   readonly resident: number;
   readonly heap: number;
@@ -14,16 +16,16 @@ export interface Figures {
   readonly timers: number;
 }
 
-/** What a member reports at any time, without a garbage collection. Counts are since its start. */
+/** The status that a member can report at any time, without a garbage collection. Counts are totals since its start. */
 export interface Progress {
   readonly isRunning: boolean;
-  /** Says why a member has stopped. */
+  /** The connector's health. It appears in the error when a wait times out, to show why the member has stopped. */
   readonly health: Health;
   readonly sessionId: string;
   readonly lostSessions: number;
   readonly openedSockets: number;
   readonly readBytes: number;
-  /** The streams that have received a message. */
+  /** The number of streams that have received at least one message. */
   readonly servedStreams: number;
   readonly startResidentBytes: number;
   readonly peakResidentBytes: number;

@@ -20,11 +20,11 @@ export interface MemberJob {
   readonly topic: string;
   readonly streams: number;
   readonly loop: 'for await' | 'batches' | 'forEach';
-  /** Bytes per second and stream. A `stuck` stream never finishes its first message. */
+  /** How fast each stream is read, in bytes per second. A `stuck` stream never finishes its first message. */
   readonly speed: number | 'stuck' | 'full';
 }
 
-/** A timer for each message would cost more than reading it. */
+/** The shortest pause of a throttled stream. A timer for each message would cost more than reading the message. */
 const MIN_PAUSE_MS = 50;
 const REWIND_MS = 1000;
 
@@ -39,7 +39,10 @@ const served = new Set<KafkaStream>();
 let sessionId = '';
 let lostSessions = 0;
 let readBytes = 0;
-/** Their timers are not the connector's. With many streams, they could hide a leak or look like one. */
+/**
+ * The number of handlers that are waiting for a timer. These timers are subtracted from the count, because with many
+ * streams they could hide a leak in the connector or look like one.
+ */
 let sleepingHandlers = 0;
 
 async function read(stream: KafkaStream): Promise<void> {
@@ -66,7 +69,7 @@ async function rewind({ topic, partition }: TopicPartition): Promise<void> {
   try {
     await connector.seek({ topic, partition, nextOffset: 0 });
   } catch (error) {
-    // A fault has taken the partition away.
+    // These two errors are expected when a fault has just taken the partition from this member.
     if (!ConnectorError.is(error) || !['NOT_OWNED', 'SESSION_LOST'].includes(error.code)) throw error;
   }
 }
@@ -87,7 +90,10 @@ function progress(): Progress {
   };
 }
 
-/** On Linux, `maxRSS` starts at the size of the parent process, which holds the topics. */
+/**
+ * Returns the peak resident size. On Linux, it reads /proc, because `maxRSS` starts at the size of the parent process,
+ * which holds the topics.
+ */
 function peakResidentBytes(): number {
   if (process.platform !== 'linux') return process.resourceUsage().maxRSS * 1024;
   return Number(/VmHWM:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]) * 1024;
@@ -96,7 +102,7 @@ function peakResidentBytes(): number {
 async function figures(): Promise<Figures> {
   gc?.();
   await turn(); // Node reports closed resources in the next turn
-  gc?.(); // also waits until the buffers that the first one has found are freed
+  gc?.(); // also waits until the buffers from the first collection are freed
   const { rss, heapUsed, arrayBuffers } = process.memoryUsage();
   const queued = connector.metrics()['bytes-queued'];
   const counts = resources.read();
@@ -110,7 +116,8 @@ async function respond(command: string): Promise<void> {
 
 connector.on('session:connected', (session) => (sessionId = session.sessionId));
 connector.on('session:lost', () => (lostSessions += 1));
-// Not at the last message, because a rebalance may just then move the partition to another member.
+// Rewinds the partitions that have been read to the end. The handler cannot do this at the last message, because a
+// rebalance may move the partition to another member just then.
 setInterval(() => {
   for (const at of connector.ownedPartitions())
     if (at.nextOffset > 0 && at.nextOffset === at.highWatermark) void rewind(at);

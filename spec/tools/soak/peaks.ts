@@ -1,4 +1,6 @@
-/** Prints a table of bench/results/costs.md: what a member needs for highly compressed sets. */
+/**
+ * Prints the memory that a member needs for highly compressed message sets, for the tables in bench/results/costs.md.
+ */
 import { EmbeddedCluster } from '../../../lib/testing';
 import { inMib, MIB } from './figures';
 import { MeasuredMember } from './MeasuredMember';
@@ -6,14 +8,14 @@ import { COMPRESSED, createCompressedTopic } from './topics';
 
 const LOOPS = ['for await', 'batches', 'forEach'] as const;
 const { partitions: streams, setBytes } = COMPRESSED;
-/** One stream reads all of these partitions, until each has had a turn. */
+/** A topic with many partitions, which a single stream reads until each partition has had a turn. */
 const WIDE = { name: 'wide', partitions: 100, setBytes: 16_000_000 } as const;
 const IN_TURNS = { topic: WIDE.name, streams: 1, speed: 1_000_000, bytes: 25_000_000 } as const;
-/** Each speed, with the bytes after which its cases end. */
+/** The reading speeds. A case ends when the member has read `bytes`. */
 const STUCK = { speed: 'stuck', bytes: 0 } as const;
 const SLOW = { speed: 1_000_000, bytes: (streams * setBytes) / 8 } as const;
 const FULL = { speed: 'full', bytes: streams * setBytes } as const;
-/** Limits are in MiB. */
+/** The cases to measure. `limit` is `queued.max.bytes` in MiB. */
 const CASES = [
   ...[STUCK, SLOW].flatMap((speed) => LOOPS.map((loop) => ({ ...speed, loop, limit: 256 }))),
   { ...SLOW, loop: 'batches', limit: 64 },

@@ -10,7 +10,10 @@ import { COMPRESSED, createCompressedTopic, createLargeTopic, LARGE } from './to
 const ROUNDS_PER_MINUTE = 5;
 const ROUND_MS = 60_000 / ROUNDS_PER_MINUTE;
 
-/** Of each kind of group: two members that share the large topic, and one with 30 streams. */
+/**
+ * The members to run. Each kind of group has two members that share the large topic, and one that reads the compressed
+ * topic with 30 streams.
+ */
 const PLANS = (['zookeeper', 'coordinator'] as const).flatMap((membership): MemberPlan[] => {
   const large = {
     membership,
@@ -37,7 +40,10 @@ const PLANS = (['zookeeper', 'coordinator'] as const).flatMap((membership): Memb
   ];
 });
 
-/** Each round has a fault, time to recover and a sample. Returns what has failed. */
+/**
+ * Runs the soak test, and returns its failures. Each round causes a fault, lets the members recover, and takes a
+ * sample.
+ */
 export async function soak(minutes: number): Promise<string[]> {
   console.log('Writing the topics.');
   await using cluster = await EmbeddedCluster.start({ brokers: 3 });

@@ -1,7 +1,7 @@
 import type { EmbeddedCluster } from '../../../lib/testing';
 
 export const LARGE = { name: 'large', partitions: 20, bytes: 500_000_000 } as const;
-/** Each partition has one gzip set. */
+/** The highly compressed topic. Each partition has one gzip message set, which decompresses to `setBytes`. */
 export const COMPRESSED = { name: 'compressed', partitions: 30, setBytes: 40_000_000 } as const;
 
 export function createLargeTopic(cluster: EmbeddedCluster): void {
@@ -17,7 +17,7 @@ export function createCompressedTopic(
   setBytes: number,
   { name, partitions }: { readonly name: string; readonly partitions: number } = COMPRESSED,
 ): void {
-  // `produce` fills a set up to this size before it compresses it.
+  // `produce` fills each message set up to `max.message.bytes` before it compresses the set.
   const config = { 'max.message.bytes': String(2 * setBytes) };
   cluster.createTopic(name, { partitions, replicas: cluster.brokers.length, config });
   const value = Buffer.alloc(40_000, 'x');

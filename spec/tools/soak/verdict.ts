@@ -1,9 +1,15 @@
 import { inMib, MIB, type Figures } from './figures';
 
-/** In this first part of a run, code is still being compiled and heaps find their size. */
+/**
+ * The share of the samples that is ignored at the start, while the JIT compiler warms up and the heap grows to its
+ * working size.
+ */
 const WARM_UP = 1 / 6;
 
-/** How much a figure may rise. Queues fill and empty, and requests come and go, so no two samples are equal. */
+/**
+ * How much each figure may rise before it counts as a leak. Samples always vary, because queues fill and empty and
+ * requests come and go.
+ */
 const TOLERANCES: Readonly<Record<keyof Figures, { readonly mib: number } | { readonly count: number }>> = {
   resident: { mib: 32 },
   heap: { mib: 1.5 },
