@@ -114,9 +114,9 @@ async function storeTogether(
 
 /** For errors that do not identify a message. There are too many combinations to try, so these are the likely ones. */
 function* combinationsOf(messages: readonly Message[]): Generator<readonly Message[]> {
-  for (const message of messages.toReversed()) yield [message];
+  for (const message of [...messages].reverse()) yield [message];
   for (const at of messages.keys()) yield messages.slice(at, at + 2);
-  for (const at of messages.keys()) yield messages.toSpliced(at, 1);
+  for (const at of messages.keys()) yield messages.filter((_, index) => index !== at);
 }
 
 /** Stores the good messages, and returns the bad ones after it has put them into rejected_messages. */
