@@ -7,6 +7,7 @@ import { transformSync } from 'esbuild';
 import type { EmbeddedCluster } from '../../lib/testing';
 import { startCluster } from '../support/cluster/startCluster';
 import { waitFor } from '../support/waitFor';
+import { withAddresses } from './support/addresses';
 import { ROOT, run } from './support/commands';
 import { LIKE_PM2, NodeProcess } from './support/NodeProcess';
 import { unpackInto } from './support/tarball';
@@ -34,9 +35,13 @@ interface Program {
   readonly code: string;
 }
 
+/** The page's JavaScript blocks. All have the two addresses above, which `save` replaces. */
 async function blocksOf(page: string): Promise<string[]> {
   const text = await readFile(path.join(ROOT, page), 'utf8');
-  return Array.from(text.matchAll(/^```js\n(.*?)^```$/gms), ([, code = '']) => code);
+  const addresses = { zookeeperConnect: ZOOKEEPER_ADDRESS, bootstrapServers: BROKER_ADDRESS };
+  return Array.from(text.matchAll(/^```js\n(.*?)^```$/gms), ([, code = '']) =>
+    withAddresses(code, addresses),
+  );
 }
 
 /** The programs that load the package and connect; the other blocks of a page are parts of one. */
@@ -58,7 +63,7 @@ async function forCoordinator(program: Program): Promise<Program> {
 }
 
 function forZookeeper(program: Program): Program {
-  const settings = /'group\.membership': .*\n *'bootstrap\.servers': .*/;
+  const settings = /'group\.membership': .*\n *'bootstrap\.servers': .*(\n *'session\.timeout\.ms': .*)?/;
   return { ...program, code: program.code.replace(settings, `'zookeeper.connect': '${ZOOKEEPER_ADDRESS}',`) };
 }
 
@@ -141,12 +146,9 @@ describe('the programs on the pages', () => {
     }
   });
 
-  it('read from the cluster that the README offers to those who have no Kafka', async () => {
-    const readme = await readFile(path.join(ROOT, 'README.md'), 'utf8');
-    const advice = /If you have no Kafka, .*?\]\((.+?)\) as `(.+?)`, and run `node \2`/s;
-    expect(readme).toMatch(advice);
-    const [, page = '', file = ''] = advice.exec(readme) ?? [];
-    const [server = ''] = await blocksOf(page);
+  it('read from the cluster that the first program in the reference on testing starts', async () => {
+    const file = 'server.mjs';
+    const [server = ''] = await blocksOf('docs/reference/testing.md');
     await writeFile(path.join(folder, file), server);
     await using node = new NodeProcess([file], folder);
     await node.untilPrinted('bootstrap.servers:');

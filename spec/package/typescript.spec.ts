@@ -4,6 +4,7 @@ import path from 'node:path';
 
 import type { EmbeddedCluster } from '../../lib/testing';
 import { startCluster } from '../support/cluster/startCluster';
+import { withAddresses } from './support/addresses';
 import { ROOT, run } from './support/commands';
 import { NodeProcess } from './support/NodeProcess';
 import { unpackInto } from './support/tarball';
@@ -81,15 +82,13 @@ describe.each(['commonjs', 'module'])("a project of the type %s, after the guide
 
   beforeAll(async () => {
     project = await createProject(type);
-    const [install = ''] = await blocksOf('README.md', 'sh install');
+    const [install = ''] = await blocksOf(GUIDE, 'sh examples');
     await run('sh', ['-ec', install.replace(/^.*npm .*$/gm, '')], project);
     const [, before = '', after = ''] = /change `(.+?)` to `(.+?)`/.exec(await read(GUIDE)) ?? [];
     for (const [name, page] of Object.entries({ readme: 'README.md', guide: GUIDE })) {
       const [code = ''] = await blocksOf(page, 'js');
-      const program = code
+      const program = withAddresses(code, cluster)
         .replace(before, after)
-        .replace('zk1:2181,zk2:2181/kafka', cluster.zookeeperConnect)
-        .replace('kafka1:9092,kafka2:9092', cluster.bootstrapServers)
         .replace("'group.id': '", `$&${type}-`);
       await writeFile(path.join(project, `${name}.mts`), program);
     }

@@ -69,6 +69,13 @@ describe('the docs', () => {
     expect(broken).toEqual([]);
   });
 
+  it('are all listed in the table of contents', () => {
+    const listed = capturesOf(/\]\(([^)#]+)/g, read('docs/README.md')).map((link) => `docs/${link}`);
+    // api.md lists the generated pages.
+    const pages = filesIn('docs', '.md').filter((page) => !page.startsWith('docs/reference/api/'));
+    expect(pages.filter((page) => !listed.includes(page))).toEqual(['docs/README.md']);
+  });
+
   it('have the pages and headings that error messages and comments name', () => {
     const code = filesIn('lib', '.ts').map(read).join('\n');
     const links = Array.from(
