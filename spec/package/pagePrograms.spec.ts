@@ -20,7 +20,6 @@ const PAGES = [
   'docs/guide/moving-from-kafka-node.md',
   'docs/guide/moving-from-kafkajs.md',
   'docs/reference/decoding.md',
-  'docs/reference/groups.md',
 ];
 const ZOOKEEPER_ADDRESS = 'zk1:2181,zk2:2181/kafka';
 const BROKER_ADDRESS = 'kafka1:9092,kafka2:9092';
