@@ -282,10 +282,11 @@ describe('Consumption, stopping', () => {
   });
 
   it.each([
-    { drainMs: 5999, ending: /Scala members, .* must together take less than 6000 ms$/ },
-    { drainMs: 6000, ending: /raise rebalance\.drain\.timeout\.ms$/ },
+    { drainMs: 2000, ending: /Scala members, .* must together take less than 6000 ms$/ },
+    { drainMs: 7500, ending: /Scala members, .* must together take less than 6000 ms$/ },
+    { drainMs: 25_000, ending: /raise rebalance\.drain\.timeout\.ms$/ },
   ])(
-    'names the limit for Scala members only if the drain timeout is below it: $drainMs',
+    'names the limit for Scala members unless the drain timeout is 25 s or more: $drainMs',
     async ({ drainMs, ending }) => {
       await using broker = await brokerWith(1);
       await using member = new MemberUnderTest(clusterOf([broker]), {
