@@ -79,6 +79,13 @@ describe('the docs', () => {
     expect(links.filter((link) => !resolves('README.md', link))).toEqual([]);
   });
 
+  it('have the headings that the checker of schedules gives as reasons', () => {
+    const code = filesIn('spec/tools/schedules/check', '.ts').map(read).join('\n');
+    const links = capturesOf(/(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g, code);
+    expect(links).toContain('docs/reference/delivery.md#lost-session');
+    expect(links.filter((link) => !resolves('README.md', link))).toEqual([]);
+  });
+
   it('have a section for every exported name in the API reference', () => {
     const reports = filesIn('etc', '.api.md').map(read).join('\n');
     const exported = capturesOf(/^export (?:abstract )?\w+ (\w+)/gm, reports);

@@ -1,14 +1,23 @@
 import type { EntryOf, History } from './History';
 
+/** Much longer than the requests of a seek or commit take on a fast network. */
+export const CALL_LIMIT_MS = 350;
+
 /** A seek or commit of an application. */
 export interface Call extends EntryOf<'call'> {
-  /** Infinite if it has not ended. */
+  /** Infinity if the call has not ended. */
   readonly endMs: number;
   readonly hasResolved: boolean;
-  /** The code and message, if it has rejected. */
+  /** The code and message, if the call has rejected. */
   readonly error: string | null;
   /** See the fact `call ended`. */
   readonly position: number | undefined;
+}
+
+export type CommitCall = Call & { readonly request: { readonly kind: 'commit' } };
+
+export function isCommit(call: Call): call is CommitCall {
+  return call.request.kind === 'commit';
 }
 
 export function callsOf(history: History): Call[] {

@@ -13,15 +13,18 @@ import {
   onlyProcessedIsCommitted,
 } from './commitRules';
 import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
-import { forgottenMs, offsetsLast } from './expiryRules';
+import { mayMisreadLog, offsetsHaveExpired } from './exceptions';
+import { offsetsLast } from './expiryRules';
 import type { History } from './History';
 import { concurrencyHolds, retriesAreCounted, untilHolds } from './loopRules';
 import { cleanProcesses, eventLoopsTurn, lookUpsAreShared, shutdownInTime } from './memberRules';
 import { endsAtTheLastGoal, nothingIsCalledOff } from './migrationRules';
-import { partitionHistories, type PartitionHistory } from './partitionHistories';
+import { partitionHistories } from './partitionHistories';
+import type { PartitionHistory } from './PartitionHistory';
 import { loopsEndAfterTheirCommit, removalsEnd } from './removalRules';
 import { callsSucceed } from './rejectionRules';
 import { nothingIsReplayed } from './replayRules';
+import { noOldOffsetIsWrittenBack, nothingElseIsLost } from './rewriteRules';
 import { checkScene } from './sceneRules';
 import { partitionsTakeTurns } from './turnRules';
 import { RewrittenLog } from './RewrittenLog';
@@ -51,6 +54,7 @@ const GROUP_RULES = [
   lookUpsAreShared,
   checkScene,
 ];
+/** The rules that apply to the whole history of each partition. */
 const OWNER_RULES = [
   oneReaderAtATime,
   onlyOwnersCommit,
@@ -64,6 +68,7 @@ const OWNER_RULES = [
   offsetsLast,
   nothingIsReplayed,
 ];
+/** The rules that need each offset to have only one message. They do not see what a truncation or recreation has removed. */
 const OFFSET_RULES = [
   inOrder,
   nothingIsLostOrRepeated,
@@ -73,31 +78,46 @@ const OFFSET_RULES = [
   offsetsNeverGoBack,
 ];
 
-/** The first violation of each rule, in the order of time. Later ones usually follow from these. */
+/** Applies one rule, or a few that belong together. */
+export type Check = () => Iterable<Violation>;
+
+/** Returns the first violation of each rule, in chronological order. Later violations usually follow from these. */
 export function checkHistory(history: History): Violation[] {
-  const partitions = partitionHistories(history);
-  const all = [
-    ...GROUP_RULES.flatMap((check) => [...check(history, partitions)]),
-    ...partitions.flatMap((partition) => [...checkPartition(history, partition)]),
-  ].sort((a, b) => a.atMs - b.atMs);
+  const all = checksOf(history)
+    .flatMap((check) => [...check()])
+    .sort((a, b) => a.atMs - b.atMs);
   return all.filter((one) => one === all.find(({ rule }) => rule === one.rule));
 }
 
-function* checkPartition(history: History, partition: PartitionHistory): Iterable<Violation> {
-  for (const check of OWNER_RULES) yield* check(history, partition);
-  const untilMs = forgottenMs(history, partition);
-  yield* [...checkOffsets(history, partition)].filter(({ atMs }) => untilMs === Infinity || atMs < untilMs);
+/** Splits the checker's work into small checks, so that `countExceptions` can repeat each one alone. */
+export function checksOf(history: History): Check[] {
+  const partitions = partitionHistories(history);
+  return [
+    ...GROUP_RULES.map((rule) => () => rule(history, partitions)),
+    ...partitions.flatMap((partition) => [
+      ...OWNER_RULES.map((rule) => () => rule(history, partition)),
+      ...offsetChecksOf(history, partition).map(
+        (check) => () =>
+          [...check()].filter((violation) => !offsetsHaveExpired(history, partition, violation)),
+      ),
+    ]),
+  ];
 }
 
-function* checkOffsets(history: History, partition: PartitionHistory): Iterable<Violation> {
-  const rewrite = history.all('rewritten').find((one) => one.partition === partition.name);
-  const log = rewrite && new RewrittenLog(history, partition, rewrite);
-  yield* nothingIsSkipped(history, partition, log);
-  if (log?.mayRepeat === true) {
-    yield* log.nothingElseIsLost();
+function offsetChecksOf(history: History, partition: PartitionHistory): Check[] {
+  const rewrite = history.rewriteOf(partition.name);
+  if (rewrite !== undefined)
+    return [() => checkRewrittenLog(history, new RewrittenLog(history, partition, rewrite))];
+  return [nothingIsSkipped, ...OFFSET_RULES].map((rule) => () => rule(history, partition));
+}
+
+function* checkRewrittenLog(history: History, log: RewrittenLog): Iterable<Violation> {
+  yield* nothingIsSkipped(history, log.partition, log);
+  if (mayMisreadLog(history, log)) {
+    yield* nothingElseIsLost(history, log);
     return;
   }
-  if (log !== undefined) yield* log.noOldOffsetIsWrittenBack();
-  const remaining = log?.remaining ?? partition;
-  for (const check of OFFSET_RULES) yield* check(history, remaining);
+  yield* noOldOffsetIsWrittenBack(log);
+  const remaining = log.remaining();
+  for (const rule of OFFSET_RULES) yield* rule(history, remaining);
 }

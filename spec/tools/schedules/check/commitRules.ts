@@ -1,13 +1,35 @@
-import { isLate, isLostOwner, oustedBefore, wasEvicted } from './exceptions';
-import { TRANSIT_MS, type EntryOf, type History } from './History';
+/** The rules for the commit requests that the proxies have recorded. */
+import {
+  commitFromBeforeSeek,
+  commitQueuedBeforeSeek,
+  commitThroughLostSession,
+  commitWithoutResponse,
+  commitsOverlap,
+  disappearedNode,
+  lostOwnershipOf,
+  markBeforeStart,
+  mayBeDelayedCommit,
+  mayNotKnowOfLoss,
+  mayRepeatAfterRelease,
+  maySkipLastCommit,
+  migrationCopiesOffset,
+  ownerHasSought,
+  realServerSlackMs,
+  renewalAtReleaseBeforeStart,
+  renewalRepeatsOffsetFromBeforeSeek,
+  transitMs,
+  offsetWasDeletedWithTopic,
+} from './exceptions';
+import type { EntryOf, History } from './History';
 import {
   firstUnprocessed,
+  lastOwnership,
   positionOf,
-  reachOf,
+  stoppedMs,
   type Commit,
+  type Ownership,
   type PartitionHistory,
-  type Tenure,
-} from './partitionHistories';
+} from './PartitionHistory';
 import type { Rule, Violation } from './Violation';
 
 function violation(
@@ -18,70 +40,38 @@ function violation(
   return { rule, atMs, text: `${member} committed ${partition} at offset ${offset} to ${store} ${why}` };
 }
 
-export function* onlyOwnersCommit(
-  history: History,
-  { name, commits, tenures }: PartitionHistory,
-): Iterable<Violation> {
-  const marginMs = TRANSIT_MS + history.rules.slackMs;
-  const nodes = history.all('owner node').filter(({ partition }) => partition === name);
-  for (const commit of commits.filter(({ isCopy }) => !isCopy)) {
-    const { member, sentMs } = commit;
-    const tenure = tenures.findLast((one) => one.member === member && one.fromMs <= sentMs);
-    const node = nodes.findLast((one) => one.member === member && one.atMs < sentMs);
-    if (isFirstMark(history, commit, tenure)) continue;
-    if (
-      tenure === undefined ||
-      (sentMs > tenure.toMs + marginMs && !lostTenureOf(history, tenures, commit))
-    ) {
-      if (!isRenewalBeforeStart(history, commit, commits))
-        yield violation('only owners commit', commit, 'without owning it');
-    } else if (tenure.side === 'zookeeper' && node?.change === 'deleted' && node.atMs > tenure.fromMs) {
-      yield violation('only owners commit', commit, 'after deleting its owner node');
-    } else if (oustedBefore(history, commit, sentMs) !== undefined && !wasEvicted(history, commit, sentMs)) {
-      yield violation('only owners commit', commit, 'long after its owner node was deleted');
-    }
+export function* onlyOwnersCommit(history: History, partition: PartitionHistory): Iterable<Violation> {
+  for (const commit of partition.commits) {
+    const owner = lastOwnership(partition.ownerships, commit.member, commit.sentMs);
+    const why = whyNotOwner(history, partition, commit, owner);
+    if (why === null || migrationCopiesOffset(history, commit) || markBeforeStart(history, commit, owner))
+      continue;
+    yield violation('only owners commit', commit, why);
   }
 }
 
-/**
- * If this is a commit through a lost ZooKeeper session, returns the tenure that has ended with that session. The
- * session's owner node keeps later owners out, unless somebody deletes it.
- */
-function lostTenureOf(history: History, tenures: readonly Tenure[], commit: Commit): Tenure | undefined {
-  const { member, sentMs, arrivedMs, outcome, isCopy, isConditional = false } = commit;
-  const { membership, commits } = history.rules;
-  if (!isConditional || isCopy || membership === 'none' || commits !== 'automatic') return undefined;
-  const tenure = tenures.findLast((one) => one.member === member && one.fromMs <= sentMs);
-  if (tenure?.end !== 'lost' || tenure.side !== 'zookeeper' || tenure.toMs > sentMs) return undefined;
-  const hasSuccessor = tenures.some(({ fromMs }) => fromMs > tenure.fromMs && fromMs < arrivedMs);
-  const isTooLate = outcome === 'stored' && hasSuccessor && !oustedBefore(history, commit, arrivedMs);
-  return isTooLate ? undefined : tenure;
-}
-
-/** A tenure begins with the listener's call. A shutdown before that releases the claim, and renews its offset. */
-function isRenewalBeforeStart(history: History, commit: Commit, commits: readonly Commit[]): boolean {
-  const { member, partition, store, offset, sentMs } = commit;
-  const isNext = (one: EntryOf<'released' | 'assigned'>): boolean =>
-    one.member === member && one.atMs >= sentMs;
-  const release = history.all('released').find(isNext);
-  if (release?.partitions.includes(partition) !== true) return false;
-  if (history.all('assigned').some((one) => isNext(one) && one.atMs <= release.atMs)) return false;
-  return (
-    commits.findLast((one) => one.store === store && one.outcome === 'stored' && one.atMs < sentMs)
-      ?.offset === offset
-  );
-}
-
-/** A migrating member marks the offsets of its new partitions before it starts them. */
-function isFirstMark(history: History, commit: EntryOf<'commit'>, last: Tenure | undefined): boolean {
-  const { member, partition, sentMs, isMarked = false } = commit;
-  if (!isMarked) return false;
-  const assignment = history.all('assignment').findLast((one) => one.member === member && one.atMs < sentMs);
-  if (assignment?.partitions.includes(partition) !== true) return false;
-  return (
-    last?.side !== 'coordinator' ||
-    last.toMs < Math.max(assignment.atMs, history.attemptBefore(member, sentMs))
-  );
+/** Why the sender had no right to commit; null if it had. `owner` is its last ownership. */
+function whyNotOwner(
+  history: History,
+  partition: PartitionHistory,
+  commit: Commit,
+  owner: Ownership | undefined,
+): string | null {
+  const { member, sentMs } = commit;
+  if (
+    owner === undefined ||
+    (sentMs > owner.toMs + transitMs(history) + realServerSlackMs(history) &&
+      !commitThroughLostSession(history, partition, commit))
+  )
+    return renewalAtReleaseBeforeStart(history, partition, commit) ? null : 'without owning it';
+  const node = history
+    .of(member, 'owner node')
+    .findLast((one) => one.atMs < sentMs && one.partition === partition.name);
+  if (owner.side === 'zookeeper' && node?.change === 'deleted' && node.atMs > owner.fromMs)
+    return 'after deleting its owner node';
+  if (disappearedNode(history, commit, sentMs) !== undefined && !mayNotKnowOfLoss(history, commit, sentMs))
+    return 'long after its owner node was deleted';
+  return null;
 }
 
 export function* onlyProcessedIsCommitted(
@@ -90,9 +80,10 @@ export function* onlyProcessedIsCommitted(
 ): Iterable<Violation> {
   let processed = 0;
   for (const commit of partition.commits.toSorted((a, b) => a.sentMs - b.sentMs)) {
-    const lost = lostTenureOf(history, partition.tenures, commit);
+    if (commit.offset <= processed) continue;
+    const lost = lostOwnershipOf(history, partition, commit);
     const work = lost === undefined ? partition : workBeforeLoss(partition, lost);
-    if (commit.offset > processed) processed = firstUnprocessed(work, commit.sentMs, processed);
+    processed = firstUnprocessed(work, commit.sentMs, processed);
     if (commit.offset > processed) {
       yield violation(
         'only processed messages are committed',
@@ -103,76 +94,83 @@ export function* onlyProcessedIsCommitted(
   }
 }
 
-/** Work that ends after the loss of its partition does not count. */
-function workBeforeLoss(partition: PartitionHistory, lost: Tenure): PartitionHistory {
+/** The partition without the work that ended after this loss. A commit through the lost session must not include that. */
+function workBeforeLoss(partition: PartitionHistory, lost: Ownership): PartitionHistory {
   const deliveries = partition.deliveries.filter((one) =>
-    one.tenure === lost ? one.isProcessedInTenure : one.processedMs < lost.toMs,
+    one.ownership === lost ? one.isProcessedWhileOwned : one.processedMs < lost.toMs,
   );
   return { ...partition, deliveries, skips: partition.skips.filter(({ atMs }) => atMs < lost.toMs) };
 }
 
 export function* offsetsNeverGoBack(history: History, partition: PartitionHistory): Iterable<Violation> {
   const commits = partition.commits.filter(({ outcome }) => outcome !== 'refused');
-  const late = commits.filter((commit) => isLate(history, partition, commit));
-  const timely = commits.filter((commit) => commit.outcome === 'stored' && !late.includes(commit));
-  for (const commit of timely) {
-    // The order of two commits is known only if one got its response before the other arrived.
-    const before = timely.findLast(({ store, atMs }) => store === commit.store && atMs < commit.arrivedMs);
-    if (before === undefined || before.offset <= Math.max(0, commit.offset)) continue;
-    const isAfterLate = late.some(
+  const delayed = commits.filter((commit) => mayBeDelayedCommit(history, partition, commit));
+  const timely = commits.filter((commit) => commit.outcome === 'stored' && !delayed.includes(commit));
+  for (const [index, commit] of timely.entries()) {
+    const before = timely.findLast(
+      (one, at) => at < index && one.store === commit.store && !commitsOverlap(history, one, commit),
+    );
+    if (before === undefined || before.offset <= commit.offset) continue;
+    if (offsetWasDeletedWithTopic(history, before, commit)) continue;
+    // A delayed commit may have lowered the offset in between. A migration then copies that offset to the other store.
+    const isAlreadyLower = delayed.some(
       ({ store, offset, arrivedMs, atMs }) =>
-        // A migration copies what a late commit has left.
         (store === commit.store || history.rules.membership === 'migrating') &&
         offset <= commit.offset &&
         atMs > before.arrivedMs &&
         arrivedMs < commit.sentMs,
     );
-    // A renewal stores the old offset again, wherever the position is.
+    if (isAlreadyLower || followsSeek(history, partition, before, commit)) continue;
     const earlier = timely.slice(0, timely.indexOf(before) + 1).filter(({ store }) => store === commit.store);
-    const renewed = earlier[earlier.findLastIndex(({ offset }) => offset !== before.offset) + 1];
-    const origins = history.rules.commits === 'manual' ? [before, renewed ?? before] : [before];
-    if (!isAfterLate && !origins.some((origin) => followsSeek(partition, origin, commit)))
-      yield violation('offsets never go back', commit, `after ${before.member} had stored ${before.offset}`);
+    const original = earlier[earlier.findLastIndex(({ offset }) => offset !== before.offset) + 1] ?? before;
+    if (followsSeek(history, partition, original, commit) && renewalRepeatsOffsetFromBeforeSeek(history))
+      continue;
+    yield violation('offsets never go back', commit, `after ${before.member} had stored ${before.offset}`);
   }
 }
 
-/** Whether a seek lies between the positions of these commits. The earlier one may have been waiting during the seek. */
-function followsSeek(partition: PartitionHistory, before: Commit, commit: Commit): boolean {
-  return partition.seeks.some((seek) => {
-    if (seek.calledMs > commit.sentMs) return false;
-    if (before.sentMs <= seek.atMs + TRANSIT_MS) return true;
-    // A seek cancels neither the running commit nor the waiting one: see docs/reference/offsets.md.
-    const later = partition.commits.filter(({ sentMs }) => sentMs > seek.atMs).map(({ offset }) => offset);
-    const isQueued =
-      [...new Set(later)].slice(0, 2).includes(before.offset) && commit.offset >= seek.position;
-    const mayHaveWaited = before.isCopy || before.sentMs <= (seek.tenure?.toMs ?? 0);
-    return mayHaveWaited && (isQueued || before.offset > reachOf(partition, seek, before.sentMs));
-  });
+/** Whether `before` has a position from before a seek, and `commit` was sent after that seek was called. */
+function followsSeek(history: History, partition: PartitionHistory, before: Commit, commit: Commit): boolean {
+  return partition.seeks.some(
+    (seek) =>
+      seek.calledMs <= commit.sentMs &&
+      (before.sentMs <= seek.atMs + transitMs(history) ||
+        commitQueuedBeforeSeek(history, partition, seek, before, commit) ||
+        commitFromBeforeSeek(history, partition, seek, before)),
+  );
 }
 
-/** The last owner has no successor whose repeats would show that its last commit is missing. */
+/**
+ * Checks the last commit of a partition's last owner. It has no successor whose repeats would show that this commit is
+ * missing.
+ */
 export function* lastOwnerCommits(history: History, partition: PartitionHistory): Iterable<Violation> {
-  const last = partition.tenures.at(-1);
-  if (last?.end !== 'released' || !mustCommit(history, last)) return;
-  const next = uncommitted(partition, last, Infinity);
+  const last = partition.ownerships.at(-1);
+  if (last?.end !== 'released') return;
+  const next = missingCommit(history, partition, last, Infinity);
   if (next === null) return;
   const text = `${last.member} released ${partition.name} without committing offset ${next}, so the next run would repeat messages`;
   yield { rule: 'nothing is repeated', atMs: last.toMs, text };
 }
 
-/** Whether this owner stores its position when it releases the partition. */
-export function mustCommit(history: History, owner: Tenure): boolean {
-  return history.rules.commits === 'automatic' && !isLostOwner(history, owner);
-}
-
-/** The position at which this owner was stopped, if no server had taken it by that time. */
-export function uncommitted(partition: PartitionHistory, owner: Tenure, byMs: number): number | null {
-  // The rule about seeks knows better what must be stored after one.
-  if (partition.seeks.some(({ tenure }) => tenure === owner)) return null;
-  const first = positionOf(partition, owner, owner.fromMs);
-  const next = positionOf(partition, owner, Math.min(owner.stopMs, owner.toMs, byMs));
-  const isCommitted = partition.commits.some(
-    ({ offset, outcome, arrivedMs }) => outcome !== 'refused' && offset >= next && arrivedMs <= byMs,
-  );
-  return next === first || isCommitted ? null : next;
+/** The position that this owner had to commit by that time, but did not; otherwise null. */
+export function missingCommit(
+  history: History,
+  partition: PartitionHistory,
+  owner: Ownership,
+  byMs: number,
+): number | null {
+  const offsets = partition.commits
+    .filter(
+      (one) => one.arrivedMs <= byMs && (one.outcome === 'stored' || commitWithoutResponse(history, one)),
+    )
+    .map(({ offset }) => offset);
+  const start = positionOf(partition, owner, owner.fromMs);
+  const committed = Math.max(start, ...offsets);
+  const atStop = positionOf(partition, owner, Math.min(stoppedMs(owner), byMs));
+  const atRelease = positionOf(partition, owner, Math.min(owner.toMs, byMs));
+  if (committed >= Math.max(atStop, atRelease)) return null;
+  if (ownerHasSought(history, partition, owner) || maySkipLastCommit(history, owner)) return null;
+  if (committed < atStop) return atStop;
+  return mayRepeatAfterRelease(history, partition, owner, committed) ? null : atRelease;
 }

@@ -1,30 +1,26 @@
-import type { History, Rules } from './History';
+/** The rules about a member's process. */
+import { realServerSlackMs, shutdownStepsMs, shutdownWasSuspendedMs } from './exceptions';
+import { COMMIT_LIMIT_MS, type History, type Rules } from './History';
 import type { Violation } from './Violation';
 
-/** `offsets.channel.socket.timeout.ms` */
-export const COMMIT_LIMIT_MS = 10_000;
 const CLOSE_SESSION_MS = 2_000;
 const LEAVE_GROUP_MS = 6_000;
-/** The last copy of the offsets, and the end of the session that watches the phase. */
+/** A migrating member also copies the offsets a last time, and closes the session that watches the phase. */
 const MIGRATION_MS = 2_000 + CLOSE_SESSION_MS;
 const ZOOKEEPER_SESSION_MS = 6_000;
-/** For the steps between the waits. */
-const MARGIN_MS = 10;
 
-/** The limit that docs/reference/streams.md states. */
-export function shutdownLimitMs({ membership, drainMs, slackMs }: Rules): number {
+/** The time limit of docs/reference/streams.md#how-long-a-shutdown-can-take. */
+export function shutdownLimitMs({ membership, drainMs }: Rules): number {
   const leaveMs = membership === 'coordinator' ? LEAVE_GROUP_MS : ZOOKEEPER_SESSION_MS + CLOSE_SESSION_MS;
   const migrationMs = membership === 'migrating' ? MIGRATION_MS : 0;
-  return drainMs + COMMIT_LIMIT_MS + leaveMs + migrationMs + MARGIN_MS + slackMs;
+  return drainMs + COMMIT_LIMIT_MS + leaveMs + migrationMs;
 }
 
 export function* shutdownInTime(history: History): Iterable<Violation> {
-  const limitMs = shutdownLimitMs(history.rules);
+  const limitMs = shutdownLimitMs(history.rules) + shutdownStepsMs(history) + realServerSlackMs(history);
   for (const { member, atMs } of history.all('leaving')) {
-    const ends = [...history.all('left'), ...history.all('killed')];
-    const toMs = ends.find((end) => end.member === member)?.atMs ?? Infinity;
-    const stalls = history.faultsOf(member, { fromMs: atMs, toMs }).filter(({ kind }) => kind === 'stall');
-    const tookMs = Math.round(toMs - Math.max(atMs, ...stalls.map((stall) => stall.toMs)));
+    const toMs = history.of(member, 'left', 'killed')[0]?.atMs ?? Infinity;
+    const tookMs = Math.round(toMs - atMs - shutdownWasSuspendedMs(history, member, { fromMs: atMs, toMs }));
     if (tookMs <= limitMs) continue;
     const what = toMs === Infinity ? 'did not end' : `took ${tookMs} ms`;
     yield {
@@ -35,7 +31,7 @@ export function* shutdownInTime(history: History): Iterable<Violation> {
   }
 }
 
-/** Includes the scene. */
+/** Also checks the scene, because `serveSeeds` applies only this rule when a process spins. */
 export function* eventLoopsTurn(history: History): Iterable<Violation> {
   for (const { member, stack, atMs } of [...history.all('spin'), ...(history.scene?.all('spin') ?? [])])
     yield { rule: 'the event loop turns', atMs, text: `${member} spins without a pause\n${stack}` };

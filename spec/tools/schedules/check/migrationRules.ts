@@ -1,7 +1,7 @@
 /** Where a migrating group must end up. All other rules apply to it, too. */
 import type { MigrationPhase } from '../../../../lib';
 import type { CommandPlan } from '../plan/Schedule';
-import { mayHaveNewCoordinator } from './exceptions';
+import { failedFinishMayHaveWorked, newCoordinatorCancelsSwitch } from './exceptions';
 import type { EntryOf, History } from './History';
 import type { Violation } from './Violation';
 
@@ -13,16 +13,11 @@ const GOALS: Readonly<Record<CommandPlan['kind'], MigrationPhase>> = {
   finish: 'finished',
 };
 
-/** All members of a schedule can migrate, and no fault lasts. So the only reason to call off is a refused strategy. */
+/** All members of a schedule can migrate, and no fault lasts. So the group has no reason to cancel a move. */
 export function* nothingIsCalledOff(history: History): Iterable<Violation> {
   for (const { member, calledOff, atMs } of history.all('state written'))
-    if (calledOff !== null && !isForStrategy(history, calledOff))
+    if (calledOff !== null && !newCoordinatorCancelsSwitch(history, calledOff))
       yield { rule, atMs, text: `${member} called off, because ${calledOff}` };
-}
-
-/** See `isLockedOut`. */
-function isForStrategy(history: History, reason: string): boolean {
-  return reason.includes('INCONSISTENT_GROUP_PROTOCOL') && mayHaveNewCoordinator(history);
 }
 
 export function* endsAtTheLastGoal(history: History): Iterable<Violation> {
@@ -31,17 +26,17 @@ export function* endsAtTheLastGoal(history: History): Iterable<Violation> {
   const { goal } = survey.migration;
   const expected = possibleGoals(history);
   const calledOff = history.all('state written').at(-1)?.calledOff ?? null;
-  if (!expected.includes(goal) && (calledOff === null || !isForStrategy(history, calledOff)))
+  if (!expected.includes(goal) && (calledOff === null || !newCoordinatorCancelsSwitch(history, calledOff)))
     yield { rule, atMs: survey.atMs, text: `the goal is ${goal} instead of ${expected.join(' or ')}` };
 }
 
-/** What shows that the migration has not come to rest. */
+/** Describes each sign in this survey that the migration has not settled. */
 export function migrationFlaws(history: History, survey: EntryOf<'survey'>): string[] {
   if (survey.migration === undefined) return [];
-  const { phase, goal, strays } = survey.migration;
+  const { phase, goal, onOtherSide } = survey.migration;
   if (phase !== goal) return [`the group is in the phase ${phase}, on its way to ${goal}`];
   return [
-    ...strays.map((member) => `${member} is still a member on the other side`),
+    ...onOtherSide.map((member) => `${member} is still a member on the other side`),
     ...survey.live.flatMap((member) => {
       const own = history.phaseOf(member, survey.atMs);
       return own === phase ? [] : `${member} is in the phase ${own ?? 'unknown'}, and its group in ${phase}`;
@@ -49,7 +44,10 @@ export function migrationFlaws(history: History, survey: EntryOf<'survey'>): str
   ];
 }
 
-/** A command that has failed or was killed may have had its effect. It is outdated once a later one has succeeded. */
+/**
+ * The goals of the last successful command, and of all that overlap or follow it. Even a failed command may have had
+ * its effect.
+ */
 function possibleGoals(history: History): MigrationPhase[] {
   const commands = history.all('fault').flatMap(({ id, fault, atMs: fromMs }) => {
     if (!('isKilled' in fault)) return [];
@@ -60,7 +58,10 @@ function possibleGoals(history: History): MigrationPhase[] {
   const done = commands.filter(({ isDone }) => isDone);
   if (done.some(({ goal }) => goal === 'finished')) return ['finished'];
   const goals = [{ goal: GOALS.back, toMs: -Infinity }, ...commands]
-    .filter(({ goal, toMs }) => goal === 'finished' || done.every(({ fromMs }) => fromMs < toMs))
+    .filter(
+      ({ goal, toMs }) =>
+        done.every(({ fromMs }) => fromMs < toMs) || failedFinishMayHaveWorked(history, goal),
+    )
     .map(({ goal }) => goal);
   return [...new Set(goals)];
 }

@@ -1,12 +1,12 @@
 /** The rules for `removeMessageStreams`. */
-import { mustCommit, uncommitted } from './commitRules';
-import type { History } from './History';
-import type { PartitionHistory } from './partitionHistories';
+import { missingCommit } from './commitRules';
+import { topicOf, type History } from './History';
+import type { PartitionHistory } from './PartitionHistory';
 import type { Violation } from './Violation';
 
 const rule = 'removed streams end';
 
-/** In a group that has settled, each call has resolved, and its loops have ended. */
+/** In a group that has settled, each call of `removeMessageStreams` has resolved, and its loops have ended. */
 export function* removalsEnd(history: History): Iterable<Violation> {
   const survey = history.all('survey').at(-1);
   if (survey === undefined) return;
@@ -24,15 +24,14 @@ export function* loopsEndAfterTheirCommit(
   history: History,
   partition: PartitionHistory,
 ): Iterable<Violation> {
-  const { name, tenures, deliveries } = partition;
+  const { name, ownerships, deliveries } = partition;
   for (const { member, topic, atMs } of history.all('streams ending')) {
-    if (!name.startsWith(`${topic}/`)) continue;
-    const owner = tenures.findLast((one) => one.member === member && one.fromMs < atMs);
-    const isLeaving = history.all('leaving').some((one) => one.member === member && one.atMs <= atMs);
-    if (owner === undefined || isLeaving) continue;
-    if (deliveries.some((one) => one.tenure === owner && one.atMs > atMs))
+    if (topic !== topicOf(name)) continue;
+    const owner = ownerships.findLast((one) => one.member === member && one.fromMs < atMs);
+    if (owner === undefined) continue;
+    if (deliveries.some((one) => one.ownership === owner && one.atMs > atMs))
       yield { rule, atMs, text: `${member} delivered from ${name} after its streams had begun to end` };
-    const next = mustCommit(history, owner) ? uncommitted(partition, owner, atMs) : null;
+    const next = missingCommit(history, partition, owner, atMs);
     if (next !== null)
       yield {
         rule,

@@ -1,14 +1,19 @@
 /** The rules for the scene that follows the faults. */
 import { delaysHold } from './callRules';
 import { inOrder, oneReaderAtATime } from './deliveryRules';
+import { sceneRecreatesTopic } from './exceptions';
 import type { History } from './History';
 import { concurrencyHolds, retriesAreCounted } from './loopRules';
 import { cleanProcesses, shutdownInTime } from './memberRules';
-import { partitionHistories, type PartitionHistory } from './partitionHistories';
+import { partitionHistories } from './partitionHistories';
+import type { PartitionHistory } from './PartitionHistory';
 import { Progress } from './Progress';
 import type { Violation } from './Violation';
 
-/** For a fetch that is under way, a batch that fills up, and the work on earlier messages. */
+/**
+ * How long a message may wait beside a delayed partition: for a fetch in flight, a batch that fills up, and earlier
+ * work.
+ */
 const NEIGHBOUR_LIMIT_MS = 2_000;
 
 export function* checkScene({ scene }: History): Iterable<Violation> {
@@ -18,8 +23,7 @@ export function* checkScene({ scene }: History): Iterable<Violation> {
     yield { rule: 'settles', atMs, text: `the scene has waited in vain until ${goal}` };
   for (const partition of partitionHistories(scene)) {
     yield* oneReaderAtATime(scene, partition);
-    // An offset has two messages in a recreated topic.
-    if (scene.all('topic deleted').length === 0) yield* inOrder(scene, partition);
+    if (!sceneRecreatesTopic(scene)) yield* inOrder(scene, partition);
     yield* renewalsWaitForWork(scene, partition);
   }
   yield* delaysHold(scene);
@@ -42,7 +46,7 @@ function* delaysSpareTheNeighbours(scene: History): Iterable<Violation> {
   }
 }
 
-/** If the work commits through another client, each commit of a member is a renewal. */
+/** Checks the scene in which the work commits through another client. There, each commit of a member is a renewal. */
 function* renewalsWaitForWork(
   scene: History,
   { name, commits, deliveries }: PartitionHistory,

@@ -4,10 +4,10 @@ import { partitionHistories } from './partitionHistories';
 
 /** The largest margin with which a member judges the age of a partition. */
 const OLD_MS = 5 * 60_000;
-/** Members do not wait longer for a look-up if they know addresses. */
+/** How long a member waits for a DNS look-up before it uses the last known addresses. */
 const SLOW_LOOK_UP_MS = 200;
 
-/** How often a run has really reached each situation. This is judged from its history, since a plan may miss its aim. */
+/** Counts how often each situation has occurred in a run. It uses the history, because not all that was planned happens. */
 export function situationsOf(history: History): Record<string, number> {
   const scene = history.scene ?? new History([], history.rules);
   const hasRead = history.all('delivered').length > 0;
@@ -73,17 +73,20 @@ function waitsBehindHotKey(history: History): number {
   if (!history.all('delivered').some(({ key }) => key === HOT_KEY)) return 0;
   return partitionHistories(history).flatMap(({ deliveries }) =>
     deliveries.filter(
-      ({ key, tenure, seek, offset, atMs }) =>
+      ({ key, ownership, seek, offset, atMs }) =>
         key === HOT_KEY &&
         deliveries.some(
           (one) =>
-            one.tenure === tenure && one.seek === seek && one.offset > offset && one.atMs < atMs - 1_000,
+            one.ownership === ownership &&
+            one.seek === seek &&
+            one.offset > offset &&
+            one.atMs < atMs - 1_000,
         ),
     ),
   ).length;
 }
 
-/** Counts the limits up to which a loop has read, although the log went on. */
+/** Counts the offsets in `until` at which a loop has stopped, although the log had more messages. */
 function stopsAtListedOffsets(history: History): number {
   return history
     .all('end reached')
@@ -154,7 +157,7 @@ function quietSpells(scene: History): number {
   }).length;
 }
 
-/** Counts the events after which their partition, or any for an event without one, was read. */
+/** Counts the events after which a message was delivered. If an event names a partition, the message must be from there. */
 function readAfter(scene: History, events: readonly Entry[]): number {
   return events.filter((event) =>
     scene
@@ -173,7 +176,7 @@ function claimsAfter(scene: History, events: readonly Entry[]): number {
   ).length;
 }
 
-/** Two rounds of renewals find no change in a partition whose work takes this long. */
+/** Counts the messages whose work lasted through two renewal intervals, in a scene where another client commits. */
 function longWork(scene: History): number {
   if (scene.all('committed elsewhere').length === 0) return 0;
   return scene.all('processed').filter(({ deliveredMs, atMs }) => atMs - deliveredMs > 2 * RENEWAL_MS).length;

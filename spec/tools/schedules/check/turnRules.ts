@@ -1,25 +1,20 @@
-/** "Partitions take turns", says docs/reference/streams.md. */
 import { BACKLOG, BACKLOG_TOPIC, MESSAGES_PER_FETCH } from '../plan/withBacklog';
+import { littleMemoryAllowsUnevenTurns } from './exceptions';
 import type { History } from './History';
 import type { Violation } from './Violation';
 
 const rule = 'partitions take turns';
 
 /**
- * While one partition delivers this many messages, each other one must deliver half as many. Even with fair turns, a window can
- * miss a fetch of the other at each end, so it must not be much shorter.
+ * While one partition delivers this many messages, each other one must deliver half as many. The window must not be much
+ * shorter, because even with fair turns it can miss one fetch of the other partition at each end.
  */
 const WINDOW = 8 * MESSAGES_PER_FETCH;
 
 /**
- * The docs allow less if memory is short. A partition with room for only one fetch cannot fetch ahead. If it shares its broker
- * with an idle stream, each of its fetches also waits for one of that stream, which alone halves its share.
+ * Checks the backlog at the end of a seed. Its partitions have one stream, equal messages and equally fast brokers, and
+ * no fault hits them.
  */
-function leastShareOf(history: History, member: string): number {
-  return WINDOW / (history.traitsOf(member)?.hasLittleMemory === true ? 4 : 2);
-}
-
-/** The partitions of the backlog have one stream, equal messages and equally fast brokers, and no fault hits them. */
 export function* partitionsTakeTurns(history: History): Iterable<Violation> {
   const isBacklog = ({ partition }: { partition: string }): boolean =>
     partition.startsWith(`${BACKLOG_TOPIC}/`);
@@ -33,13 +28,13 @@ export function* partitionsTakeTurns(history: History): Iterable<Violation> {
   const turns = new Map(Array.from(ends.keys(), (partition) => [partition, [] as number[]]));
   for (const [index, { member, partition, atMs }] of deliveries.entries()) {
     const own = turns.get(partition) ?? [];
-    // From here on, the backlogs are no longer equal.
+    // Once a partition has delivered its whole backlog, there are no turns to compare.
     if (own.push(index) === length) return;
     const first = own.at(-WINDOW);
     if (first === undefined) continue;
     for (const [other, its] of turns) {
       const share = its.filter((one) => one >= first).length;
-      if (share >= leastShareOf(history, member)) continue;
+      if (share >= WINDOW / 2 || littleMemoryAllowsUnevenTurns(history, member, share / WINDOW)) continue;
       const text = `${member} delivered ${WINDOW} messages of ${partition}, but only ${share} of ${other}, which had the same backlog`;
       yield { rule, atMs, text };
       return;

@@ -24,10 +24,19 @@ function describe(result: Result, { cluster, defect, commit }: Run): string {
   ].join('\n  ');
 }
 
+function addCounts(totals: Map<string, number>, counts: Readonly<Record<string, number>>): void {
+  for (const [name, times] of Object.entries(counts)) totals.set(name, (totals.get(name) ?? 0) + times);
+}
+
+function printCounts(totals: ReadonlyMap<string, number>): void {
+  for (const [name, times] of totals) console.log(`${String(times).padStart(8)}  ${name}`);
+}
+
 async function play(run: Options): Promise<number> {
   const { seeds } = run;
   const totals = { played: 0, failed: 0, punctual: 0, deliveries: 0 };
   const situations = new Map<string, number>();
+  const exceptions = new Map<string, number>();
   const progress = (): string =>
     `${totals.played} of ${seeds.length} seeds played, ${totals.failed} failed (${Math.round(process.uptime())} s)`;
   const range = `${seeds.length} seeds from ${seeds[0]} to ${seeds.at(-1)}`;
@@ -35,8 +44,11 @@ async function play(run: Options): Promise<number> {
   setInterval(() => console.log(`... ${progress()}`), PROGRESS_MS).unref();
   // Also after Ctrl-C.
   process.on('exit', () => {
-    if (run.printsSituations)
-      for (const [name, times] of situations) console.log(`${String(times).padStart(8)}  ${name}`);
+    if (run.printsSituations) {
+      printCounts(situations);
+      console.log('Violations that each exception has excused (see spec/tools/schedules/check/exceptions):');
+      printCounts(exceptions);
+    }
     console.log(
       `${progress()}; deliveries: ${totals.deliveries}; settled within two session timeouts: ${totals.punctual}`,
     );
@@ -48,8 +60,8 @@ async function play(run: Options): Promise<number> {
       totals.failed += Number(hasFailed(result));
       totals.punctual += Number(result.isPunctual);
       totals.deliveries += result.deliveries;
-      for (const [name, times] of Object.entries(result.situations))
-        situations.set(name, (situations.get(name) ?? 0) + times);
+      addCounts(situations, result.situations);
+      addCounts(exceptions, result.exceptions);
       if (hasFailed(result) || result.traceFile !== null) console.log(describe(result, run));
       return 'continue';
     },

@@ -42,7 +42,7 @@ export const HELP = `Plays random faults against a consumer group, and checks wh
   --real         real servers and a process for each member; needs a JDK and Maven
   --parallel N   how many seeds to play at once (default: the number of cores)
   --trace        also saves the traces of seeds that pass
-  --situations   prints how often the seeds have reached each situation
+  --situations   prints how often the seeds have reached each situation, and needed each exception of the checker
   --commit REF   lets the members run the package of another Git commit, to see that a bug of that time is found
   --defect NAME  puts a bug into the package, to see that it is found:
 ${DEFECTS.map(({ name }) => `                   "${name}"`).join('\n')}
@@ -99,6 +99,7 @@ export function readOptions(args: string[]): Options | 'help' {
     parallel: numberOf('parallel', MAX_PARALLEL) ?? availableParallelism(),
     keepsTraces: values.trace,
     printsSituations: values.situations,
+    countsExceptions: values.situations,
     commit: values.commit === undefined ? undefined : hashOf(values.commit),
     defect,
   };

@@ -24,6 +24,8 @@ export interface Run {
   /** The commit whose package the members run. Default: the working tree. */
   readonly commit?: string | undefined;
   readonly keepsTraces?: boolean;
+  /** Whether to count how often the checker needs each exception, which takes longer than the check itself. */
+  readonly countsExceptions?: boolean;
   /** Called after each seed. No more seeds start once it has returned 'stop'. */
   readonly onResult?: (result: Result) => 'continue' | 'stop';
 }
@@ -44,6 +46,7 @@ export async function runSeeds({
   defect,
   commit,
   keepsTraces = false,
+  countsExceptions = false,
   onResult,
 }: Run): Promise<Result[]> {
   await mkdir(FOLDER, { recursive: true });
@@ -81,6 +84,7 @@ export async function runSeeds({
         seed,
         traceFile: path.join(FOLDER, `${name}.jsonl`),
         keepsTrace: keepsTraces,
+        countsExceptions,
       });
       results.push(result);
       if (onResult?.(result) === 'stop') next = Infinity;
@@ -125,6 +129,7 @@ async function ask(worker: ChildProcess, job: Job): Promise<Result> {
       deliveries: 0,
       isPunctual: false,
       situations: {},
+      exceptions: {},
       traceFile: null,
     };
   } finally {

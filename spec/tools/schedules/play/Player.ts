@@ -7,7 +7,7 @@ import { delay } from '../../../../lib/common/delay';
 import { OFFSETS_TOPIC } from '../../../../lib/testing/kafka/cluster/Topic';
 import { Draw } from '../../../support/Draw';
 import { GroupOffsets } from '../../../support/GroupOffsets';
-import { isLockedOut } from '../check/exceptions';
+import { isLockedOut } from '../check/exceptions/settling';
 import { nowMs, type EntryOf, type Rules } from '../check/History';
 import { shutdownLimitMs } from '../check/memberRules';
 import { partitionHistories } from '../check/partitionHistories';
@@ -317,7 +317,8 @@ export class Player {
 
   async #survey(): Promise<EntryOf<'survey'>> {
     const { history } = this.#journal;
-    const live = this.#live.filter(({ plan }) => !isLockedOut(history, plan.name));
+    const lockedOut = this.#live.map(({ plan }) => plan.name).filter((name) => isLockedOut(history, name));
+    const live = this.#live.filter(({ plan }) => !lockedOut.includes(plan.name));
     const probes = await this.#probe(live.flatMap(({ topics }) => topics));
     await sleep(PROBE_MS);
     const atMs = nowMs();
@@ -337,6 +338,7 @@ export class Player {
       atMs,
       type: 'survey',
       live: names,
+      lockedOut,
       registered: registered.map((name) => this.#nameNow(name)),
       ...group,
       partitions,
@@ -352,7 +354,7 @@ export class Player {
   /** Gives up long after the limit, which the checker then reports. */
   async #untilEnded(member: Member): Promise<void> {
     const process = await member.process;
-    const lastMs = nowMs() + shutdownLimitMs(this.#rules) + OVERTIME_MS;
+    const lastMs = nowMs() + shutdownLimitMs(this.#rules) + this.#rules.slackMs + OVERTIME_MS;
     while (!process.hasEnded && nowMs() < lastMs) await sleep(POLL_MS);
     if (!process.hasEnded)
       this.#journal.record({

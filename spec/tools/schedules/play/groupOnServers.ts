@@ -34,7 +34,7 @@ export async function groupOnServers(
   const { phase, goal } = await migrationOf(servers);
   const sides = [await groupInZookeeper(servers), await groupAtCoordinator(servers)] as const;
   const [own, other] = goal === 'zookeeper' ? sides : [sides[1], sides[0]];
-  return { ...own, migration: { phase, goal, strays: other.registered } };
+  return { ...own, migration: { phase, goal, onOtherSide: other.registered } };
 }
 
 async function migrationOf({ cluster }: Servers): Promise<Record<'phase' | 'goal', MigrationState['phase']>> {
@@ -89,7 +89,7 @@ export async function deleteOwnerNode(
   if (node === undefined) return;
   const atMs = nowMs();
   await zookeeper.removeRecursive(`${OWNERS}/${node.partition}`);
-  record({ type: 'ousted', ...node }, atMs);
+  record({ type: 'owner node disappeared', ...node }, atMs);
 }
 
 async function ownerNodes(zookeeper: ZookeeperAdmin): Promise<GroupState['owned']> {

@@ -4,6 +4,7 @@ import path from 'node:path';
 import type { ClusterKind } from '../../../support/cluster/clusterKinds';
 import { WAIT_LIMIT_MS } from '../../../support/waitFor';
 import { checkHistory } from '../check/checkHistory';
+import { countExceptions } from '../check/countExceptions';
 import { eventLoopsTurn } from '../check/memberRules';
 import { situationsOf } from '../check/situations';
 import type { Violation } from '../check/Violation';
@@ -16,6 +17,7 @@ export interface Job {
   /** Written if the seed fails, or always with `keepsTrace`. */
   readonly traceFile: string;
   readonly keepsTrace: boolean;
+  readonly countsExceptions: boolean;
 }
 
 export interface Result {
@@ -28,6 +30,8 @@ export interface Result {
   readonly isPunctual: boolean;
   /** How often the seed has reached each situation. */
   readonly situations: Readonly<Record<string, number>>;
+  /** How often each exception of the checker was needed. Empty without `countsExceptions`, or after an error. */
+  readonly exceptions: Readonly<Record<string, number>>;
   readonly traceFile: string | null;
 }
 
@@ -73,7 +77,7 @@ function report(
   violations: readonly Violation[],
   error: string | null,
 ): void {
-  const { seed, traceFile, keepsTrace } = job;
+  const { seed, traceFile, keepsTrace, countsExceptions } = job;
   const { history } = journal;
   const hasTrace = keepsTrace || error !== null || violations.length > 0;
   if (hasTrace) {
@@ -88,6 +92,7 @@ function report(
     deliveries: history.all('delivered').length,
     isPunctual: history.all('survey').length === 1,
     situations: situationsOf(history),
+    exceptions: countsExceptions && error === null ? countExceptions(history) : {},
     traceFile: hasTrace ? traceFile : null,
   } satisfies Result);
 }

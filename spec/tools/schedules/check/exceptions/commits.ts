@@ -1,0 +1,178 @@
+/** Exceptions to "only owners commit", "offsets never go back" and "only processed messages are committed". */
+import { isCommand } from '../../plan/Schedule';
+import type { Call } from '../calls';
+import { exception } from '../Exception';
+import type { EntryOf, History } from '../History';
+import {
+  furthestPosition,
+  lastOwnership,
+  type Commit,
+  type Delivery,
+  type Ownership,
+  type PartitionHistory,
+  type Seek,
+} from '../PartitionHistory';
+import { disappearedNode } from './readers';
+
+/**
+ * Allows a migration to commit a partition that the sender does not own, and that no application has asked to commit.
+ * It copies the offsets between the stores, backs them up in ZooKeeper, and erases their marks.
+ * See docs/reference/migrating.md#phases.
+ */
+export const migrationCopiesOffset = exception((_history, { isCopy }: Commit) => isCopy);
+
+/**
+ * Allows a migrating member to write the migration mark of a partition that the coordinator has just assigned to it.
+ * Limit of the measurement: the member owns the partition by then, but that is recorded only when it starts the
+ * partition.
+ */
+export const markBeforeStart = exception((history, commit: Commit, last: Ownership | undefined) => {
+  const { member, partition, sentMs, isMarked = false } = commit;
+  if (!isMarked) return false;
+  const assignment = history.of(member, 'assignment').findLast((one) => one.atMs < sentMs);
+  if (assignment?.partitions.includes(partition) !== true) return false;
+  return (
+    last?.side !== 'coordinator' ||
+    last.toMs < Math.max(assignment.atMs, history.attemptBefore(member, sentMs))
+  );
+});
+
+/**
+ * Hides two commits from all rules: just before a switch, a member stores one offset again with a trial mark, and then
+ * without. That shows whether the brokers accept marks, and leaves the offset as it is.
+ * See `offset.metadata.max.bytes` in docs/reference/migrating.md#if-something-goes-wrong.
+ */
+export const trialOfMigrationMark = exception((history, commit: EntryOf<'commit'>) => {
+  const { member, partition, store, offset, sentMs, isTrial = false } = commit;
+  if (isTrial || store !== 'kafka' || history.rules.membership !== 'migrating') return isTrial;
+  const last = history
+    .of(member, 'commit')
+    .findLast((one) => one.sentMs < sentMs && one.partition === partition && one.store === store);
+  return last?.isTrial === true && last.offset === offset;
+});
+
+/**
+ * Allows `migrate finish` to delete the offsets in ZooKeeper. The proxy records that as a commit of -1, which the rules
+ * do not see.
+ * See docs/reference/migrating.md#3-finish.
+ */
+export const finishDeletesOffsets = exception(
+  (_history, { member, store, offset }: EntryOf<'commit'>) =>
+    isCommand(member) && store === 'zookeeper' && offset < 0,
+);
+
+/**
+ * Allows a member to commit after it has lost the partition, through the ZooKeeper session that it had given up. If
+ * that session is still alive, its owner node has kept other members out.
+ * See docs/reference/delivery.md#lost-session.
+ */
+export const commitThroughLostSession = exception(
+  (history, partition: PartitionHistory, commit: Commit) =>
+    lostOwnershipOf(history, partition, commit) !== undefined,
+);
+
+/** If this is a valid commit through a lost ZooKeeper session, returns the ownership that has ended with that session. */
+export function lostOwnershipOf(
+  history: History,
+  { ownerships }: PartitionHistory,
+  commit: Commit,
+): Ownership | undefined {
+  const { member, sentMs, arrivedMs, outcome, isCopy, isConditional = false } = commit;
+  const { membership, commits } = history.rules;
+  if (!isConditional || isCopy || membership === 'none' || commits !== 'automatic') return undefined;
+  const owner = lastOwnership(ownerships, member, sentMs);
+  if (owner?.end !== 'lost' || owner.side !== 'zookeeper' || owner.toMs > sentMs) return undefined;
+  // The commit must not be stored once the partition has another owner, unless the schedule has deleted the owner node.
+  const hasSuccessor = ownerships.some(({ fromMs }) => fromMs > owner.fromMs && fromMs < arrivedMs);
+  const isTooLate = outcome === 'stored' && hasSuccessor && !disappearedNode(history, commit, arrivedMs);
+  return isTooLate ? undefined : owner;
+}
+
+/**
+ * Allows a member to renew the stored offset of a partition that it has claimed, and then releases without having
+ * started it, as in a shutdown during a rebalance. The history has no ownership for such a claim.
+ * See "no event has announced" in docs/reference/monitoring.md#rebalance, and
+ * docs/reference/offsets.md#offsets-of-quiet-partitions.
+ */
+export const renewalAtReleaseBeforeStart = exception(
+  (history, { commits }: PartitionHistory, commit: Commit) => {
+    const { member, partition, store, offset, sentMs } = commit;
+    const release = history.of(member, 'released').find(({ atMs }) => atMs >= sentMs);
+    if (release?.partitions.includes(partition) !== true) return false;
+    if (history.of(member, 'assigned').some(({ atMs }) => atMs >= sentMs && atMs <= release.atMs))
+      return false;
+    return (
+      commits.findLast((one) => one.store === store && one.outcome === 'stored' && one.atMs < sentMs)
+        ?.offset === offset
+    );
+  },
+);
+
+/**
+ * Does not compare the offsets of two commits that were at the server at the same time, as happens on real servers.
+ * Limit of the measurement: their order is known only if the first got its response before the second arrived.
+ */
+export const commitsOverlap = exception(
+  (_history, first: Commit, second: Commit) => first.atMs >= second.arrivedMs,
+);
+
+/**
+ * After a recreation, allows -1, which means no offset, to follow a commit of 0 or of a position in the old topic.
+ * Kafka deletes the offsets with their topic, and a migrating member then commits -1 to store its mark.
+ * See docs/reference/delivery.md#how-a-recreation-is-detected.
+ */
+export const offsetWasDeletedWithTopic = exception(
+  (history, before: Commit, { partition, sentMs }: Commit) => {
+    const rewrite = history.rewriteOf(partition);
+    // `positionIsInOldLog` has turned a position in the old topic into 0.
+    return before.offset === 0 && rewrite?.cause === 'recreation' && rewrite.atMs < sentMs;
+  },
+);
+
+/**
+ * Allows a seek to lower the offset after one of the first two commits that were sent after the seek had resolved. A
+ * seek cancels neither the commit in flight nor the one that waits behind it.
+ * See docs/reference/offsets.md#overlapping-commits.
+ */
+export const commitQueuedBeforeSeek = exception(
+  (_history, { commits }: PartitionHistory, seek: Seek, before: Commit, lower: Commit) => {
+    if (!mayHaveWaitedDuring(seek, before) || lower.offset < seek.position) return false;
+    const later = commits.filter(({ sentMs }) => sentMs > seek.atMs).map(({ offset }) => offset);
+    return [...new Set(later)].slice(0, 2).includes(before.offset);
+  },
+);
+
+/**
+ * Allows a seek to lower the offset after a commit that was sent after the seek, but whose offset delivery has not
+ * reached since. That offset is from before the seek, which does not cancel earlier commits.
+ * See docs/reference/offsets.md#overlapping-commits.
+ */
+export const commitFromBeforeSeek = exception(
+  (_history, partition: PartitionHistory, seek: Seek, before: Commit) =>
+    mayHaveWaitedDuring(seek, before) && before.offset > furthestPosition(partition, seek, before.sentMs),
+);
+
+/**
+ * Whether the commit was sent during the ownership in which the seek was made, or is a migration's copy of such a
+ * commit.
+ */
+function mayHaveWaitedDuring({ ownership }: Seek, { isCopy, sentMs }: Commit): boolean {
+  return isCopy || sentMs <= (ownership?.toMs ?? 0);
+}
+
+/**
+ * With manual commits, allows a seek to lower an offset that was committed before the seek, but renewed after it. A
+ * renewal stores the old offset again, wherever the position is.
+ * See docs/reference/offsets.md#offsets-of-quiet-partitions.
+ */
+export const renewalRepeatsOffsetFromBeforeSeek = exception(({ rules }) => rules.commits === 'manual');
+
+/**
+ * Allows `commitOffsets()` to commit a message that a `for await` loop got only during the call. If the member has no
+ * partitions, the call waits for the rebalance, and then commits all that was delivered by then.
+ * See docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
+ */
+export const earlyCommitWaitsForPartitions = exception(
+  (_history, { request, endMs }: Call, { atMs }: Delivery) =>
+    request.kind === 'commit' && atMs <= endMs && Object.keys(request.positions).length === 0,
+);

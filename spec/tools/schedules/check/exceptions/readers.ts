@@ -1,0 +1,170 @@
+/** Exceptions to "one reader at a time". Those in `mayNotKnowOfLoss` apply to other rules, too. */
+import { exception } from '../Exception';
+import type { EntryOf, History } from '../History';
+import type { Delivery, MemberPartition, PartitionHistory } from '../PartitionHistory';
+
+/**
+ * Whether the member may have lost the partition by that time, without a chance to know. Until it finds out, it may deliver,
+ * commit and read offsets beside the next owner. Its commits may be refused, so it need not make a last one.
+ */
+export function mayNotKnowOfLoss(history: History, at: MemberPartition, atMs: number): boolean {
+  return (
+    isOverlookedByConversion(history, at, atMs) ||
+    ownerNodeHasJustDisappeared(history, at, atMs) ||
+    ownerNodeDisappearedDuringFault(history, at, atMs) ||
+    sessionWasEndedOnServer(history, at, atMs)
+  );
+}
+
+/**
+ * Whether the conversion of the group to Kafka 4's protocol has taken the partition from a classic member without
+ * telling it.
+ */
+export function isOverlookedByConversion(history: History, at: MemberPartition, atMs: number): boolean {
+  return groupConvertedDuringRelease(history, at, atMs) || topicRecreatedDuringConversion(history, at, atMs);
+}
+
+/**
+ * Allows a member to act as the owner for up to one session timeout after the schedule has ended its session on the
+ * server. It cannot know that until the server tells it, or its own timeout passes.
+ * See docs/reference/delivery.md#lost-session.
+ */
+export const sessionWasEndedOnServer = exception((history, { member }: MemberPartition, atMs: number) => {
+  const isLostSession = (lost: EntryOf<'lost'>): boolean =>
+    lost.partitions.some(
+      (partition) => disappearedNode(history, { member, partition }, lost.atMs) === undefined,
+    );
+  const hasNoticed = (sinceMs: number): boolean =>
+    history
+      .of(member, 'lost')
+      .some((lost) => lost.atMs >= sinceMs && lost.atMs < atMs && isLostSession(lost));
+  return history
+    .faultsOf(member, { fromMs: atMs - history.rules.sessionMs, toMs: atMs })
+    .some(({ kind, toMs }) => kind === 'expire' && !hasNoticed(toMs));
+});
+
+/** How long a watch event may take to reach a member without a fault, behind the responses to its slowest writes. */
+export const WATCH_DELAY_MS = 1_000;
+
+/**
+ * Allows a member to act as the owner for one second after the schedule has deleted its owner node, and then to lose
+ * the partition. It learns of the deletion only from a watch event.
+ * See docs/reference/jvm-groups.md#an-owner-node-disappears.
+ */
+export const ownerNodeHasJustDisappeared = exception((history, at: MemberPartition, atMs: number) => {
+  const deletion = disappearedNode(history, at, atMs);
+  return deletion !== undefined && atMs <= deletion.atMs + WATCH_DELAY_MS + history.rules.slackMs;
+});
+
+/**
+ * Extends `ownerNodeHasJustDisappeared` by one session timeout if the member had a fault. While it is disconnected from
+ * ZooKeeper, it cannot notice the deletion.
+ * See docs/reference/jvm-groups.md#an-owner-node-disappears.
+ */
+export const ownerNodeDisappearedDuringFault = exception((history, at: MemberPartition, atMs: number) => {
+  const { sessionMs, slackMs } = history.rules;
+  const deletion = disappearedNode(history, at, atMs);
+  if (deletion === undefined) return false;
+  const extraMs = atMs - (deletion.atMs + WATCH_DELAY_MS + slackMs);
+  const period = { fromMs: deletion.atMs - sessionMs, toMs: atMs };
+  return extraMs > 0 && extraMs <= sessionMs && history.wasCutOff(at.member, period, 'zookeeper');
+});
+
+/**
+ * The deletion of the member's owner node by the schedule, unless the member has since created it again or no longer
+ * needs it.
+ */
+export function disappearedNode(
+  history: History,
+  { member, partition }: MemberPartition,
+  atMs: number,
+): EntryOf<'owner node disappeared'> | undefined {
+  const isEarlier = (one: MemberPartition & { atMs: number }): boolean =>
+    one.partition === partition && one.atMs <= atMs;
+  const deletion = history.of(member, 'owner node disappeared').findLast(isEarlier);
+  if (deletion === undefined) return undefined;
+  if (history.of(member, 'assigned').findLast((one) => one.atMs <= atMs)?.side === 'coordinator')
+    return undefined;
+  const created = history
+    .of(member, 'owner node')
+    .findLast((one) => isEarlier(one) && one.change === 'created');
+  return created !== undefined && created.atMs > deletion.atMs ? undefined : deletion;
+}
+
+/**
+ * Allows a cooperative classic member to act as the owner of a revoked partition that another member has got already.
+ * If a member with Kafka 4's protocol joins before the release, the coordinator converts the group, and assumes that
+ * each classic member owns only its last assignment.
+ * See "Wait for each rebalance" in docs/reference/groups.md#switch-a-running-group.
+ */
+export const groupConvertedDuringRelease = exception(
+  (history, { member, partition }: MemberPartition, atMs: number) => {
+    if (!history.isCooperative(member) || history.hasFallenBack(member)) return false;
+    const join = history.of(member, 'join request').findLast((one) => one.sentMs < atMs);
+    if (join?.owned.includes(partition) !== true) return false;
+    const revoking = history.of(member, 'assignment').find((one) => one.atMs >= join.atMs);
+    if (revoking?.partitions.includes(partition) !== false) return false;
+    return history
+      .all('heartbeat')
+      .some((one) => one.epoch === 0 && one.atMs >= revoking.atMs && one.atMs <= atMs);
+  },
+);
+
+/**
+ * Allows a classic member to act as the owner for one session timeout after its topic was recreated, if the group was
+ * converted to Kafka 4's protocol since its last join. The coordinator assigns the new topic's partitions at once, and
+ * the member learns of the conversion only when it joins again.
+ * See "Do not delete and recreate" in docs/reference/groups.md#switch-a-running-group.
+ */
+export const topicRecreatedDuringConversion = exception(
+  (history, { member, partition }: MemberPartition, atMs: number) => {
+    const rewrite = history.rewriteOf(partition);
+    if (
+      rewrite?.cause !== 'recreation' ||
+      atMs < rewrite.atMs ||
+      atMs > rewrite.atMs + history.rules.sessionMs
+    )
+      return false;
+    const join = history.of(member, 'join request').findLast((one) => one.atMs < rewrite.atMs);
+    const conversion = history.all('heartbeat').findLast((one) => one.epoch === 0 && one.atMs < rewrite.atMs);
+    if (join === undefined || conversion === undefined || conversion.atMs < join.atMs) return false;
+    // An earlier heartbeat would mean that the group may have been converted before the member joined.
+    return !history.all('heartbeat').some((one) => one.epoch > 0 && one.atMs < join.atMs);
+  },
+);
+
+/** How long a real process may go on after the schedule has begun to suspend it. */
+const SUSPEND_MS = 100;
+/** How long a busy machine may take to run a process that has been resumed. */
+const RESUME_MS = 2_000;
+
+/**
+ * Allows a real process to deliver one message or batch when it resumes, although the partition has a new owner. It can
+ * be suspended between the check of its session and the call of the application.
+ * See docs/reference/delivery.md#lost-session.
+ */
+export const resumedProcessDeliversOnce = exception(
+  (history, { deliveries }: PartitionHistory, { member, atMs }: Delivery) => {
+    if (history.rules.slackMs === 0) return false;
+    // The messages of a batch have the same time, so this finds the batch before.
+    const fromMs = deliveries.findLast((one) => one.member === member && one.atMs < atMs)?.atMs ?? 0;
+    return history
+      .faultsOf(member, { fromMs, toMs: atMs })
+      .some(
+        (fault) =>
+          fault.kind === 'stall' && fault.fromMs > fromMs - SUSPEND_MS && atMs < fault.toMs + RESUME_MS,
+      );
+  },
+);
+
+/**
+ * Allows a member to deliver a message of a deleted topic while another member already reads the recreated one. With
+ * Kafka 4's protocol, the coordinator sees a new partition there, and assigns it without waiting for the old one's
+ * release.
+ * See docs/reference/delivery.md#recreated-topic.
+ */
+export const messageOfDeletedTopic = exception((history, { partition, value }: Delivery) => {
+  const rewrite = history.rewriteOf(partition);
+  if (history.rules.hasConsumerProtocol !== true || rewrite?.cause !== 'recreation') return false;
+  return history.all('produced').some((one) => one.value === value && one.atMs < rewrite.atMs);
+});

@@ -1,0 +1,170 @@
+/** Exceptions to "what stays goes on" that let a cooperative member release a partition which no other member needs. */
+import type { MigrationPhase } from '../../../../../lib';
+import type { Fault, Side } from '../../plan/Schedule';
+import { exception } from '../Exception';
+import { topicOf, type History, type Period } from '../History';
+import { stoppedMs, type Ownership } from '../PartitionHistory';
+
+/**
+ * Allows a member that has fallen back from Kafka 4's protocol to interrupt all its partitions in a rebalance. It then
+ * uses its classic strategy, which may be eager.
+ * See docs/reference/groups.md#when-a-member-falls-back-to-the-classic-protocol.
+ */
+export const fellBackToClassicProtocol = exception((history, member: string) =>
+  history.hasFallenBack(member),
+);
+
+/**
+ * Allows a member to release all its partitions once it has called `shutdown()`.
+ * See docs/reference/streams.md#shutting-down.
+ */
+export const releaseForShutdown = exception((history, { member, toMs }: Ownership) =>
+  history.isShuttingDown(member, toMs),
+);
+
+/**
+ * Allows a member to release the partitions of a topic while `removeMessageStreams` is removing it, even if it is then
+ * added again.
+ * See docs/reference/streams.md#add-and-remove-topics.
+ */
+export const releaseForRemoval = exception((history, { member, partition, toMs }: Ownership) => {
+  const count = (type: 'removing' | 'streams ending', byMs: number): number =>
+    history.of(member, type).filter((one) => one.topic === topicOf(partition) && one.atMs <= byMs).length;
+  return count('removing', toMs) > count('streams ending', attemptStrictlyBefore(history, member, toMs));
+});
+
+/**
+ * Allows a member to release a partition up to one session timeout after its topic was deleted. A filter no longer
+ * selects the topic, and the group's leader no longer assigns it.
+ * See docs/reference/delivery.md#recreated-topic.
+ */
+export const releaseOfDeletedTopic = exception(
+  (history, { member, partition, toMs }: Ownership) =>
+    history.deletionOf(member, partition, { fromMs: toMs - history.rules.sessionMs, toMs }) !== undefined,
+);
+
+/** The phases of a migration in which a member reads on each side. */
+const READING: Readonly<Record<Side, readonly MigrationPhase[]>> = {
+  zookeeper: ['zookeeper', 'joining', 'leaving'],
+  coordinator: ['coordinator', 'finished'],
+};
+
+/**
+ * Allows a migrating member to release a partition when the migration pauses the group. In each pause, all members
+ * release all their partitions.
+ * See docs/reference/migrating.md#a-running-group.
+ */
+export const releaseForMigration = exception((history, { member, side, fromMs, toMs }: Ownership) => {
+  const sinceMs = attemptStrictlyBefore(history, member, fromMs);
+  return history
+    .of(member, 'phase')
+    .some((one) => one.atMs >= sinceMs && one.atMs <= toMs && !READING[side].includes(one.phase));
+});
+
+/** When the member's last attempt to rebalance began, not counting one that began at this very moment. */
+function attemptStrictlyBefore(history: History, member: string, atMs: number): number {
+  return history.of(member, 'attempt').findLast((one) => one.atMs < atMs)?.atMs ?? 0;
+}
+
+/**
+ * Allows a member to release a partition that it has not read yet, if `beforeStartingFetchers` has thrown. The
+ * partitions that were passed to the listener wait for the next attempt.
+ * See docs/reference/groups.md#a-listener-that-is-slow-or-throws.
+ */
+export const releaseAfterFailedListener = exception(
+  (history, { member, partition, fromMs, toMs }: Ownership) => {
+    const isWhileOwned = ({ atMs }: { atMs: number }): boolean => atMs >= fromMs && atMs <= toMs;
+    return (
+      history
+        .of(member, 'listener threw')
+        .some((one) => one.method === 'beforeStartingFetchers' && isWhileOwned(one)) &&
+      !history.of(member, 'delivered').some((one) => one.partition === partition && isWhileOwned(one))
+    );
+  },
+);
+
+/**
+ * Allows a member to release a partition if one of its streams has just exceeded `max.poll.interval.ms`. Partitions
+ * move away from that stream, and back to it when it asks for the next message.
+ * See docs/reference/groups.md#slow-messages.
+ */
+export const releaseBySlowStream = exception(hadSlowStream);
+
+/**
+ * Allows a member to move a partition back to the stream that had exceeded `max.poll.interval.ms`, however long ago
+ * that was. The move to its other stream may have taken long.
+ * See docs/reference/groups.md#slow-messages.
+ */
+export const returnToSlowStream = exception(
+  (history, before: Ownership | undefined, owner: Ownership, next: Ownership | undefined) =>
+    before?.member === owner.member &&
+    before.thread !== owner.thread &&
+    before.thread === next?.thread &&
+    hadSlowStream(history, before),
+);
+
+/**
+ * The longest time for decoding a message. It counts towards `max.poll.interval.ms`, but comes before the recorded
+ * delivery.
+ */
+const DECODING_MS = 200;
+
+/**
+ * Whether a message of this member has exceeded `max.poll.interval.ms`, and ended at most one session timeout before
+ * this ownership.
+ */
+export function hadSlowStream(history: History, owner: Ownership): boolean {
+  const { maxPollMs, sessionMs } = history.rules;
+  if (maxPollMs === undefined || owner.side !== 'coordinator') return false;
+  const endMs = stoppedMs(owner);
+  const limitMs = maxPollMs - DECODING_MS;
+  const processed = history.of(owner.member, 'processed');
+  return history.of(owner.member, 'delivered').some(({ atMs }) => {
+    if (atMs > endMs - limitMs) return false;
+    const doneMs = processed.find(({ deliveredMs }) => deliveredMs === atMs)?.atMs ?? Infinity;
+    return doneMs - atMs >= limitMs && doneMs > endMs - sessionMs;
+  });
+}
+
+/**
+ * With Kafka 4's protocol, allows a member to release a partition that a heartbeat revoked while the member was reading
+ * its offset.
+ * Limit of the measurement: an ownership is recorded only when the partition starts, so this revocation seems to
+ * precede it.
+ */
+export const revokedBeforeOwnershipIsRecorded = exception(
+  (history, { member, partition, fromMs }: Ownership, revokedMs: number) => {
+    const granting = history
+      .of(member, 'heartbeat')
+      .findLast(({ owned, sentMs }) => sentMs < fromMs && !owned.includes(partition));
+    return granting !== undefined && revokedMs > granting.atMs;
+  },
+);
+
+/**
+ * In a ZooKeeper group, allows a member to release a partition and get it back, if any member's registration changed in
+ * between.
+ * Limit of the measurement: the history does not show the assignments that members compute, so the partition may have
+ * had to move.
+ */
+export const registrationMayHaveChangedAssignment = exception((history, { fromMs, toMs }: Period) =>
+  history.all('registration').some(({ atMs }) => atMs >= fromMs && atMs <= toMs),
+);
+
+/** The faults that change the group only through a recorded registration, if at all. */
+const WITHOUT_LATE_EFFECT: readonly Fault['kind'][] = ['join', 'slow work', 'add streams', 'remove streams'];
+
+/**
+ * In a ZooKeeper group, allows a member to release a partition and get it back, up to two session timeouts after a
+ * fault of any member or server.
+ * Limit of the measurement: the history does not show when a session expires, or when a member notices new partitions.
+ */
+export const faultMayHaveChangedAssignment = exception((history, { fromMs, toMs }: Period) =>
+  history
+    .all('started')
+    .flatMap(({ member }) => history.faultsOf(member, { fromMs: fromMs - 2 * history.rules.sessionMs, toMs }))
+    .some(
+      (fault) =>
+        !WITHOUT_LATE_EFFECT.includes(fault.kind) && !(fault.kind === 'leave' && fault.toMs < fromMs),
+    ),
+);

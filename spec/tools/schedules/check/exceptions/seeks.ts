@@ -1,0 +1,32 @@
+/** Exceptions to "seeks take effect". */
+import { exception } from '../Exception';
+import type { Ownership, PartitionHistory, Seek } from '../PartitionHistory';
+
+/**
+ * With `order: 'key'` or `'none'`, allows the messages from a seek's offset on to start in any order, because they may
+ * overtake each other.
+ * See docs/guide/processing.md#process-several-messages-at-once.
+ */
+export const keysOvertakeAfterSeek = exception(
+  (history, { member, position }: Seek, offset: number) =>
+    offset >= position && (history.traitsOf(member)?.order ?? 'partition') !== 'partition',
+);
+
+/**
+ * If a seek was called before its ownership began, takes the stored offset as that owner's start, and lets the seek
+ * skip from there.
+ * Limit of the measurement: a seek that has waited for the rebalance moves the position before the start is recorded.
+ */
+export const seekBeforeOwnershipIsRecorded = exception(
+  (_history, { ownership, calledMs }: Seek) => ownership !== undefined && calledMs < ownership.fromMs,
+);
+
+/**
+ * Does not take an ownership for the next one if it began before this owner's release was recorded, and has delivered
+ * nothing.
+ * Limit of the measurement: a member that was suspended may still record a claim from a session that it has lost.
+ */
+export const ownershipIsRecordedOutOfOrder = exception(
+  (_history, { deliveries }: PartitionHistory, owner: Ownership, other: Ownership) =>
+    other.fromMs < owner.toMs && !deliveries.some(({ ownership }) => ownership === other),
+);

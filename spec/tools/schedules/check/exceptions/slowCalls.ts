@@ -1,0 +1,60 @@
+/** Exceptions to "no call holds up a rebalance". Each allows a seek or commit to last until the drain timeout. */
+import { CALL_LIMIT_MS, type Call } from '../calls';
+import { exception } from '../Exception';
+import { TRANSIT_MS } from '../History';
+import { realServerSlackMs } from './measurement';
+
+/**
+ * Allows a call to outlast the drain timeout if it began less than 350 ms before that.
+ * Limit of the measurement: its requests may need that long, so this does not show that it was waiting for the
+ * rebalance.
+ */
+export const callBeganJustBeforeTimeout = exception(
+  (history, { atMs }: Call, timeoutMs: number) =>
+    atMs > timeoutMs - CALL_LIMIT_MS - realServerSlackMs(history),
+);
+
+/**
+ * Allows a call from a loop body to outlast the drain timeout if the rebalance has stopped waiting for it earlier. The
+ * call then waits for the rebalance to end, and holds nothing up.
+ * See docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
+ */
+export const drainStopsWaitingForCaller = exception(
+  (history, { member, origin, atMs }: Call, sinceMs: number) => {
+    const drain = history.of(member, 'drained').find((one) => one.sinceMs === sinceMs);
+    if (origin.place !== 'work' || drain === undefined) return false;
+    return drain.atMs >= atMs && drain.atMs < sinceMs + history.rules.drainMs - TRANSIT_MS;
+  },
+);
+
+/**
+ * Allows a call to outlast the drain timeout if the schedule has suspended or killed its process meanwhile.
+ * Limit of the measurement: no call can end in a process that does not run.
+ */
+export const callerWasSuspendedOrKilled = exception((history, { member, atMs }: Call, timeoutMs: number) =>
+  history
+    .faultsOf(member, { fromMs: atMs, toMs: timeoutMs })
+    .some(({ kind }) => kind === 'stall' || kind === 'kill'),
+);
+
+/** The longest delay of a frame with which the requests of a call surely fit into `CALL_LIMIT_MS`. */
+const FAST_FRAME_MS = 5;
+
+/**
+ * Allows a call to outlast the drain timeout if the schedule gives its member a slow network, or slow writes for a
+ * commit.
+ * Limit of the measurement: the history does not show whether the call was waiting for a response or for the rebalance.
+ */
+export const callWaitsOnSlowNetwork = exception((history, { member, request }: Call) => {
+  const { frameMs = 0, writeMs = 0 } = history.traitsOf(member)?.latency ?? {};
+  return frameMs > FAST_FRAME_MS || (request.kind === 'commit' && writeMs > 0);
+});
+
+/**
+ * Allows a call to outlast the drain timeout if the member or a server had a fault during it, or in the session timeout
+ * before it.
+ * Limit of the measurement: the history does not show whether the call was waiting for a response or for the rebalance.
+ */
+export const callWaitsDuringFault = exception((history, { member, atMs }: Call, timeoutMs: number) =>
+  history.wasCutOff(member, { fromMs: atMs - history.rules.sessionMs, toMs: timeoutMs }, 'kafka'),
+);

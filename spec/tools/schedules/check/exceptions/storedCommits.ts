@@ -1,0 +1,189 @@
+/** Exceptions to "commits are stored". */
+import { CALL_LIMIT_MS, callsOf, isCommit } from '../calls';
+import { exception, tolerance } from '../Exception';
+import { topicOf, type History } from '../History';
+import { furthestPosition, seekOf, type Commit, type PartitionHistory } from '../PartitionHistory';
+import type { RequestedCommit } from '../RequestedCommit';
+
+/**
+ * On real servers, counts a commit request that is recorded up to 350 ms after its call has resolved.
+ * Limit of the measurement: a real proxy runs in another process than the member, and may record a request late.
+ */
+export const realProxyDelayMs = tolerance(({ rules }) => (rules.slackMs > 0 ? CALL_LIMIT_MS : 0));
+
+/**
+ * Allows a call to resolve if its member has stored a higher offset during the call. Commits that overlap are merged,
+ * and only the highest offset is stored.
+ * See docs/reference/offsets.md#overlapping-commits.
+ */
+export const higherOffsetStoredDuringCall = exception(
+  (_history, { position, storedDuringCall }: RequestedCommit) =>
+    storedDuringCall.some((offset) => offset > position),
+);
+
+/**
+ * Allows a call to resolve without a request, if it overlaps a later call whose higher offset is the stored one. The
+ * two are merged, and an offset that is already stored needs no request.
+ * See docs/reference/offsets.md#overlapping-commits.
+ */
+export const laterCallStoredHigherOffset = exception(
+  (history, { partition, call, position, current = -1 }: RequestedCommit) =>
+    current > position &&
+    callsOf(history)
+      .filter(isCommit)
+      .some(
+        ({ member, id, atMs, request }) =>
+          member === call.member &&
+          id > call.id &&
+          atMs < call.endMs &&
+          request.positions[partition.name] === current,
+      ),
+);
+
+/**
+ * Allows a call to resolve if the member has sought during the call, and a position from after that seek is stored
+ * instead. The later commit wins, even with a lower offset.
+ * See docs/reference/offsets.md#overlapping-commits.
+ */
+export const positionAfterSeekReplacesCommit = exception(
+  (_history, { partition, call, owner, recordedMs, storedDuringCall, current = -1 }: RequestedCommit) =>
+    partition.seeks
+      .filter((seek) => seek.ownership === owner && seek.atMs >= call.atMs && seek.atMs <= call.endMs)
+      .some((seek) =>
+        [current, ...storedDuringCall].some(
+          (offset) => offset >= seek.position && offset <= furthestPosition(partition, seek, recordedMs),
+        ),
+      ),
+);
+
+/**
+ * Allows a call to resolve although another offset is stored, if its position is the one that the member last stored,
+ * or read at its start. It sends no request then, so it does not notice that another member has since committed, as
+ * after a lost session.
+ * See docs/reference/offsets.md#commit-offsets-manually.
+ */
+export const memberStoredOffsetBefore = exception(
+  (_history, commit: RequestedCommit) => lastKnownToCaller(commit)?.offset === commit.position,
+);
+
+/**
+ * Allows `commitOffsets()` without arguments to store nothing, if the position is below the stored offset and the
+ * member has not sought since. A lower offset is ignored, and only a listed one causes a warning.
+ * See docs/reference/offsets.md#commit-offsets-manually.
+ */
+export const positionIsBelowStoredOffset = exception((_history, commit: RequestedCommit) => {
+  const { partition, call, position, owner } = commit;
+  const last = lastKnownToCaller(commit);
+  const seek = owner && seekOf(partition, owner, call.endMs);
+  return (
+    !call.request.isExact && last !== undefined && last.offset > position && last.sentMs >= (seek?.atMs ?? 0)
+  );
+});
+
+/** The stored offset as the caller knows it: its own last commit, or else the committed offset at which it started. */
+function lastKnownToCaller({
+  owner,
+  sent,
+  storedByCaller,
+}: RequestedCommit): Pick<Commit, 'offset' | 'sentMs'> | undefined {
+  const start = sent.find(({ offset }) => offset === owner?.position);
+  return storedByCaller.at(-1) ?? (start && { offset: start.offset, sentMs: 0 });
+}
+
+/**
+ * Allows `commitOffsets` to ignore a listed offset if the member has warned of that, in this call or an earlier one. It
+ * ignores an offset below the stored one, and warns only once per partition.
+ * See docs/reference/offsets.md#commit-offsets-manually.
+ */
+export const commitIgnoredWithWarning = exception(
+  (history, { partition, call }: RequestedCommit) =>
+    call.request.isExact &&
+    history
+      .of(call.member, 'commit ignored')
+      .some((one) => one.partition === partition.name && one.atMs <= call.endMs),
+);
+
+/**
+ * Allows `commitOffsets` to ignore a position among the messages that a truncation or recreation has removed. It would
+ * skip the new messages with those offsets.
+ * See docs/reference/delivery.md#truncated-log and docs/reference/delivery.md#recreated-topic.
+ */
+export const commitOfLostMessages = exception((history, commit: RequestedCommit) => {
+  const { name } = commit.partition;
+  const rewriteMs = history.rewriteOf(name)?.atMs ?? 0;
+  const last = history.all('produced').findLast((one) => one.atMs < rewriteMs && one.partition === name);
+  return isAffectedByRewrite(history, commit) && commit.position <= (last?.offset ?? -1) + 1;
+});
+
+/**
+ * Allows `commitOffsets` to ignore a position that the member has reached by reading a recreated topic from its old
+ * offset. When it detects the recreation, it discards that position and starts over.
+ * See docs/reference/delivery.md#recreated-topic.
+ */
+export const commitOfUndetectedRecreation = exception((history, commit: RequestedCommit) => {
+  const { name, ownerships, skips } = commit.partition;
+  const { member, atMs } = commit.call;
+  const rewrite = history.rewriteOf(name);
+  return (
+    rewrite?.cause === 'recreation' &&
+    isAffectedByRewrite(history, commit) &&
+    ownerships.some((one) => one.member === member && one.fromMs < rewrite.atMs && one.toMs >= atMs) &&
+    !skips.some((one) => one.cause === 'reset' && one.atMs >= rewrite.atMs && one.atMs <= atMs)
+  );
+});
+
+/**
+ * Whether the position is at or beyond the offset at which the log was cut, and that fault had begun when the call
+ * ended.
+ */
+function isAffectedByRewrite(history: History, { partition, call, position }: RequestedCommit): boolean {
+  // The start of the fault counts, because a topic may be deleted long before it is created again.
+  return (
+    position >= (history.rewriteOf(partition.name)?.endOffset ?? Infinity) &&
+    history
+      .faultsOf(call.member, { fromMs: 0, toMs: call.endMs })
+      .some((fault) => 'refill' in fault && fault.topic === topicOf(partition.name))
+  );
+}
+
+/**
+ * Without automatic commits, allows a member to commit, unasked, an offset that was committed before. It renews the
+ * stored offset so that Kafka does not expire it, and a migrating member stores it again with its mark.
+ * See docs/reference/offsets.md#offsets-of-quiet-partitions.
+ */
+export const renewalRepeatsOffset = exception(
+  (_history, { commits }: PartitionHistory, { offset, sentMs }: Commit) =>
+    commits.some((one) => one.offset === offset && one.sentMs < sentMs),
+);
+
+/**
+ * Without automatic commits, allows a migrating member to commit -1, unasked. That stores the migration mark for a
+ * partition without an offset, and all clients read it as no offset.
+ * See docs/reference/migrating.md#starting-without-zookeeper.
+ */
+export const markWithoutOffset = exception(
+  (_history, { offset, isMarked = false }: Commit) => isMarked && offset < 0,
+);
+
+/**
+ * Without automatic commits, allows a member to commit unasked after a truncation or recreation. It moves back a stored
+ * offset whose messages the brokers have lost.
+ * See docs/reference/delivery.md#truncated-log and docs/reference/delivery.md#recreated-topic.
+ */
+export const memberMovesLostOffsetBack = exception(
+  (history, { partition, sentMs }: Commit) => (history.rewriteOf(partition)?.atMs ?? Infinity) < sentMs,
+);
+
+/**
+ * Without automatic commits, accepts any offset that a member commits during a `commitOffsets()` that it called without
+ * partitions.
+ * Limit of the measurement: that call waits for the rebalance, and the history does not show which positions it then
+ * commits.
+ */
+export const commitWaitsForPartitions = exception((history, { member, sentMs }: Commit) =>
+  history.of(member, 'call').some(({ id, request, atMs }) => {
+    if (atMs > sentMs || request.kind !== 'commit' || Object.keys(request.positions).length > 0) return false;
+    const endMs = history.of(member, 'call ended').find((end) => end.id === id)?.atMs ?? Infinity;
+    return sentMs <= endMs + history.rules.slackMs;
+  }),
+);
