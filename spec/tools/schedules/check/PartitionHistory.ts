@@ -1,6 +1,6 @@
 /** The history of one partition, and the positions that follow from it. A time that never came is Infinity. */
 import type { Side } from '../plan/Schedule';
-import type { EntryOf, History, Owned, SeekGoal } from './History';
+import type { EntryOf, Owned, SeekGoal } from './History';
 
 /** The time in which one member owns a partition without a break. `position` is where the member starts. */
 export interface Ownership extends Owned {
@@ -74,16 +74,6 @@ export function lastOwnership(
   byMs: number,
 ): Ownership | undefined {
   return ownerships.findLast((one) => one.member === member && one.fromMs <= byMs);
-}
-
-/** When the member began the attempt to rebalance through which it had the partition at that time. */
-export function claimBeganMs(
-  history: History,
-  { ownerships }: PartitionHistory,
-  member: string,
-  atMs: number,
-): number {
-  return history.attemptBefore(member, lastOwnership(ownerships, member, atMs)?.fromMs ?? atMs);
 }
 
 /** When this owner stopped delivering: at the start of its release, or when it lost the partition. */

@@ -2,7 +2,6 @@
 import {
   claimFailedDuringFault,
   claimedNodeDisappeared,
-  joinListsPartitionAssignedAgain,
   joinListsPartitionClaimedAgain,
   joinWhileReadingThroughZookeeper,
   realServerSlackMs,
@@ -76,11 +75,7 @@ export function* joinsTellWhatIsOwned(
     const wrong = (text: string): Violation => ({ rule: 'joins tell what is owned', atMs: sentMs, text });
     if (!owned.includes(name)) {
       if (owner.toMs > sentMs) yield wrong(`${member} joined without listing ${name}, which it still had`);
-    } else if (
-      owner.toMs < earliestMs &&
-      !joinListsPartitionClaimedAgain(history, join, owner, ownerships) &&
-      !joinListsPartitionAssignedAgain(history, join, owner)
-    ) {
+    } else if (owner.toMs < earliestMs && !joinListsPartitionClaimedAgain(history, join, owner, ownerships)) {
       yield wrong(`${member} joined as the owner of ${name}, which it had ${String(owner.end)}`);
     }
   }

@@ -1,9 +1,7 @@
 /** The rules for the commit requests that the proxies have recorded. */
 import {
-  commitFromBeforeSeek,
   commitQueuedBeforeSeek,
   commitThroughLostSession,
-  commitWithoutResponse,
   commitsOverlap,
   disappearedNode,
   lostOwnershipOf,
@@ -135,8 +133,7 @@ function followsSeek(history: History, partition: PartitionHistory, before: Comm
     (seek) =>
       seek.calledMs <= commit.sentMs &&
       (before.sentMs <= seek.atMs + transitMs(history) ||
-        commitQueuedBeforeSeek(history, partition, seek, before, commit) ||
-        commitFromBeforeSeek(history, partition, seek, before)),
+        commitQueuedBeforeSeek(history, partition, seek, before, commit)),
   );
 }
 
@@ -161,9 +158,7 @@ export function missingCommit(
   byMs: number,
 ): number | null {
   const offsets = partition.commits
-    .filter(
-      (one) => one.arrivedMs <= byMs && (one.outcome === 'stored' || commitWithoutResponse(history, one)),
-    )
+    .filter((one) => one.arrivedMs <= byMs && one.outcome === 'stored')
     .map(({ offset }) => offset);
   const start = positionOf(partition, owner, owner.fromMs);
   const committed = Math.max(start, ...offsets);

@@ -1,5 +1,5 @@
 /** The rules about a member's process. */
-import { realServerSlackMs, shutdownStepsMs, shutdownWasSuspendedMs } from './exceptions';
+import { realServerSlackMs } from './exceptions';
 import { COMMIT_LIMIT_MS, type History, type Rules } from './History';
 import type { Violation } from './Violation';
 
@@ -17,10 +17,10 @@ export function shutdownLimitMs({ membership, drainMs }: Rules): number {
 }
 
 export function* shutdownInTime(history: History): Iterable<Violation> {
-  const limitMs = shutdownLimitMs(history.rules) + shutdownStepsMs(history) + realServerSlackMs(history);
+  const limitMs = shutdownLimitMs(history.rules) + realServerSlackMs(history);
   for (const { member, atMs } of history.all('leaving')) {
     const toMs = history.of(member, 'left', 'killed')[0]?.atMs ?? Infinity;
-    const tookMs = Math.round(toMs - atMs - shutdownWasSuspendedMs(history, member, { fromMs: atMs, toMs }));
+    const tookMs = Math.round(toMs - atMs);
     if (tookMs <= limitMs) continue;
     const what = toMs === Infinity ? 'did not end' : `took ${tookMs} ms`;
     yield {

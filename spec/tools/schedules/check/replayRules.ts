@@ -13,11 +13,13 @@ import {
 } from './exceptions';
 import { topicOf, type EntryOf, type History } from './History';
 import { endAt } from './logEnds';
-import { claimBeganMs, type PartitionHistory } from './PartitionHistory';
+import { lastOwnership, type PartitionHistory } from './PartitionHistory';
 import type { Violation } from './Violation';
 
-export function* nothingIsReplayed(history: History, partition: PartitionHistory): Iterable<Violation> {
-  const { name } = partition;
+export function* nothingIsReplayed(
+  history: History,
+  { name, ownerships }: PartitionHistory,
+): Iterable<Violation> {
   const { reset } = history.rules;
   if (reset !== 'largest' && reset !== 'by_duration') return;
   const goalAt = (atMs: number): number => {
@@ -26,7 +28,7 @@ export function* nothingIsReplayed(history: History, partition: PartitionHistory
   };
   for (const start of history.all('reset').filter((one) => one.partition === name)) {
     const { member, from, to, atMs } = start;
-    const claimMs = claimBeganMs(history, partition, member, atMs);
+    const claimMs = history.attemptBefore(member, lastOwnership(ownerships, member, atMs)?.fromMs ?? atMs);
     const least = goalAt(claimMs);
     if (
       to >= goalAt(atMs) ||

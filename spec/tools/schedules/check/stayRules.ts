@@ -3,7 +3,6 @@ import { groupBy } from '../../../../lib/common/groupBy';
 import {
   applicationWantsNoMessages,
   batchFillsUpMs,
-  decoderIsAwaitedMs,
   faultMayHaveChangedAssignment,
   fellBackToClassicProtocol,
   fetchOmitsBusyStreamMs,
@@ -75,7 +74,6 @@ export function* nothingStayingPauses(
       if (waitMs <= WAIT_LIMIT_MS) continue;
       const extraMs =
         batchFillsUpMs(history, member) +
-        decoderIsAwaitedMs(history, member) +
         renewalHoldsMessageMs(history, member, { fromMs, toMs: atMs }) +
         realServerSlackMs(history);
       const wait = { fromMs: dueMs, toMs: atMs };

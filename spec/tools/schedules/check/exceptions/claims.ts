@@ -42,16 +42,3 @@ export const joinListsPartitionClaimedAgain = exception(
   (_history, { sentMs }: EntryOf<'join request'>, former: Ownership, all: readonly Ownership[]) =>
     all.some((one) => one.member === former.member && one.fromMs > former.fromMs && one.fromMs <= sentMs),
 );
-
-/**
- * Allows a JoinGroup to list a partition that its sender had given up, but that the coordinator has assigned to it
- * again.
- * Limit of the measurement: the new ownership is recorded only once the member has read the offset and starts the
- * partition.
- */
-export const joinListsPartitionAssignedAgain = exception(
-  (history, { sentMs }: EntryOf<'join request'>, { member, partition, toMs }: Ownership) =>
-    history
-      .of(member, 'assignment')
-      .some((one) => one.atMs > toMs && one.atMs < sentMs && one.partitions.includes(partition)),
-);

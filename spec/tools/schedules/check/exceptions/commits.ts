@@ -4,7 +4,6 @@ import type { Call } from '../calls';
 import { exception } from '../Exception';
 import type { EntryOf, History } from '../History';
 import {
-  furthestPosition,
   lastOwnership,
   type Commit,
   type Delivery,
@@ -136,29 +135,13 @@ export const offsetWasDeletedWithTopic = exception(
  */
 export const commitQueuedBeforeSeek = exception(
   (_history, { commits }: PartitionHistory, seek: Seek, before: Commit, lower: Commit) => {
-    if (!mayHaveWaitedDuring(seek, before) || lower.offset < seek.position) return false;
+    // A waiting commit is sent before the ownership ends, but a migration may copy its offset later.
+    const mayHaveWaited = before.isCopy || before.sentMs <= (seek.ownership?.toMs ?? 0);
+    if (!mayHaveWaited || lower.offset < seek.position) return false;
     const later = commits.filter(({ sentMs }) => sentMs > seek.atMs).map(({ offset }) => offset);
     return [...new Set(later)].slice(0, 2).includes(before.offset);
   },
 );
-
-/**
- * Allows a seek to lower the offset after a commit that was sent after the seek, but whose offset delivery has not
- * reached since. That offset is from before the seek, which does not cancel earlier commits.
- * See docs/reference/offsets.md#overlapping-commits.
- */
-export const commitFromBeforeSeek = exception(
-  (_history, partition: PartitionHistory, seek: Seek, before: Commit) =>
-    mayHaveWaitedDuring(seek, before) && before.offset > furthestPosition(partition, seek, before.sentMs),
-);
-
-/**
- * Whether the commit was sent during the ownership in which the seek was made, or is a migration's copy of such a
- * commit.
- */
-function mayHaveWaitedDuring({ ownership }: Seek, { isCopy, sentMs }: Commit): boolean {
-  return isCopy || sentMs <= (ownership?.toMs ?? 0);
-}
 
 /**
  * With manual commits, allows a seek to lower an offset that was committed before the seek, but renewed after it. A

@@ -10,14 +10,10 @@ import { disappearedNode, isOverlookedByConversion, mayNotKnowOfLoss } from './r
  */
 export function mayBeDelayedCommit(history: History, partition: PartitionHistory, commit: Commit): boolean {
   const { store, isCopy, isMarked = false, sentMs, atMs } = commit;
-  if (isCopy)
-    return (
-      store === 'kafka' &&
-      (abandonedCommitOfNonMember(history, commit) || mayNotKnowOfLoss(history, commit, atMs))
-    );
-  if (commitAfterOwnerNodeDisappeared(history, commit)) return true;
   if (store !== 'kafka') return false;
-  if (isOverlookedByConversion(history, commit, sentMs)) return true;
+  if (isCopy) return abandonedCommitOfNonMember(history, commit) || mayNotKnowOfLoss(history, commit, atMs);
+  if (commitAfterOwnerNodeDisappeared(history, commit) || isOverlookedByConversion(history, commit, sentMs))
+    return true;
   if (history.rules.membership === 'coordinator' || isMarked)
     return abandonedCommitOfCurrentOwner(history, partition, commit);
   // The sender is not a member at the coordinator, so the coordinator cannot check that it still owns the partition.
@@ -30,8 +26,8 @@ export function mayBeDelayedCommit(history: History, partition: PartitionHistory
 }
 
 /**
- * Allows a commit to overwrite a newer offset if it arrives after the schedule has deleted its sender's owner node. The
- * partition may have a new owner by then, and the sender's session is still valid.
+ * Allows a commit to Kafka to overwrite a newer offset if it arrives after the schedule has deleted its sender's owner
+ * node. The partition may have a new owner by then, and the sender's session is still valid.
  * See docs/reference/jvm-groups.md#an-owner-node-disappears.
  */
 export const commitAfterOwnerNodeDisappeared = exception(

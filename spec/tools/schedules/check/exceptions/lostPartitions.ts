@@ -1,5 +1,4 @@
 /** Exceptions that let a member lose a partition ("what stays goes on"), or give it up without a last commit. */
-import type { MigrationPhase } from '../../../../../lib';
 import { exception } from '../Exception';
 import { STALL_MS, TRANSIT_MS, type EntryOf, type History, type Period } from '../History';
 import { stoppedMs, type Ownership } from '../PartitionHistory';
@@ -169,9 +168,7 @@ export function isBlockedByLateJoin(history: History, { side }: Ownership, atMs:
   return history
     .all('join request')
     .filter(({ arrivedMs }) => arrivedMs <= atMs && atMs <= arrivedMs + memberLastsMs)
-    .some(
-      (join) => joinDelayedUntilAfterReturn(history, join) || joinByMemberThatMissedReturn(history, join),
-    );
+    .some((join) => joinDelayedUntilAfterReturn(history, join));
 }
 
 /** The default of `group.initial.rebalance.delay.ms`. The session of a group's first member starts after it. */
@@ -189,25 +186,9 @@ export const joinDelayedUntilAfterReturn = exception(
     history.wasCutOff(member, { fromMs: sentMs, toMs: arrivedMs }, 'kafka'),
 );
 
-/**
- * Allows commits to Kafka to fail for about a session timeout after the JoinGroup of a member that has missed, through
- * a fault, that the group is back in ZooKeeper. While the coordinator has a member, it refuses the commits of all
- * others.
- * See docs/reference/migrating.md#limits.
- */
-export const joinByMemberThatMissedReturn = exception(
-  (history, { member, sentMs }: EntryOf<'join request'>) =>
-    hasReturnedBy(history, sentMs) &&
-    history.phaseOf(member, sentMs) !== groupPhaseAt(history, sentMs) &&
-    history.wasCutOff(member, { fromMs: sentMs - history.rules.sessionMs, toMs: sentMs }, 'zookeeper'),
-);
-
-function groupPhaseAt(history: History, atMs: number): MigrationPhase | undefined {
-  return history.all('state written').findLast((one) => one.atMs < atMs)?.phase;
-}
-
 function hasReturnedBy(history: History, atMs: number): boolean {
-  return ['restoring', 'unlocking', 'zookeeper'].includes(groupPhaseAt(history, atMs) ?? '');
+  const phase = history.all('state written').findLast((one) => one.atMs < atMs)?.phase;
+  return phase === 'restoring' || phase === 'unlocking' || phase === 'zookeeper';
 }
 
 /** How long a real process may be held up without a record of that. */

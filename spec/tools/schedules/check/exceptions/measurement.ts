@@ -1,7 +1,6 @@
 /** Exceptions for the limits of clocks and recordings. Most of them apply to several rules. */
 import { exception, tolerance } from '../Exception';
 import { TRANSIT_MS, type History, type Period, type Rules } from '../History';
-import type { Commit } from '../PartitionHistory';
 
 /**
  * On real servers, adds 30 s to time limits, and to the margin with which times from different processes are compared.
@@ -22,12 +21,6 @@ export const transitMs = tolerance(() => TRANSIT_MS);
  * Limit of the measurement: timestamps have whole milliseconds, while the history has fractions.
  */
 export const timestampRoundingMs = tolerance(() => 1);
-
-/**
- * Accepts a commit request without a response in place of a stored one.
- * Limit of the measurement: the server has hung up, so the history does not show whether it stored the offset.
- */
-export const commitWithoutResponse = exception((_history, { outcome }: Commit) => outcome === 'unknown');
 
 /**
  * Treats a stall of a second or more in a real member, its proxies or a server like a fault: it excuses a lost
@@ -54,18 +47,3 @@ export function hadFaultOrStall(
 ): boolean {
   return history.wasCutOff(member, period, store) || realProcessHasStalled(history, member, period, store);
 }
-
-/**
- * Allows a shutdown 10 ms more than the sum of its timeouts.
- * Limit of the measurement: the recorded time includes the steps between the timeouts, and the end of the application.
- */
-export const shutdownStepsMs = tolerance(() => 10);
-
-/**
- * If the schedule suspends a process during its shutdown, the time limit counts from when the process is resumed.
- * Limit of the measurement: a suspended process cannot run, so it cannot keep any limit.
- */
-export const shutdownWasSuspendedMs = tolerance((history, member: string, shutdown: Period) => {
-  const stalls = history.faultsOf(member, shutdown).filter(({ kind }) => kind === 'stall');
-  return Math.max(0, ...stalls.map(({ toMs }) => toMs - shutdown.fromMs));
-});

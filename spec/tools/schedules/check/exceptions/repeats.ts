@@ -140,16 +140,6 @@ export const formerOwnerStillDelivers = exception(
 );
 
 /**
- * If an owner need not make a last commit, allows repeats of messages whose commit was stored only after its ownership
- * had ended.
- * Limit of the measurement: the history does not show whether the next owner read the offset before or after that
- * commit.
- */
-export const commitStoredAfterOwnershipEnded = exception(
-  (_history, { atMs }: Commit, owner: Ownership) => atMs >= owner.toMs,
-);
-
-/**
  * If an owner need not make a last commit, allows repeats from the offset of any commit since the last confirmed one.
  * After a seek, that offset may be lower.
  * Limit of the measurement: such a commit may have been stored without a response, or after the loss.

@@ -3,7 +3,7 @@ import { isSince } from '../../../../../lib/testing/kafka/protocol/Generation';
 import { usesZookeeper, type Fault } from '../../plan/Schedule';
 import { exception } from '../Exception';
 import type { EntryOf, History, Rules } from '../History';
-import { lastOwnership, type Commit, type Skip } from '../PartitionHistory';
+import type { Commit, Skip } from '../PartitionHistory';
 import type { RewrittenLog } from '../RewrittenLog';
 
 /**
@@ -68,18 +68,6 @@ export const renewalKeepsTruncatedOffset = exception(
           request.positions[partition] === offset,
       );
   },
-);
-
-/**
- * Extends `positionIsInOldLog` to the retry of a failed commit, even if the member has read that far in the new log. A
- * retry sends the same position again.
- * See docs/reference/configuration.md#offsetscommitmaxretries.
- */
-export const retryKeepsOldPosition = exception(
-  (_history, { partition }: RewrittenLog, before: Commit, { member, offset, sentMs }: Commit) =>
-    before.offset === offset &&
-    before.outcome !== 'stored' &&
-    before.sentMs >= (lastOwnership(partition.ownerships, member, sentMs)?.fromMs ?? 0),
 );
 
 /**

@@ -1,6 +1,6 @@
 /** Exceptions to "seeks take effect". */
 import { exception } from '../Exception';
-import type { Ownership, PartitionHistory, Seek } from '../PartitionHistory';
+import type { Seek } from '../PartitionHistory';
 
 /**
  * With `order: 'key'` or `'none'`, allows the messages from a seek's offset on to start in any order, because they may
@@ -19,14 +19,4 @@ export const keysOvertakeAfterSeek = exception(
  */
 export const seekBeforeOwnershipIsRecorded = exception(
   (_history, { ownership, calledMs }: Seek) => ownership !== undefined && calledMs < ownership.fromMs,
-);
-
-/**
- * Does not take an ownership for the next one if it began before this owner's release was recorded, and has delivered
- * nothing.
- * Limit of the measurement: a member that was suspended may still record a claim from a session that it has lost.
- */
-export const ownershipIsRecordedOutOfOrder = exception(
-  (_history, { deliveries }: PartitionHistory, owner: Ownership, other: Ownership) =>
-    other.fromMs < owner.toMs && !deliveries.some(({ ownership }) => ownership === other),
 );

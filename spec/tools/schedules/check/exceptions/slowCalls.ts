@@ -27,16 +27,6 @@ export const drainStopsWaitingForCaller = exception(
   },
 );
 
-/**
- * Allows a call to outlast the drain timeout if the schedule has suspended or killed its process meanwhile.
- * Limit of the measurement: no call can end in a process that does not run.
- */
-export const callerWasSuspendedOrKilled = exception((history, { member, atMs }: Call, timeoutMs: number) =>
-  history
-    .faultsOf(member, { fromMs: atMs, toMs: timeoutMs })
-    .some(({ kind }) => kind === 'stall' || kind === 'kill'),
-);
-
 /** The longest delay of a frame with which the requests of a call surely fit into `CALL_LIMIT_MS`. */
 const FAST_FRAME_MS = 5;
 

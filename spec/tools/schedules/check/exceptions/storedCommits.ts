@@ -1,7 +1,7 @@
 /** Exceptions to "commits are stored". */
 import { CALL_LIMIT_MS, callsOf, isCommit } from '../calls';
 import { exception, tolerance } from '../Exception';
-import { topicOf, type History } from '../History';
+import { topicOf } from '../History';
 import { furthestPosition, seekOf, type Commit, type PartitionHistory } from '../PartitionHistory';
 import type { RequestedCommit } from '../RequestedCommit';
 
@@ -108,43 +108,18 @@ export const commitIgnoredWithWarning = exception(
  * skip the new messages with those offsets.
  * See docs/reference/delivery.md#truncated-log and docs/reference/delivery.md#recreated-topic.
  */
-export const commitOfLostMessages = exception((history, commit: RequestedCommit) => {
-  const { name } = commit.partition;
-  const rewriteMs = history.rewriteOf(name)?.atMs ?? 0;
-  const last = history.all('produced').findLast((one) => one.atMs < rewriteMs && one.partition === name);
-  return isAffectedByRewrite(history, commit) && commit.position <= (last?.offset ?? -1) + 1;
-});
-
-/**
- * Allows `commitOffsets` to ignore a position that the member has reached by reading a recreated topic from its old
- * offset. When it detects the recreation, it discards that position and starts over.
- * See docs/reference/delivery.md#recreated-topic.
- */
-export const commitOfUndetectedRecreation = exception((history, commit: RequestedCommit) => {
-  const { name, ownerships, skips } = commit.partition;
-  const { member, atMs } = commit.call;
-  const rewrite = history.rewriteOf(name);
-  return (
-    rewrite?.cause === 'recreation' &&
-    isAffectedByRewrite(history, commit) &&
-    ownerships.some((one) => one.member === member && one.fromMs < rewrite.atMs && one.toMs >= atMs) &&
-    !skips.some((one) => one.cause === 'reset' && one.atMs >= rewrite.atMs && one.atMs <= atMs)
-  );
-});
-
-/**
- * Whether the position is at or beyond the offset at which the log was cut, and that fault had begun when the call
- * ended.
- */
-function isAffectedByRewrite(history: History, { partition, call, position }: RequestedCommit): boolean {
-  // The start of the fault counts, because a topic may be deleted long before it is created again.
-  return (
-    position >= (history.rewriteOf(partition.name)?.endOffset ?? Infinity) &&
-    history
+export const commitOfLostMessages = exception(
+  (history, { partition: { name }, call, position }: RequestedCommit) => {
+    const rewrite = history.rewriteOf(name);
+    if (rewrite === undefined || position < rewrite.endOffset) return false;
+    const last = history.all('produced').findLast((one) => one.atMs < rewrite.atMs && one.partition === name);
+    // The start of the fault counts, because a topic may be deleted long before it is created again.
+    const hasBegun = history
       .faultsOf(call.member, { fromMs: 0, toMs: call.endMs })
-      .some((fault) => 'refill' in fault && fault.topic === topicOf(partition.name))
-  );
-}
+      .some((fault) => 'refill' in fault && fault.topic === topicOf(name));
+    return hasBegun && position <= (last?.offset ?? -1) + 1;
+  },
+);
 
 /**
  * Without automatic commits, allows a member to commit, unasked, an offset that was committed before. It renews the

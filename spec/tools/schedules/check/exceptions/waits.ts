@@ -1,5 +1,5 @@
 /** Exceptions to "what stays goes on" that let a message wait for an idle stream, and to "partitions take turns". */
-import { LARGEST_BATCH, type Fault } from '../../plan/Schedule';
+import { type Fault } from '../../plan/Schedule';
 import { exception, tolerance } from '../Exception';
 import { topicOf, type Period } from '../History';
 import type { Ownership } from '../PartitionHistory';
@@ -22,14 +22,6 @@ export const firstMessageWaitsForLeader = exception(
  * See docs/reference/streams.md#let-batches-fill-up.
  */
 export const batchFillsUpMs = tolerance((history, member: string) => history.traitsOf(member)?.fillMs ?? 0);
-
-/**
- * Allows a message to wait for as long as an asynchronous decoder may take for a full batch.
- * Limit of the measurement: a delivery is recorded only after decoding, so the stream seems idle during that time.
- */
-export const decoderIsAwaitedMs = tolerance(
-  (history, member: string) => LARGEST_BATCH * (history.traitsOf(member)?.decodeMs ?? 0),
-);
 
 /** How long a renewal may hold a message: a second for its read, and one for its write. */
 const LONGEST_HOLD_MS = 2_000;
