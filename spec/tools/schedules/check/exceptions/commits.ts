@@ -15,7 +15,8 @@ import { disappearedNode } from './readers';
 
 /**
  * Allows a migration to commit a partition that the sender does not own, and that no application has asked to commit.
- * It copies the offsets between the stores, backs them up in ZooKeeper, and erases their marks.
+ * It copies the offsets between the stores, backs them up in ZooKeeper, and erases their marks. `isCopy` in
+ * partitionHistories.ts recognises these commits by their phase.
  * See docs/reference/migrating.md#phases.
  */
 export const migrationCopiesOffset = exception((_history, { isCopy }: Commit) => isCopy);

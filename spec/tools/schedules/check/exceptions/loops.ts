@@ -1,4 +1,4 @@
-/** Exceptions to "in order", "pauses hold", "until holds" and "removed streams end". */
+/** Exceptions to "in order", "pauses hold" and "until holds". */
 import { exception } from '../Exception';
 import { topicOf, TRANSIT_MS, type EntryOf, type Period } from '../History';
 import { positionOf, type Delivery, type Ownership, type PartitionHistory } from '../PartitionHistory';
