@@ -145,19 +145,13 @@ export const formerOwnerStillDelivers = exception(
  * Limit of the measurement: such a commit may have been stored without a response, or after the loss.
  */
 export const commitAfterSeekMayBeLower = exception(
-  (
-    _history,
-    { seeks, commits }: PartitionHistory,
-    confirmed: Commit | undefined,
-    next: Ownership,
-    offset: number,
-  ) =>
+  (_history, { seeks, commits }: PartitionHistory, confirmed: Commit, next: Ownership, offset: number) =>
     seeks.some(({ atMs }) => atMs <= next.fromMs) &&
     commits.some(
       (one) =>
         one.offset <= offset &&
         one.outcome !== 'refused' &&
-        one.sentMs >= (confirmed?.sentMs ?? 0) &&
+        one.sentMs >= confirmed.sentMs &&
         one.sentMs <= next.fromMs,
     ),
 );

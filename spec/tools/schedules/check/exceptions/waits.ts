@@ -111,7 +111,7 @@ export const fetchWaitsAfterFault = exception((history, member: string, { fromMs
 /**
  * With room for only one fetch per partition, allows a partition to deliver a quarter as much as another, instead of
  * half. It cannot fetch ahead, and each of its fetches waits for that of an idle stream on the same broker.
- * See "A low memory limit" in docs/reference/streams.md#fairness-between-partitions.
+ * See docs/reference/streams.md#fairness-between-partitions.
  */
 export const littleMemoryAllowsUnevenTurns = exception(
   (history, member: string, share: number) =>
