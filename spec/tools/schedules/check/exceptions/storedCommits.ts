@@ -122,6 +122,23 @@ export const commitOfLostMessages = exception(
 );
 
 /**
+ * Allows `commitOffsets` to ignore a position that the member has reached by reading a recreated topic from its old
+ * offset. When it detects the recreation, it discards that position and starts over.
+ * See docs/reference/delivery.md#recreated-topic.
+ */
+export const commitOfUndetectedRecreation = exception((history, { partition, call }: RequestedCommit) => {
+  const { name, ownerships, skips } = partition;
+  const { member, atMs, endMs } = call;
+  const rewrite = history.rewriteOf(name);
+  return (
+    rewrite?.cause === 'recreation' &&
+    history.deletionOf(member, name, { fromMs: 0, toMs: endMs }) !== undefined &&
+    ownerships.some((one) => one.member === member && one.fromMs < rewrite.atMs && one.toMs >= atMs) &&
+    !skips.some((one) => one.cause === 'reset' && one.atMs >= rewrite.atMs && one.atMs <= atMs)
+  );
+});
+
+/**
  * Without automatic commits, allows a member to commit, unasked, an offset that was committed before. It renews the
  * stored offset so that Kafka does not expire it, and a migrating member stores it again with its mark.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
