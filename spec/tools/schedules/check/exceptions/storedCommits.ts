@@ -132,7 +132,7 @@ export const commitOfUndetectedRecreation = exception((history, { partition, cal
   const rewrite = history.rewriteOf(name);
   return (
     rewrite?.cause === 'recreation' &&
-    rewrite.atMs <= endMs &&
+    history.deletionOf(member, name, { fromMs: 0, toMs: endMs }) !== undefined &&
     ownerships.some((one) => one.member === member && one.fromMs < rewrite.atMs && one.toMs >= atMs) &&
     !skips.some((one) => one.cause === 'reset' && one.atMs >= rewrite.atMs && one.atMs <= atMs)
   );
