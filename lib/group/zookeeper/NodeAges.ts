@@ -116,7 +116,7 @@ export class NodeAges {
 
   /**
    * Returns when the group first committed an offset for the topic, or null if it never has. That is when the topic's
-   * `offsets` znode was created. A group that commits only to Kafka has no such znode. For that group, the method
+   * `offsets` znode was created. A group that commits to Kafka may have no such znode. For that group, the method
    * returns when the topic's `owners` znode was created, which happened when a member first claimed a partition.
    */
   async #firstCommit(
@@ -126,8 +126,10 @@ export class NodeAges {
   ): Promise<Creation | null> {
     const { config, signal } = this.#context;
     const folder = await session.exists(this.#paths.offsetsOf(topic));
-    if (folder !== null || config['offsets.storage'] !== 'kafka') return folder;
+    if (config['offsets.storage'] !== 'kafka') return folder;
     const owners = await session.exists(this.#paths.ownersOf(topic));
+    // Dual commit or a migration may have created the `offsets` znode long after the first commit to Kafka.
+    if (folder !== null) return earlierOf(folder, owners ?? folder);
     // If the topic's `owners` znode is older than all current members, the group has consumed the topic in an earlier
     // run. With auto-commit, assume that the earlier run committed offsets, even if Kafka has deleted them since.
     if (config['auto.commit.enable'] && isBefore(owners, firstReader)) return owners;

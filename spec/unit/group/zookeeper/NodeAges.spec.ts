@@ -92,4 +92,16 @@ describe('the age of a partition', () => {
       expect(await evidenceIn(scene, ages)).toEqual({ isAdded, hasCommitted: isAdded });
     },
   );
+
+  it.each([
+    { partition: 20, isAdded: false },
+    { partition: 40, isAdded: true },
+  ])(
+    'is compared with the first claim if offsets from Kafka were copied to ZooKeeper later: %j',
+    async ({ partition, isAdded }) => {
+      const ages = agesWith({ 'offsets.storage': 'kafka' });
+      const scene = { partition, nodes: { [OWNERS]: 30, [OFFSETS]: 45 } };
+      expect(await evidenceIn(scene, ages)).toEqual({ isAdded, hasCommitted: true });
+    },
+  );
 });
