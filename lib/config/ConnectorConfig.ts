@@ -379,7 +379,8 @@ export interface ConnectorConfig {
   readonly 'fetch.min.bytes'?: number | string | undefined;
 
   /**
-   * How long a broker may wait for `fetch.min.bytes` of data.
+   * How long a broker may wait for `fetch.min.bytes` of data. A partition that starts, resumes or has room in
+   * its queue again may wait this long for the fetch in flight.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Default: 100
    * - Default in coordinator groups: 500
