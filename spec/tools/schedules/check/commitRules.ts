@@ -5,6 +5,7 @@ import {
   commitsOverlap,
   disappearedNode,
   lostOwnershipOf,
+  lowerCommitWaitedForSeek,
   markBeforeStart,
   mayBeDelayedCommit,
   mayNotKnowOfLoss,
@@ -133,7 +134,8 @@ function followsSeek(history: History, partition: PartitionHistory, before: Comm
     (seek) =>
       seek.calledMs <= commit.sentMs &&
       (before.sentMs <= seek.atMs + transitMs(history) ||
-        commitQueuedBeforeSeek(history, partition, seek, before, commit)),
+        commitQueuedBeforeSeek(history, partition, seek, before, commit) ||
+        lowerCommitWaitedForSeek(history, seek, commit)),
   );
 }
 

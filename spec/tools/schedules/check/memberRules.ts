@@ -1,5 +1,5 @@
 /** The rules about a member's process. */
-import { realServerSlackMs } from './exceptions';
+import { newCoordinatorFencesMember, realServerSlackMs } from './exceptions';
 import { COMMIT_LIMIT_MS, type History, type Rules } from './History';
 import type { Violation } from './Violation';
 
@@ -46,6 +46,10 @@ export function* lookUpsAreShared(history: History): Iterable<Violation> {
 export function* cleanProcesses(history: History): Iterable<Violation> {
   for (const { member, text, atMs } of history.all('crash'))
     yield { rule: 'no crash', atMs, text: `${member}: ${text}` };
+  // A schedule never runs two processes with the same `group.instance.id`.
+  for (const { member, atMs } of history.all('fenced'))
+    if (!newCoordinatorFencesMember(history, member, atMs))
+      yield { rule: 'no crash', atMs, text: `${member} was fenced, although there is no second process` };
   for (const { member, what, atMs } of history.all('leftover')) {
     yield { rule: 'nothing is left', atMs, text: `${member} has left ${what}` };
   }

@@ -1,7 +1,11 @@
 /** Where a migrating group must end up. All other rules apply to it, too. */
 import type { MigrationPhase } from '../../../../lib';
 import type { CommandPlan } from '../plan/Schedule';
-import { failedFinishMayHaveWorked, newCoordinatorCancelsSwitch } from './exceptions';
+import {
+  failedFinishMayHaveWorked,
+  memberWithoutZookeeperCancelsReturn,
+  newCoordinatorCancelsSwitch,
+} from './exceptions';
 import type { EntryOf, History } from './History';
 import type { Violation } from './Violation';
 
@@ -16,7 +20,7 @@ const GOALS: Readonly<Record<CommandPlan['kind'], MigrationPhase>> = {
 /** All members of a schedule can migrate, and no fault lasts. So the group has no reason to cancel a move. */
 export function* nothingIsCalledOff(history: History): Iterable<Violation> {
   for (const { member, calledOff, atMs } of history.all('state written'))
-    if (calledOff !== null && !newCoordinatorCancelsSwitch(history, calledOff))
+    if (calledOff !== null && !mayCancel(history, calledOff))
       yield { rule, atMs, text: `${member} called off, because ${calledOff}` };
 }
 
@@ -26,8 +30,12 @@ export function* endsAtTheLastGoal(history: History): Iterable<Violation> {
   const { goal } = survey.migration;
   const expected = possibleGoals(history);
   const calledOff = history.all('state written').at(-1)?.calledOff ?? null;
-  if (!expected.includes(goal) && (calledOff === null || !newCoordinatorCancelsSwitch(history, calledOff)))
+  if (!expected.includes(goal) && (calledOff === null || !mayCancel(history, calledOff)))
     yield { rule, atMs: survey.atMs, text: `the goal is ${goal} instead of ${expected.join(' or ')}` };
+}
+
+function mayCancel(history: History, reason: string): boolean {
+  return newCoordinatorCancelsSwitch(history, reason) || memberWithoutZookeeperCancelsReturn(history, reason);
 }
 
 /** Describes each sign in this survey that the migration has not settled. */

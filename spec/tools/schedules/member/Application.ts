@@ -11,6 +11,7 @@ import {
   type TopicPartition,
 } from '../../../../lib';
 import { keyOf } from '../../../../lib/common/partitionNames';
+import { FENCED_INSTANCE_ID } from '../../../../lib/kafka/protocol/errorCodes';
 import { Draw } from '../../../support/Draw';
 import { TOPICS, type MemberPlan, type StreamChange } from '../plan/Schedule';
 import { Calls, type Stream } from './Calls';
@@ -89,6 +90,11 @@ export class Application {
       connector.setConsumerRebalanceListener(
         listenerOf(listener, { calls, tasks, draw, record, recordOwned }),
       );
+    connector.on('connector:closed', ({ error }) => {
+      if (!isFenced(error)) return;
+      record({ type: 'fenced' });
+      this.obey('leave');
+    });
     calls.startTimers();
     this.#changes = this.#join(connector, calls);
     await connector.closed;
@@ -195,7 +201,12 @@ export class Application {
       this.#record({ type: 'reading', topic });
       const loops = streams.map(async (stream) => {
         this.#remains.push(new WeakRef(stream));
-        await new Loops(stream, this.#plan, around).run();
+        try {
+          await new Loops(stream, this.#plan, around).run();
+        } catch (error) {
+          if (isFenced(error)) return;
+          throw error;
+        }
         if (!this.#isLeaving && this.#wanted.get(topic) === loops)
           this.#record({ type: 'crash', text: 'a loop has ended by itself' });
       });
@@ -216,4 +227,8 @@ export class Application {
       await this.#tasks.add(delay(this.#draw.number(this.#plan.habits.decodeMs)));
     return bytes.toString();
   }
+}
+
+function isFenced(error: unknown): boolean {
+  return ConnectorError.is(error) && error.context.brokerCode === FENCED_INSTANCE_ID;
 }

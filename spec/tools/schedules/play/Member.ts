@@ -10,7 +10,7 @@ export class Member {
   readonly gateway: Gateway;
   readonly process: Promise<MemberProcess>;
   topics: readonly string[];
-  /** False once it was told to leave, or killed. */
+  /** False once the member was told to leave, or was killed or fenced. */
   isLive = true;
   readonly #record: (fact: Fact) => void;
   /** The ZooKeeper session or member id that it has reported last. */
@@ -34,6 +34,7 @@ export class Member {
       if (before !== undefined && !(await before.process).hasEnded) await before.kill();
       return world.startMember(plan, routes, (fact, atMs) => {
         if (fact.type === 'session') this.#sessionId = fact.id;
+        if (fact.type === 'fenced') this.isLive = false;
         record({ member, ...fact }, atMs);
       });
     });

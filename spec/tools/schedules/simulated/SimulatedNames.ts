@@ -83,15 +83,15 @@ export class SimulatedNames {
   }
 
   /** The port that a connection to this address really reaches. */
-  portAt(address: string | undefined, port: number): number {
+  portAt(address: string, port: number): number {
     if (this.#simulation.nowMs >= this.#changeAtMs) {
       const good = this.#draw.number(ADDRESSES.length);
       this.#behaviours = ADDRESSES.map((_, index) => (index === good ? 'works' : this.#draw.one(BEHAVIOURS)));
       this.#changeAtMs = this.#simulation.nowMs + CHANGE_MS;
     }
-    const behaviour = this.#behaviours[ADDRESSES.indexOf(address ?? '')] ?? 'works';
+    const behaviour = this.#behaviours[ADDRESSES.indexOf(address)] ?? 'works';
     if (behaviour === 'works') return port;
-    this.#record({ type: 'bad address', behaviour });
+    this.#record({ type: 'bad address', address, port, behaviour });
     return this.#badPorts[behaviour];
   }
 }

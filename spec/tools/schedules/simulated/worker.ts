@@ -15,6 +15,7 @@ import { serveSeeds } from '../play/serveSeeds';
 import type { World } from '../play/World';
 import { embeddedServers } from './embeddedServers';
 import { EventLoopTurn, ExitWarnings, NameLookUps } from './processWide';
+import { recordDowngrades } from './recordDowngrades';
 import { recordExpiry } from './recordExpiry';
 import { SimulatedMember } from './SimulatedMember';
 import { byName, listenAtBadPorts, SimulatedNames, type LookUpCallback } from './SimulatedNames';
@@ -36,7 +37,7 @@ Object.assign(net, {
   connect: (options: TcpNetConnectOpts) =>
     network.connect({
       ...options,
-      port: simulation.current.names?.portAt(options.host, options.port) ?? options.port,
+      port: simulation.current.names?.portAt(options.host ?? '', options.port) ?? options.port,
     }),
   createServer: (options: ServerOpts, accept: () => void) => network.createServer(options, accept),
 });
@@ -54,6 +55,7 @@ Object.defineProperty(NameLookUps, 'shared', { get: () => simulation.current.loo
 redirect(() => simulation.current.routes);
 recordCrashes((fact) => journal?.record({ member: SOMEBODY, ...fact }));
 recordExpiry((fact) => journal?.record(fact));
+recordDowngrades((fact) => journal?.record(fact));
 
 const giveUp = serveSeeds('embedded', (schedule, next) => {
   journal = next;

@@ -1,6 +1,6 @@
 /** Exceptions to "only owners commit", "offsets never go back" and "only processed messages are committed". */
 import { isCommand } from '../../plan/Schedule';
-import type { Call } from '../calls';
+import { callsOf, type Call } from '../calls';
 import { exception } from '../Exception';
 import type { EntryOf, History } from '../History';
 import {
@@ -47,7 +47,7 @@ export const trialOfMigrationMark = exception((history, commit: EntryOf<'commit'
   if (isTrial || store !== 'kafka' || history.rules.membership !== 'migrating') return isTrial;
   const last = history
     .of(member, 'commit')
-    .findLast((one) => one.sentMs < sentMs && one.partition === partition && one.store === store);
+    .findLast((one) => one.atMs <= sentMs && one.partition === partition && one.store === store);
   return last?.isTrial === true && last.offset === offset;
 });
 
@@ -142,6 +142,24 @@ export const commitQueuedBeforeSeek = exception(
     const later = commits.filter(({ sentMs }) => sentMs > seek.atMs).map(({ offset }) => offset);
     return [...new Set(later)].slice(0, 2).includes(before.offset);
   },
+);
+
+/**
+ * Allows a commit to lower the offset if the application has asked for exactly that offset before a seek, and the call
+ * was still waiting when the seek resolved. After a seek, a lower offset is no longer ignored.
+ * See docs/reference/offsets.md#overlapping-commits.
+ */
+export const lowerCommitWaitedForSeek = exception((history, seek: Seek, lower: Commit) =>
+  callsOf(history).some(
+    ({ member, request, atMs, endMs }) =>
+      member === lower.member &&
+      member === seek.member &&
+      request.kind === 'commit' &&
+      request.positions[lower.partition] === lower.offset &&
+      atMs <= seek.atMs &&
+      seek.atMs <= lower.sentMs &&
+      lower.sentMs <= endMs,
+  ),
 );
 
 /**

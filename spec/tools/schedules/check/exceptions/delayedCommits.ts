@@ -10,7 +10,7 @@ import { disappearedNode, isOverlookedByConversion, mayNotKnowOfLoss } from './r
  */
 export function mayBeDelayedCommit(history: History, partition: PartitionHistory, commit: Commit): boolean {
   const { store, isCopy, isMarked = false, sentMs, atMs } = commit;
-  if (store !== 'kafka') return false;
+  if (store !== 'kafka') return abandonedCommitWithoutGroup(history, commit);
   if (isCopy) return abandonedCommitOfNonMember(history, commit) || mayNotKnowOfLoss(history, commit, atMs);
   if (commitAfterOwnerNodeDisappeared(history, commit) || isOverlookedByConversion(history, commit, sentMs))
     return true;
@@ -71,4 +71,15 @@ export const commitOutlastsOwnership = exception(
  */
 export const commitOfSuspendedProcess = exception((history, { member, sentMs, atMs }: Commit) =>
   history.faultsOf(member, { fromMs: sentMs, toMs: atMs }).some(({ kind }) => kind === 'stall'),
+);
+
+/**
+ * With `group.membership=none`, allows a killed process's commit to ZooKeeper to arrive after its successor has read
+ * the offsets, so that either overwrites the other. The old session lives on until it expires, and no owner node makes
+ * the successor wait for that.
+ * See "a commit that was delayed" in docs/reference/delivery.md#crash.
+ */
+export const abandonedCommitWithoutGroup = exception(
+  (history, { member, arrivedMs }: Commit) =>
+    history.rules.membership === 'none' && history.of(member, 'killed').some(({ atMs }) => atMs < arrivedMs),
 );

@@ -21,7 +21,11 @@ export function mayNotKnowOfLoss(history: History, at: MemberPartition, atMs: nu
  * telling it.
  */
 export function isOverlookedByConversion(history: History, at: MemberPartition, atMs: number): boolean {
-  return groupConvertedDuringRelease(history, at, atMs) || topicRecreatedDuringConversion(history, at, atMs);
+  return (
+    groupConvertedDuringRelease(history, at, atMs) ||
+    groupConvertedBackAndForth(history, at, atMs) ||
+    topicRecreatedDuringConversion(history, at, atMs)
+  );
 }
 
 /**
@@ -109,6 +113,20 @@ export const groupConvertedDuringRelease = exception(
       .some((one) => one.epoch === 0 && one.atMs >= revoking.atMs && one.atMs <= atMs);
   },
 );
+
+/**
+ * Allows a classic member to act as the owner for up to one session timeout, if the group was converted back to the
+ * classic protocol and then to Kafka 4's again since its last assignment. The first conversion records the member's
+ * target assignment as its last one, and the second assumes that it owns nothing else.
+ * See "Wait for each rebalance" in docs/reference/groups.md#switch-a-running-group.
+ */
+export const groupConvertedBackAndForth = exception((history, { member }: MemberPartition, atMs: number) => {
+  const assignment = history.of(member, 'assignment').findLast((one) => one.atMs <= atMs);
+  if (assignment === undefined || history.of(member, 'join request').length === 0) return false;
+  const back = history.all('converted back').find((one) => one.atMs > assignment.atMs);
+  const forth = back && history.all('heartbeat').find((one) => one.epoch === 0 && one.atMs >= back.atMs);
+  return forth !== undefined && forth.atMs <= atMs && atMs <= forth.atMs + history.rules.sessionMs;
+});
 
 /**
  * Allows a classic member to act as the owner for one session timeout after its topic was recreated, if the group was

@@ -125,13 +125,17 @@ export const slowMemberCannotWait = exception((history, former: readonly Ownersh
 );
 
 /**
- * Allows a call to stop waiting for partitions once its member has had none for the drain timeout plus the commit
- * timeout.
+ * Allows a call to stop waiting for partitions after the drain timeout plus the commit timeout. These count from when
+ * its member gave up its last partition, or from the first failure since its last successful rebalance.
  * See "The rebalance keeps failing" in docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
-export const waitHasTimedOut = exception(
-  ({ rules }, { endMs }: Call, sinceMs: number) => endMs - sinceMs >= rules.drainMs + COMMIT_LIMIT_MS,
-);
+export const waitHasTimedOut = exception((history, { member, endMs }: Call, sinceMs: number) => {
+  const succeededMs = history.of(member, 'rebalanced').findLast(({ atMs }) => atMs < endMs)?.atMs ?? 0;
+  const failure = history
+    .of(member, 'listener threw', 'claim refused')
+    .find(({ atMs }) => atMs > succeededMs);
+  return endMs - Math.min(sinceMs, failure?.atMs ?? Infinity) >= history.rules.drainMs + COMMIT_LIMIT_MS;
+});
 
 /**
  * Allows a call to stop waiting for partitions if the coordinator has refused the member's last JoinGroup.

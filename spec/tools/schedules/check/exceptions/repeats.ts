@@ -1,4 +1,5 @@
 /** Exceptions to "nothing is repeated". Those for an owner that makes no last commit are in lostPartitions.ts. */
+import { callsOf } from '../calls';
 import { exception, tolerance } from '../Exception';
 import type { Entry, EntryOf, History } from '../History';
 import {
@@ -25,10 +26,10 @@ export function mayRepeatAfterRelease(
     releaseWithoutLoop(history, owner) ||
     releaseDuringPause(history, owner) ||
     partlyMarkedBatchIsOvertaken(history, owner);
-  if (needNotDrain) return offset >= positionOf(partition, owner, stoppedMs(owner));
   return (
+    (needNotDrain && offset >= positionOf(partition, owner, stoppedMs(owner))) ||
     workOutlastsDrainTimeout(history, partition, owner, offset) ||
-    abortedLoopFinishedAhead(history, partition, owner, offset)
+    earlierLoopFinishedAhead(history, partition, owner, offset)
   );
 }
 
@@ -110,16 +111,20 @@ export const partlyMarkedBatchIsOvertaken = exception((history, { member }: Owne
 });
 
 /**
- * Allows repeats from a message that an aborted loop has finished out of order, if the next loop has not reached a
- * later one. Only then does the position pass it.
+ * Allows repeats from a message that a loop had finished out of order when it was aborted or rejected, if the next
+ * loop has not reached a later one. Only then does the position pass it.
  * See "an aborted loop" in docs/reference/streams.md#rebalance-and-shutdown.
  */
-export const abortedLoopFinishedAhead = exception(
+export const earlierLoopFinishedAhead = exception(
   (history, partition: PartitionHistory, owner: Ownership, offset: number) => {
     const own = partition.deliveries.filter(({ ownership }) => ownership === owner);
-    return timesWithoutDelivery(history, owner)
-      .filter(({ cause, toMs }) => cause === 'no loop' && toMs > owner.fromMs && toMs < owner.toMs)
-      .some(({ toMs: restartMs }) => {
+    const restarts = [
+      ...timesWithoutDelivery(history, owner).flatMap(({ cause, toMs }) => (cause === 'no loop' ? toMs : [])),
+      ...history.of(owner.member, 'loop rejected').map(({ atMs }) => atMs),
+    ];
+    return restarts
+      .filter((restartMs) => restartMs > owner.fromMs && restartMs < owner.toMs)
+      .some((restartMs) => {
         const seek = seekOf(partition, owner, restartMs);
         const furthest = Math.max(
           positionOf(partition, owner, restartMs),
@@ -165,6 +170,32 @@ export const sameMemberResumesAfterSeek = exception(
   (_history, { seeks }: PartitionHistory, before: Ownership, next: Ownership) =>
     next.member === before.member && seeks.some(({ atMs }) => atMs <= next.fromMs),
 );
+
+/**
+ * Allows a member that gets a partition straight back to repeat messages from the offset of a seek that was refused in
+ * between. The application may have wanted to retry that message.
+ * See "the refused seek" in docs/reference/offsets.md#start-at-another-position.
+ */
+export const sameMemberReturnsToRefusedSeek = exception(
+  (history, partition: PartitionHistory, next: Ownership, offset: number) =>
+    offset >= refusedSeekBefore(history, partition, next),
+);
+
+/** The lowest offset of the seeks that were refused since this member's directly preceding ownership, or Infinity. */
+export function refusedSeekBefore(
+  history: History,
+  { name, ownerships }: PartitionHistory,
+  owner: Ownership,
+): number {
+  const before = ownerships[ownerships.indexOf(owner) - 1];
+  if (before?.member !== owner.member) return Infinity;
+  const offsets = callsOf(history).flatMap(({ member, request, error, endMs }) => {
+    if (member !== owner.member || request.kind !== 'seek' || request.partition !== name) return [];
+    if (error?.startsWith('NOT_OWNED') !== true || endMs < before.toMs || endMs > owner.fromMs) return [];
+    return request.goal !== 'latest' && 'offset' in request.goal ? request.goal.offset : [];
+  });
+  return Math.min(...offsets);
+}
 
 /**
  * Allows an owner's last commit to be below its position, as far as this rule goes, if the owner has sought.

@@ -2,8 +2,8 @@
 import { isSince } from '../../../../../lib/testing/kafka/protocol/Generation';
 import { usesZookeeper, type Fault } from '../../plan/Schedule';
 import { exception } from '../Exception';
-import type { EntryOf, History, Rules } from '../History';
-import type { Commit, Skip } from '../PartitionHistory';
+import { topicOf, type EntryOf, type History, type Rules } from '../History';
+import type { Commit, Ownership, Skip } from '../PartitionHistory';
 import type { RewrittenLog } from '../RewrittenLog';
 
 /**
@@ -11,7 +11,11 @@ import type { RewrittenLog } from '../RewrittenLog';
  * then do not apply to this partition, and only `nothingElseIsLost` is checked.
  */
 export function mayMisreadLog(history: History, log: RewrittenLog): boolean {
-  return mayMissRewrite(history, log) || newOffsetEqualsOldCommit(history, log);
+  return (
+    mayMissRewrite(history, log) ||
+    newOffsetEqualsOldCommit(history, log) ||
+    newOwnerNoticesRecreationLate(history, log)
+  );
 }
 
 /**
@@ -45,6 +49,16 @@ export const messageWasRemovedFromLog = exception(
  */
 export const positionIsInOldLog = exception((_history, log: RewrittenLog, position: number, atMs: number) =>
   log.isOld(position, atMs),
+);
+
+/**
+ * Extends `positionIsInOldLog` to the start of an ownership from before the rewrite, even if that is ahead of the
+ * processed messages. A member that gets a partition straight back continues after the messages in progress.
+ * See "gets the same partition back" in docs/reference/delivery.md#rebalance-and-shutdown.
+ */
+export const ownerStartedInOldLog = exception(
+  (_history, { rewrite }: RewrittenLog, { fromMs, position }: Ownership) =>
+    fromMs < rewrite.atMs && position > rewrite.endOffset,
 );
 
 /**
@@ -166,6 +180,26 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
     const own = before.findLast((one) => one.member === member);
     const last = before.at(-1);
     return own !== undefined && own.atMs < rewrite.atMs && last !== own && last?.offset === own.offset;
+  });
+});
+
+/**
+ * Allows repeats after a recreation, if a member that knew the old topic gets a partition at an offset of the new one,
+ * and notices the recreation only then. Offsets have no topic id, so it must assume that this one is of the old topic.
+ * See "before it has noticed" in docs/reference/delivery.md#how-a-recreation-is-detected.
+ */
+export const newOwnerNoticesRecreationLate = exception((history, log: RewrittenLog) => {
+  const { partition, rewrite } = log;
+  return partition.ownerships.some((owner) => {
+    const { member, position, fromMs, toMs } = owner;
+    if (rewrite.cause !== 'recreation' || position <= 0 || fromMs < rewrite.atMs) return false;
+    if (log.isOld(position, log.startChosenMs(owner))) return false;
+    const knewOldTopic = history.of(member, 'started').some(({ atMs }) => atMs < rewrite.atMs);
+    // The member's first reset in the new topic shows when it has noticed the recreation.
+    const reset = history
+      .of(member, 'reset')
+      .find((one) => one.atMs >= rewrite.atMs && topicOf(one.partition) === topicOf(partition.name));
+    return knewOldTopic && reset?.from === null && reset.atMs >= fromMs && reset.atMs <= toMs;
   });
 });
 

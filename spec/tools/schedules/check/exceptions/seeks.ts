@@ -1,6 +1,6 @@
 /** Exceptions to "seeks take effect". */
 import { exception } from '../Exception';
-import type { Seek } from '../PartitionHistory';
+import type { Commit, Seek } from '../PartitionHistory';
 
 /**
  * With `order: 'key'` or `'none'`, allows the messages from a seek's offset on to start in any order, because they may
@@ -20,3 +20,16 @@ export const keysOvertakeAfterSeek = exception(
 export const seekBeforeOwnershipIsRecorded = exception(
   (_history, { ownership, calledMs }: Seek) => ownership !== undefined && calledMs < ownership.fromMs,
 );
+
+/**
+ * Takes a commit to ZooKeeper for refused if it got no response, and its session had reconnected before it arrived.
+ * Limit of the measurement: ZooKeeper refuses a write on a connection that the session has left, and may close that
+ * connection instead of responding.
+ */
+export const commitOnFormerConnection = exception((history, commit: Commit) => {
+  const { member, store, outcome, sentMs, arrivedMs } = commit;
+  if (store !== 'zookeeper' || outcome !== 'unknown') return false;
+  const sessions = history.of(member, 'session');
+  const id = sessions.findLast(({ atMs }) => atMs <= sentMs)?.id;
+  return sessions.some((one) => one.id === id && one.atMs > sentMs && one.atMs < arrivedMs);
+});

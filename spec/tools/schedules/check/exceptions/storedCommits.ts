@@ -4,6 +4,7 @@ import { exception, tolerance } from '../Exception';
 import { topicOf } from '../History';
 import { furthestPosition, seekOf, type Commit, type PartitionHistory } from '../PartitionHistory';
 import type { RequestedCommit } from '../RequestedCommit';
+import { refusedSeekBefore } from './repeats';
 
 /**
  * On real servers, counts a commit request that is recorded up to 350 ms after its call has resolved.
@@ -79,6 +80,20 @@ export const positionIsBelowStoredOffset = exception((_history, commit: Requeste
     !call.request.isExact && last !== undefined && last.offset > position && last.sentMs >= (seek?.atMs ?? 0)
   );
 });
+
+/**
+ * Allows a call to store nothing, if a refused seek has made the member start below the stored offset, and its position
+ * is still below that. A lower offset is ignored, and only an accepted seek lifts that rule.
+ * See docs/reference/offsets.md#commit-offsets-manually and "the refused seek" in
+ * docs/reference/offsets.md#start-at-another-position.
+ */
+export const refusedSeekLeavesHigherOffset = exception(
+  (history, { partition, call, owner, position, current = -1 }: RequestedCommit) =>
+    owner !== undefined &&
+    position < current &&
+    refusedSeekBefore(history, partition, owner) <= owner.position &&
+    seekOf(partition, owner, call.endMs) === undefined,
+);
 
 /** The stored offset as the caller knows it: its own last commit, or else the committed offset at which it started. */
 function lastKnownToCaller({

@@ -27,22 +27,19 @@ export const batchFillsUpMs = tolerance((history, member: string) => history.tra
 const LONGEST_HOLD_MS = 2_000;
 
 /**
- * With manual commits, allows a message to wait while its member has commits to Kafka in flight, for up to 2 s. It
- * waits for the renewal of its offset, which may wait for another commit.
+ * With manual commits to Kafka, allows a message to wait while its member has commits in flight, for up to 2 s. It
+ * waits for the renewal of its offset, which may wait for another commit, including the ZooKeeper half of a dual one.
  * See docs/reference/offsets.md#committing-through-another-client.
  */
 export const renewalHoldsMessageMs = tolerance((history, member: string, { fromMs, toMs }: Period) => {
   if (history.rules.commits === 'automatic') return 0;
-  const inFlight = history
-    .of(member, 'commit')
-    .filter(({ store }) => store === 'kafka')
-    .map(({ sentMs, atMs }) => ({ fromMs: Math.max(sentMs, fromMs), toMs: Math.min(atMs, toMs) }));
-  // A request has one entry for each partition, all with the same times.
-  const requests = new Map(inFlight.map((one) => [one.fromMs, Math.max(0, one.toMs - one.fromMs)]));
-  return Math.min(
-    LONGEST_HOLD_MS,
-    [...requests.values()].reduce((sum, ms) => sum + ms, 0),
-  );
+  if (history.rules.store === 'zookeeper' && history.rules.membership !== 'migrating') return 0;
+  let [heldMs, countedUntilMs] = [0, fromMs];
+  for (const { sentMs, atMs } of history.of(member, 'commit').toSorted((a, b) => a.sentMs - b.sentMs)) {
+    const [startMs, endMs] = [Math.max(sentMs, countedUntilMs), Math.min(atMs, toMs)];
+    if (startMs < endMs) [heldMs, countedUntilMs] = [heldMs + endMs - startMs, endMs];
+  }
+  return Math.min(LONGEST_HOLD_MS, heldMs);
 });
 
 /**
