@@ -8,6 +8,7 @@ import {
   fetchOmitsBusyStreamMs,
   fetchOmitsUnreadStreamMs,
   fetchWaitsAfterFault,
+  fetchWaitsForSilentAddress,
   firstMessageWaitsForLeader,
   mayLosePartition,
   realServerSlackMs,
@@ -80,7 +81,8 @@ export function* nothingStayingPauses(
       if (
         waitMs <= WAIT_LIMIT_MS + extraMs ||
         applicationWantsNoMessages(history, ownership, wait) ||
-        fetchWaitsAfterFault(history, member, wait)
+        fetchWaitsAfterFault(history, member, wait) ||
+        fetchWaitsForSilentAddress(history, member, wait)
       )
         continue;
       const text = `${partition} at offset ${offset} waited for ${Math.round(waitMs)} ms while its stream in ${member} was idle`;
@@ -155,7 +157,7 @@ function isStillAssigned(history: History, owner: Ownership): boolean {
  * between.
  */
 function comesStraightBack(history: History, owner: Ownership, next: Ownership | undefined): boolean {
-  if (next?.thread !== owner.thread) return false;
+  if (next?.thread !== owner.thread || next.side !== owner.side) return false;
   const fromMs = history.attemptBefore(owner.member, stoppedMs(owner)) - realServerSlackMs(history);
   const period = { fromMs, toMs: next.fromMs };
   return (

@@ -5,6 +5,7 @@ import { Draw } from '../../../support/Draw';
 import type { Recorder } from '../member/recordEvents';
 import type { Settings } from '../plan/Schedule';
 import type { SimulatedNetwork } from './SimulatedNetwork';
+import type { SimulatedSocket } from './SimulatedSocket';
 import type { Simulation } from './Simulation';
 
 /** What the brokers advertise. */
@@ -44,7 +45,7 @@ export function byName(settings: Settings): Settings {
 
 /**
  * The names as one process sees them. Each has three addresses, of which at least one works. After the first, many look-ups
- * are slow or fail. Unlike a fault, this never ends, so it excuses nothing.
+ * are slow or fail. Unlike a fault, this lasts for the whole run.
  */
 export class SimulatedNames {
   readonly #simulation: Simulation;
@@ -82,16 +83,24 @@ export class SimulatedNames {
     });
   }
 
-  /** The port that a connection to this address really reaches. */
-  portAt(address: string, port: number): number {
+  /** Opens a connection to this address. If the address is bad at the moment, `open` gets the port of a bad server. */
+  connect(address: string, port: number, open: (port: number) => SimulatedSocket): SimulatedSocket {
+    const behaviour = this.#behaviourOf(address);
+    if (behaviour === 'works') return open(port);
+    this.#record({ type: 'bad address', address, port, behaviour });
+    const socket = open(this.#badPorts[behaviour]);
+    const sinceMs = this.#simulation.nowMs;
+    if (behaviour === 'is silent')
+      socket.once('close', () => this.#record({ type: 'silent connection closed', port, sinceMs }));
+    return socket;
+  }
+
+  #behaviourOf(address: string): Behaviour {
     if (this.#simulation.nowMs >= this.#changeAtMs) {
       const good = this.#draw.number(ADDRESSES.length);
       this.#behaviours = ADDRESSES.map((_, index) => (index === good ? 'works' : this.#draw.one(BEHAVIOURS)));
       this.#changeAtMs = this.#simulation.nowMs + CHANGE_MS;
     }
-    const behaviour = this.#behaviours[ADDRESSES.indexOf(address)] ?? 'works';
-    if (behaviour === 'works') return port;
-    this.#record({ type: 'bad address', address, port, behaviour });
-    return this.#badPorts[behaviour];
+    return this.#behaviours[ADDRESSES.indexOf(address)] ?? 'works';
   }
 }

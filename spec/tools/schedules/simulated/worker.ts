@@ -35,10 +35,9 @@ let journal: Journal | undefined;
 simulateTime(() => simulation);
 Object.assign(net, {
   connect: (options: TcpNetConnectOpts) =>
-    network.connect({
-      ...options,
-      port: simulation.current.names?.portAt(options.host ?? '', options.port) ?? options.port,
-    }),
+    simulation.current.names?.connect(options.host ?? '', options.port, (port) =>
+      network.connect({ ...options, port }),
+    ) ?? network.connect(options),
   createServer: (options: ServerOpts, accept: () => void) => network.createServer(options, accept),
 });
 Object.assign(dns, {

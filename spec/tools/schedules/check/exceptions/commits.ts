@@ -38,17 +38,19 @@ export const markBeforeStart = exception((history, commit: Commit, last: Ownersh
 });
 
 /**
- * Hides two commits from all rules: just before a switch, a member stores one offset again with a trial mark, and then
+ * Hides a trial's commits from all rules: just before a switch, a member stores one offset again with a trial mark, and then
  * without. That shows whether the brokers accept marks, and leaves the offset as it is.
  * See `offset.metadata.max.bytes` in docs/reference/migrating.md#if-something-goes-wrong.
  */
 export const trialOfMigrationMark = exception((history, commit: EntryOf<'commit'>) => {
   const { member, partition, store, offset, sentMs, isTrial = false } = commit;
   if (isTrial || store !== 'kafka' || history.rules.membership !== 'migrating') return isTrial;
-  const last = history
+  const trial = history
     .of(member, 'commit')
-    .findLast((one) => one.atMs <= sentMs && one.partition === partition && one.store === store);
-  return last?.isTrial === true && last.offset === offset;
+    .findLast((one) => one.isTrial === true && one.atMs <= sentMs && one.partition === partition);
+  if (trial?.offset !== offset) return false;
+  // The second commit may be retried, but only until the member enters the next phase.
+  return !history.of(member, 'phase').some(({ atMs }) => atMs > trial.sentMs && atMs < sentMs);
 });
 
 /**

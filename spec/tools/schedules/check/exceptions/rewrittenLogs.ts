@@ -126,7 +126,9 @@ export const fetchPrecedesNewsOfRecreation = exception(
     if (first?.ownership === undefined || first.ownership.fromMs >= rewrite.atMs) return false;
     // If the old position was 0, only a second start at 0 shows the early fetch.
     const hasStartedOver = deliveries.filter(({ offset }) => offset === 0).length > 1;
-    return first.offset > 0 || (oldDeliveries.length === 0 && hasStartedOver);
+    return (
+      first.offset > 0 || (hasStartedOver && !oldDeliveries.some((one) => one.ownership === first.ownership))
+    );
   },
 );
 

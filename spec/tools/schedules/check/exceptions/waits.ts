@@ -1,7 +1,7 @@
 /** Exceptions to "what stays goes on" that let a message wait for an idle stream, and to "partitions take turns". */
 import { type Fault } from '../../plan/Schedule';
 import { exception, tolerance } from '../Exception';
-import { topicOf, type Period } from '../History';
+import { topicOf, type EntryOf, type History, type Period } from '../History';
 import type { Ownership } from '../PartitionHistory';
 import { timesWithoutDelivery } from '../timesWithoutDelivery';
 
@@ -104,6 +104,37 @@ export const fetchWaitsAfterFault = exception((history, member: string, { fromMs
     .faultsOf(member, { fromMs: fromMs - history.rules.sessionMs, toMs })
     .some(({ kind }) => !HARMLESS_TO_FETCHES.includes(kind)),
 );
+
+/**
+ * Allows a message to wait while a connection attempt of its member is timing out because all addresses of a server
+ * were bad. The member does not try a silent address again before that, even if it has recovered.
+ * See docs/reference/brokers.md#names-and-addresses.
+ */
+export const fetchWaitsForSilentAddress = exception((history, member: string, { fromMs, toMs }: Period) =>
+  attemptsWithoutWorkingAddress(history).some(
+    (one) => one.member === member && one.sinceMs <= toMs && one.atMs >= fromMs,
+  ),
+);
+
+/** The default of `socket.timeout.ms`. */
+const CONNECT_TIMEOUT_MS = 30_000;
+const ADDRESSES_PER_NAME = 3;
+/** A member tries all addresses of a name within this time. */
+const ALL_TRIED_MS = 1_000;
+
+/**
+ * The connections that have timed out at a silent address, while the member found the other addresses bad, too. One
+ * address always works, so this takes a change of that address during the attempt.
+ */
+export function attemptsWithoutWorkingAddress(history: History): EntryOf<'silent connection closed'>[] {
+  return history.all('silent connection closed').filter(({ member, port, sinceMs, atMs }) => {
+    if (Math.round(atMs - sinceMs) < CONNECT_TIMEOUT_MS) return false;
+    const tried = history
+      .of(member, 'bad address')
+      .filter((one) => one.port === port && one.atMs >= sinceMs - ALL_TRIED_MS && one.atMs <= atMs);
+    return new Set(tried.map(({ address }) => address)).size === ADDRESSES_PER_NAME;
+  });
+}
 
 /**
  * With room for only one fetch per partition, allows a partition to deliver a quarter as much as another, instead of
