@@ -44,7 +44,7 @@ const WEIGHTS: Readonly<Record<Kind, number>> = {
   'add topic': 1,
 };
 
-/** Real servers have no controls for these. */
+/** The faults that only embedded servers can play. */
 const ONLY_EMBEDDED: readonly Kind[] = [
   'isolate broker',
   'empty metadata',
@@ -69,7 +69,7 @@ export function drawFaults(
   const live = new Map(start.members.map((plan) => [plan.name, plan]));
   const topics = new Set(Object.keys(start.topics));
   const rewritten = new Set<string>();
-  /** The static members that have gone, and have no successor yet. */
+  /** The members that have ended and have no successor yet. Only static members and members without a group get one. */
   let vacant: MemberPlan[] = [];
   const faults: Fault[] = [];
   const targets: Target[] = ['all', 'all', ...BROKERS];
@@ -85,7 +85,8 @@ export function drawFaults(
       settings: { ...drawn.settings, ...(id !== undefined && { 'group.instance.id': id }) },
     };
     live.set(plan.name, plan);
-    // With Kafka 4's protocol, the coordinator lets the successor wait instead.
+    // With the classic protocol, the predecessor is killed before its successor starts. With Kafka 4's protocol, the
+    // coordinator makes the successor wait instead.
     return {
       kind: 'join',
       member: plan.name,
@@ -106,7 +107,7 @@ export function drawFaults(
     return { kind, topic, partitions: draw.between(1, 3) };
   };
 
-  /** Null if this kind is not possible at the moment. */
+  /** Draws an action of this kind. Returns null if the kind is not possible at the moment. */
   const actionOf = (kind: Kind): Action | null => {
     // Faults often hit the same member, so that it leaves while it is cut off, for example.
     const last = faults.at(-1);
@@ -132,7 +133,7 @@ export function drawFaults(
       case 'remove streams': {
         if (plan?.subscription !== 'names') return null;
         const isAdded = kind === 'add streams';
-        // One of them does not exist yet.
+        // The choices include one topic that does not exist yet.
         const choices = TOPICS.slice(0, topics.size + 1).filter(
           (one) => plan.topics.includes(one) !== isAdded,
         );
@@ -169,7 +170,7 @@ export function drawFaults(
         };
       case 'unclean election':
       case 'recreate topic': {
-        // With `none`, the application would have to seek in the new log.
+        // With `auto.offset.reset=none`, the application would have to seek in the rewritten log, which is not played.
         if (rewritten.has(topic) || reset === 'none') return null;
         rewritten.add(topic);
         const rewrite = {
@@ -195,7 +196,7 @@ export function drawFaults(
     }
   };
 
-  // Most seeds leave out some kinds. If all seeds had all kinds, the harshest ones would hide the effects of the others.
+  // Most seeds leave out some kinds of fault. Otherwise the harshest kinds would always hide the effects of the others.
   const share = draw.one([0.3, 0.6, 1]);
   const kinds = (Object.keys(WEIGHTS) as Kind[])
     .filter((kind) => cluster === 'embedded' || !ONLY_EMBEDDED.includes(kind))
@@ -204,7 +205,7 @@ export function drawFaults(
   const total = draw.between(10, 30);
   let startMs = draw.number(sessionMs);
 
-  /** All members end, a topic gets partitions, and new members start. */
+  /** Stops all members, adds partitions to a topic, and then starts new members. */
   const stopAWhile = (): void => {
     const add = (action: Action, gapMs: number): void => {
       startMs += draw.number(gapMs);

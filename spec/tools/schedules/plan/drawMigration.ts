@@ -10,9 +10,12 @@ import {
   type Trigger,
 } from './Schedule';
 
-/** Other faults leave three members alive. */
+/** The most kills that a migration adds. The ordinary faults leave three members alive, so one member survives. */
 const MAX_KILLS = 2;
-/** The pauses come twice, because most can go wrong in them. */
+/**
+ * The phases that can trigger a fault. `switching` and `returning` pause the group. They are listed twice, because the
+ * most can go wrong in them.
+ */
 const PHASES: readonly MigrationPhase[] = [
   'joining',
   'switching',
@@ -45,7 +48,7 @@ function drawCommands(draw: Draw, start: Start): Fault[] {
       waitMs: kind !== 'finish' && draw.chance(0.3) ? group.sessionMs : null,
       isKilled: draw.chance(kind === 'finish' ? 0.5 : 0.15),
       startMs,
-      // About as long as a command takes.
+      // If the command is killed, that happens after this time. The upper limit is about as long as a command takes.
       forMs: draw.number(10 + 40 * frameMs),
       ...(trigger && { trigger }),
     });
@@ -61,7 +64,7 @@ function drawCommands(draw: Draw, start: Start): Fault[] {
 
   for (let startMs = draw.between(1000, 3000); startMs < healMs;) {
     addWithRival('switch', startMs);
-    // A switch takes three seconds at least, and much longer during faults. Most are left to end.
+    // A switch takes at least three seconds, and much longer during faults. The gap lets most switches finish.
     let gapMs = draw.between(5000, 2 * group.sessionMs);
     if (draw.chance(0.25)) addWithRival('back', startMs + draw.number(gapMs));
     else if (draw.chance(0.85)) {
@@ -79,7 +82,7 @@ function drawCommands(draw: Draw, start: Start): Fault[] {
   return [...commands, ...absences];
 }
 
-/** A member misses the way back, and then reaches only the brokers. */
+/** Draws faults that make a member miss the switch back to ZooKeeper, and then let it reach only the brokers. */
 function drawAbsence(draw: Draw, start: Start, startMs: number, trigger: Trigger): Fault[] {
   const { sessionMs } = start.group;
   const member = draw.one(liveAt(start, startMs));
@@ -93,7 +96,10 @@ function drawAbsence(draw: Draw, start: Start, startMs: number, trigger: Trigger
   ];
 }
 
-/** Most phases are over within milliseconds, so faults at random times would miss them. */
+/**
+ * Draws faults that are triggered by a phase of the migration. Most phases are over within milliseconds, so faults at
+ * random times would miss them.
+ */
 function drawAmbushes(draw: Draw, start: Start): Fault[] {
   const { group, zookeepers, healMs } = start;
   let kills = 0;
@@ -133,7 +139,9 @@ function silenceOf(member: string, target: Target): Action {
   return { kind: 'silence', member, target, directions: ['requests', 'responses'], sparesNew: false };
 }
 
-/** While the whole group is stopped, the member that has ended last. */
+/**
+ * Returns the members that are running at that time. If the whole group is stopped, returns the one that ended last.
+ */
 function liveAt({ members, faults }: Start, atMs: number): string[] {
   const live = new Set(members.map(({ name }) => name));
   let last = '';

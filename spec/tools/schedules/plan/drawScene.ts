@@ -35,7 +35,10 @@ const WITH_MEMBERS: readonly GroupName[] = ['zookeeper', 'zookeeper', 'dual', ..
 const SINCE_0_10: readonly Generation[] = ['0.10.2', '1.1', '3.9', '4'];
 const SINCE_2_8: readonly Generation[] = ['3.9', '4'];
 
-/** The groups and releases for which the docs promise something in each scene. Those named twice are drawn more often. */
+/**
+ * For each scene, the kinds of group and the Kafka releases for which the docs promise an outcome. Entries that are
+ * listed twice are drawn more often.
+ */
 const CASTS: Readonly<Record<Scene['kind'], readonly [readonly GroupName[], readonly Generation[]]>> = {
   'topic returns': [[...WITH_MEMBERS, 'alone'], SINCE_2_8],
   replay: [WITH_MEMBERS, ['1.1', ...SINCE_2_8]],
@@ -47,7 +50,7 @@ const CASTS: Readonly<Record<Scene['kind'], readonly [readonly GroupName[], read
   'offsets reset': [WITH_MEMBERS, SINCE_0_10],
   retention: [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
   'other client': [IN_KAFKA, ['1.1', ...SINCE_2_8]],
-  // Only KRaft brokers outlive the data of ZooKeeper.
+  // Only KRaft brokers keep working when ZooKeeper loses its data.
   'empty ZooKeeper': [['zookeeper'], ['4']],
   'cluster replaced': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
   'long delay': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
@@ -58,10 +61,16 @@ const CASTS: Readonly<Record<Scene['kind'], readonly [readonly GroupName[], read
 const LOOP_KINDS: readonly Scene['kind'][] = ['loop rejects', 'long delay'];
 const LOOP_CYCLE = 13;
 
-/** The other seeds get these in turn. Their number has no factor in common with the steps of the series. */
+/**
+ * The scenes that the remaining seeds get in turn. Their number has no factor in common with the step of any `Series`,
+ * so each series gets every scene.
+ */
 const KINDS = (Object.keys(CASTS) as Scene['kind'][]).filter((kind) => !LOOP_KINDS.includes(kind));
 
-/** These scenes leave an ordinary group behind, and together they have all kinds of group and all releases. */
+/**
+ * The scenes after which the brokers swap addresses. They leave an ordinary group behind, and together they cover all
+ * kinds of group and all releases that scenes use.
+ */
 const BEFORE_SWAP: readonly Scene['kind'][] = ['offsets reset', 'retention'];
 const BEFORE_DEPOSAL: readonly Scene['kind'][] = [...BEFORE_SWAP, 'offsets deleted in a stop'];
 
@@ -79,7 +88,10 @@ const PULL_LOOPS = ['for await', 'batches'] as const;
 const WORK_LOOPS = ['forEach', 'forEachBatch'] as const;
 const SLOW_SESSION_MS = 60_000;
 
-/** With the default timings, an idle hour would take more processor time than all the rest of the seed. */
+/**
+ * Returns long intervals and timeouts for a quiet scene. With the defaults, an idle hour would take more processor time
+ * than the rest of the seed.
+ */
 function slowTimings({ membership, hasConsumerProtocol = false }: GroupPlan): Settings {
   return {
     'fetch.wait.max.ms': 25_000,
@@ -94,7 +106,8 @@ function slowTimings({ membership, hasConsumerProtocol = false }: GroupPlan): Se
 export function drawScene(draw: Draw, seed: number): Scene {
   const kind = LOOP_KINDS.at((seed % LOOP_CYCLE) - LOOP_CYCLE) ?? KINDS[seed % KINDS.length] ?? 'replay';
   const [groups, releases] = CASTS[kind];
-  // Every second replay has the combination in which a bug can make a member spin: default settings and `forEachBatch`.
+  // Every second "replay" scene uses default settings and `forEachBatch`, a combination in which a bug can block the
+  // event loop with a busy loop.
   const isAimed = kind === 'replay' && seed % 2 === 1;
   const name = isAimed ? 'zookeeper' : draw.one(groups);
   const kafka = name === 'consumer' ? '4' : draw.one(releases);
@@ -125,7 +138,8 @@ export function drawScene(draw: Draw, seed: number): Scene {
     subscription: kind === 'topic returns' && draw.chance(0.8) ? 'whitelist' : 'names',
     topics: SCENE_TOPICS,
     threads: draw.between(1, 2),
-    // Even while it is idle, `forEach` looks for slow work four times a second.
+    // "topic returns" is idle for hours, which is too costly with `forEach`: even an idle loop checks for slow work
+    // four times a second.
     loop: draw.one(
       isAimed ? ['forEachBatch'] : [...PULL_LOOPS, ...(kind === 'topic returns' ? [] : WORK_LOOPS)],
     ),
@@ -139,7 +153,8 @@ export function drawScene(draw: Draw, seed: number): Scene {
     expectsTimestamps: isSince(kafka, '0.10.2'),
     settings,
   };
-  // A second member may get a partition that has no offset, of which only the first one knows the position.
+  // Some scenes have only one member. A second one could get a partition that has no stored offset, and whose position
+  // only the first member knows.
   const mayBeTwo =
     !isManual && name !== 'alone' && kind !== 'empty ZooKeeper' && kind !== 'replay' && !isQuiet;
   const size = mayBeTwo ? draw.between(1, 2) : 1;
@@ -159,7 +174,10 @@ export function drawScene(draw: Draw, seed: number): Scene {
   return LOOP_KINDS.includes(kind) ? withWorkLoop(draw, scene) : scene;
 }
 
-/** One loop reads all partitions of a topic. Only the message that the scene chooses is delayed or fails. */
+/**
+ * Gives the scene one member, with one `forEach` or `forEachBatch` loop for all partitions of a topic. Only the message
+ * that the scene chooses is delayed or fails.
+ */
 function withWorkLoop(draw: Draw, scene: Scene): Scene {
   const loop = draw.one([...WORK_LOOPS, 'forEachBatch']);
   const habits: Habits = {
@@ -172,7 +190,7 @@ function withWorkLoop(draw: Draw, scene: Scene): Scene {
   return { ...scene, size: 1, member: { ...scene.member, loop, threads: 1, habits } };
 }
 
-/** Only what differs from the defaults. */
+/** Returns the connector settings for a scene's group. Most settings keep their defaults. */
 function settingsOf({ membership, store, reset, commits, hasConsumerProtocol = false }: GroupPlan): Settings {
   return {
     'group.id': GROUP,

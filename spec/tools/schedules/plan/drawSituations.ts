@@ -23,7 +23,11 @@ export function withFailingWork(draw: Draw, schedule: Schedule): Schedule {
   });
 }
 
-/** The history could not tell a retry from a repeat if the loop ends in between, or if the retry gets only the rest of a batch. */
+/**
+ * Whether this member's work may be made to fail. That is ruled out if its loops end or it uses `markProcessed`. The
+ * history could not tell a retry from a repeat if the loop ends in between, or if the retry gets only the rest of a
+ * batch.
+ */
 function mayFail({ loop, habits }: MemberPlan): boolean {
   return loop.startsWith('forEach') && !habits.endsLoops && !habits.marks;
 }
@@ -35,7 +39,10 @@ export function withLoopOptions(draw: Draw, schedule: Schedule): Schedule {
     .reduce((changed, change) => change(draw, changed), schedule);
 }
 
-/** With calls this slow, one burst of the load queues several seconds of work behind the hot key. */
+/**
+ * Gives the load a hot key, and most members a slow `forEach` with `order: 'key'`. One burst of messages then queues
+ * several seconds of work behind the hot key.
+ */
 function withHotKey(draw: Draw, schedule: Schedule): Schedule {
   return withEachMember({ ...schedule, hasHotKey: true }, (plan) => {
     if (draw.chance(0.4)) return plan;
@@ -73,7 +80,7 @@ export function withDelays(draw: Draw, schedule: Schedule): Schedule {
   );
 }
 
-/** Makes the first messages older than all the margins with which members judge the age of a partition. */
+/** Makes the first messages older than any clock margin that members allow when they judge a partition's age. */
 export function withOldHistory(draw: Draw, schedule: Schedule): Schedule {
   return { ...schedule, historyMs: draw.between(HOUR_MS / 4, 2 * HOUR_MS) };
 }

@@ -1,4 +1,6 @@
-/** What only some seeds get on top of their schedule. */
+/**
+ * Variations that some seeds add to their schedule: partitions that are added at critical moments, and offset expiry.
+ */
 import type { Draw } from '../../../support/Draw';
 import { drawTrigger } from './drawMigration';
 import { RENEWAL_MS, type Fault, type MemberPlan, type Schedule } from './Schedule';

@@ -1,10 +1,13 @@
 import type { Draw } from '../../../support/Draw';
 import type { MemberPlan, Schedule } from './Schedule';
 
-/** No member of the group reads these topics. Each partition of the first gets the same backlog, and the second stays idle. */
+/**
+ * Only the backlog's reader subscribes to these two topics. Each partition of `BACKLOG_TOPIC` gets the same backlog,
+ * and `IDLE_TOPIC` stays idle.
+ */
 export const BACKLOG_TOPIC = 'backlog';
 const IDLE_TOPIC = 'idle';
-/** What each partition gets, in writes of equal size, and a time in which the slowest loop reads it. */
+/** The size of each partition's backlog. `readMs` is long enough for the slowest kind of loop to read everything. */
 export const BACKLOG = { writes: 40, messagesPerWrite: 5, readMs: 12_000 };
 /** At most this many messages fit into `FETCH_BYTES`. */
 export const MESSAGES_PER_FETCH = 15;
