@@ -22,8 +22,11 @@ import { recordEvents, recordingLogger, type Recorder } from './recordEvents';
 import { Tasks } from './Tasks';
 
 /**
- * `hold`: the next work does not finish before `continue`. `hold at`: likewise the work for that message. `hurry`: from now on,
- * work takes no time, and the habits end. `rewind`: a seek to offset 0.
+ * What a schedule can tell an application to do. The less obvious commands are:
+ * - `hold`: the next work that starts does not finish before `continue`.
+ * - `hold at`: the work on the given message does not finish before `continue`.
+ * - `hurry`: from now on, work takes no time, and the application stops its habits.
+ * - `rewind`: seek to offset 0.
  */
 export type Command =
   | 'hold'
@@ -34,7 +37,7 @@ export type Command =
   | StreamChange
   | (TopicPartition & ({ readonly kind: 'rewind' } | { readonly kind: 'hold at'; readonly offset: number }));
 
-/** Those of a filter have no topic. */
+/** The streams of a topic filter have the key null. */
 type StreamsByTopic = ReadonlyMap<string | null, readonly Stream[]>;
 
 const JOIN_RETRY_MS = 500;
@@ -44,9 +47,12 @@ export class Application {
   readonly #plan: MemberPlan;
   readonly #record: Recorder;
   readonly #draw: Draw;
-  /** Never aborted, and outlives the connector, as the signal of a long-running program does. */
+  /**
+   * A signal that is never aborted and outlives the connector, like that of a long-running program. It reveals abort
+   * listeners that the connector leaves behind.
+   */
   readonly #signal = new AbortController().signal;
-  /** Null once the program has ended, so that the connector can be collected. */
+  /** Null once the program has ended, so that the connector can be garbage-collected. */
   #running: { readonly connector: ZookeeperConsumerConnector; readonly calls: Calls } | null = null;
   #workMs: number;
   #mustHold: ((messages: Messages) => boolean) | null = null;
@@ -54,7 +60,7 @@ export class Application {
   readonly #tasks = new Tasks();
   readonly #delays: Delays | null;
   #isLeaving = false;
-  /** Resolves when the first streams exist, and all changes that were asked for so far are made. */
+  /** Resolves when the first streams exist, and all requested additions and removals of streams are done. */
   #changes = Promise.resolve();
   readonly #loops: Promise<void>[] = [];
   /** The loops that must not end, by topic. */
@@ -71,7 +77,10 @@ export class Application {
       delayShare === undefined ? null : new Delays(delayShare, this.#draw, record, this.#tasks.calm);
   }
 
-  /** Resolves after `leave`, when all work has ended, with the objects that must not stay in memory. */
+  /**
+   * Runs the application until it has been told to `leave` and all work has ended. Resolves with the objects that must
+   * then be garbage-collected.
+   */
   async run(): Promise<WeakRef<object>[]> {
     const record = this.#record;
     const options = { logger: recordingLogger(record), signal: this.#signal };
@@ -140,7 +149,7 @@ export class Application {
     return { keyDecoder: decoders.utf8, valueDecoder, signal: this.#signal };
   }
 
-  /** During an outage the first join may reject, and can then be repeated. */
+  /** Creates the first streams and starts their loops. Retries if that fails, as it may during an outage. */
   async #join(connector: ZookeeperConsumerConnector, calls: Calls): Promise<void> {
     while (!this.#isLeaving) {
       try {
@@ -184,7 +193,7 @@ export class Application {
     await Promise.race([call, ...loops]);
     this.#record({ type: 'streams ending', topic });
     await call;
-    // Slow work can keep a loop for longer, while the topic is added again.
+    // Do not wait for the loops. Slow work can keep one running while the next change adds the topic again.
     void Promise.all(loops).then(() => this.#record({ type: 'removed', topic }));
   }
 

@@ -5,7 +5,10 @@ import { nowMs } from '../check/History';
 import { LATE_KEY, LONG_DELAY_MS } from '../plan/Schedule';
 import type { Recorder } from './recordEvents';
 
-/** The longer limit exceeds every drain timeout of the schedules, but not the time that a group has to settle. */
+/**
+ * The upper limits for a random delay. The larger one exceeds every drain timeout that is used with random faults, but
+ * not the time that a group has to settle.
+ */
 const LONGEST_DELAYS_MS = [300, 3_000];
 
 /** A member's `notBefore`, which delays a share of the messages until the application stops its habits. */
@@ -14,7 +17,9 @@ export class Delays {
   readonly #draw: Draw;
   readonly #record: Recorder;
   readonly #calm: AbortSignal;
-  /** By partition and offset, so that a message keeps its time after a seek, a rebalance or a new loop. */
+  /**
+   * The due time of each message, by partition and offset. A message keeps it after a seek, a rebalance or a new loop.
+   */
   readonly #dueTimes = new Map<string, number>();
 
   constructor(share: number, draw: Draw, record: Recorder, calm: AbortSignal) {
@@ -35,7 +40,7 @@ export class Delays {
     }
     const delayMs = isLate ? LONG_DELAY_MS : this.#draw.number(this.#draw.one(LONGEST_DELAYS_MS));
     this.#record({ type: 'delayed', partition: keyOf(raw), offset: raw.offset, untilMs: nowMs() + delayMs });
-    // Date.now() rounds down, and the history's clock does not.
+    // Add 1 ms, because `Date.now()` rounds down and the history's clock does not.
     const dueMs = Date.now() + delayMs + 1;
     this.#dueTimes.set(key, dueMs);
     return dueMs;

@@ -12,7 +12,7 @@ interface Surroundings {
   readonly tasks: Tasks;
   readonly draw: Draw;
   readonly record: Recorder;
-  /** New partitions are owned from the call of the listener on. */
+  /** Records the member's partitions. A new partition counts as owned as soon as `beforeStartingFetchers` is called. */
   readonly recordOwned: () => void;
 }
 

@@ -4,12 +4,12 @@ import type { Recorder } from './recordEvents';
 import { runCommand } from './runCommand';
 
 export interface Program {
-  /** Resolves at the end, with the objects that must not stay in memory. */
+  /** Runs the program to its end. Resolves with the objects that must then be garbage-collected. */
   run(): Promise<WeakRef<object>[]>;
   obey?(command: Command): void;
 }
 
-/** What runs in a process of a schedule. */
+/** Returns the program for a process of a schedule: a migration command or a member's application. */
 export function programOf(plan: ProcessPlan, record: Recorder): Program {
   return 'kind' in plan
     ? { run: () => runCommand(plan, record).then(() => []) }

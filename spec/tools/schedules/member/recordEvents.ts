@@ -2,15 +2,18 @@ import type { Logger, ZookeeperConsumerConnector } from '../../../../lib';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import { nowMs, type MemberFact } from '../check/History';
 
-/** @param atMs - default: now */
+/** Adds a fact to the history. `atMs` defaults to the current time. */
 export type Recorder = (fact: MemberFact, atMs?: number) => void;
 
-/** Returns a function that records what the member owns, for the moments that have no event. */
+/**
+ * Records the connector's events. Returns a function that records the member's partitions, for moments at which the
+ * connector emits no event, such as the call of a rebalance listener.
+ */
 export function recordEvents(connector: ZookeeperConsumerConnector, record: Recorder): () => void {
   connector.on('session:connected', ({ sessionId }) => record({ type: 'session', id: sessionId }));
   connector.on('rebalance:started', ({ trigger }) => record({ type: 'attempt', trigger }));
   connector.on('migration:changed', ({ phase }) => record({ type: 'phase', phase }));
-  /** Only in ZooKeeper does a member claim partitions before it reads their offsets. */
+  /** Whether this rebalance has had the step `claim`. Only a rebalance in ZooKeeper has it, so this shows the side. */
   let hasClaimed = false;
   const recordOwned = (): void => {
     const partitions = connector
@@ -41,7 +44,7 @@ export function recordEvents(connector: ZookeeperConsumerConnector, record: Reco
 }
 
 export function recordingLogger(record: Recorder): Logger {
-  // A repeated error has only the level debug.
+  // The connector logs a repeated error at the level `debug`, so failed commits must be recognized there too.
   const debug = (message: string): void => {
     if (message === 'could not commit') record({ type: 'not committed' });
   };

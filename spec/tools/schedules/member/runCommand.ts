@@ -3,7 +3,7 @@ import { GroupAdmin } from '../../../../lib/admin';
 import { GROUP, type CommandPlan, type Settings } from '../plan/Schedule';
 import { recordingLogger, type Recorder } from './recordEvents';
 
-/** Does what `zkconsumer migrate` does. During faults, it may be refused or fail. */
+/** Runs a migration command, as `zkconsumer migrate` does. During faults, the command may be refused or fail. */
 export async function runCommand(
   { kind, waitMs, settings }: CommandPlan & { readonly settings: Settings },
   record: Recorder,

@@ -1,14 +1,17 @@
 import type * as Inspector from 'node:inspector';
 import { Worker } from 'node:worker_threads';
 
-/** Processor time, so a busy machine or a stalled process does not count. The longest healthy turn takes a fraction of it. */
+/**
+ * How much processor time one turn of the event loop may use. A busy machine or a stalled process does not add to that
+ * time. The longest healthy turn takes a fraction of this limit.
+ */
 const SPIN_LIMIT_MS = 5_000;
 const LOOK_MS = 250;
-/** A single stack may show only a helper of the loop, or Node's own code. */
+/** How many stacks are sampled. A single one may show only a helper of the spinning code, or Node's own code. */
 const SAMPLES = 40;
 const FRAMES = 12;
 
-/** Taken before it is replaced. */
+/** Node's own `setInterval`, saved before the simulation replaces it. */
 const realSetInterval = setInterval;
 
 interface Watch {
@@ -34,13 +37,13 @@ export function watchEventLoop(onSpin: (stack: string) => void): void {
     onSpin(samples.reduce((deepest, one) => (one.length > deepest.length ? one : deepest)).join('\n'));
   };
   Object.assign(globalThis, { sampleSpin });
-  // As text, because the program is a bundle of one file.
+  // The worker thread gets its code as text, because this program is bundled into a single file.
   const program = `(${String(watchFromThread)})(require('node:worker_threads').workerData, require('node:inspector'))`;
   const workerData: Watch = { turns, limitMs: SPIN_LIMIT_MS, lookMs: LOOK_MS };
   new Worker(program, { eval: true, workerData, execArgv: [] }).unref();
 }
 
-/** Those in the program's own file. */
+/** Returns the stack frames below `top`, but only those in the bundle, which leaves out Node's own. */
 function framesBelow(top: () => void): string[] {
   const limit = Error.stackTraceLimit;
   const trace = { stack: '' };
@@ -50,7 +53,10 @@ function framesBelow(top: () => void): string[] {
   return trace.stack.split('\n').filter((line) => line.includes(__filename));
 }
 
-/** Only the inspector can run code in a thread that never returns to its event loop. */
+/**
+ * Runs in a worker thread, and samples the main thread's stack while its event loop is blocked. Only the inspector can
+ * run code in a thread that never returns to its event loop.
+ */
 function watchFromThread({ turns, limitMs, lookMs }: Watch, { Session }: typeof Inspector): void {
   let last = { turn: -1, usage: process.cpuUsage() };
   let session: Inspector.Session | undefined;
