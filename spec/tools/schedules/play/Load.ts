@@ -45,7 +45,9 @@ export class Load {
     }
   }
 
-  /** Resolves with the offset of the first message. */
+  /**
+   * Writes and records `count` messages, sometimes with an offset gap. Resolves with the offset of the first message.
+   */
   async write(
     topic: string,
     partition: number,
@@ -58,7 +60,8 @@ export class Load {
     }));
     const gaps = this.#gapsOf(topic);
     const gap = gaps.length > 0 && this.#draw.chance(GAP_SHARE) ? this.#draw.one(gaps) : null;
-    // A log can end with a marker, but compaction never removes its last message.
+    // A compaction gap goes before the messages, because compaction never removes a log's last message. The other gaps
+    // go after them, because a log can end with a transaction marker.
     if (gap === 'compacted') this.leaveGap(gap, topic, partition);
     const first = await this.#servers.produce(topic, partition, messages, this.#draw.chance(0.2));
     const name = `${topic}/${partition}`;
@@ -81,7 +84,7 @@ export class Load {
     });
   }
 
-  /** Where the log of a partition would end without its last writes. */
+  /** Returns the end offset that the partition's log would have without its last `writes` writes. */
   endWithout(writes: number, partition: string): number {
     return this.#starts.get(partition)?.at(-writes) ?? 0;
   }

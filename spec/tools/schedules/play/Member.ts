@@ -13,7 +13,7 @@ export class Member {
   /** False once the member was told to leave, or was killed or fenced. */
   isLive = true;
   readonly #record: (fact: Fact) => void;
-  /** The ZooKeeper session or member id that it has reported last. */
+  /** The ZooKeeper session id or member id that the member has reported last. */
   #sessionId: string | null = null;
   #stalls = 0;
 
@@ -45,7 +45,7 @@ export class Member {
       const side = membership === 'none' ? 'zookeeper' : membership;
       return this.#sessionId === null ? [] : [{ side, id: this.#sessionId }];
     }
-    // A migrating member reports only the session through which it reads.
+    // A migrating member reports only the session through which it reads, so ask its proxies for all sessions.
     const sides = ['zookeeper', 'coordinator'] as const;
     return sides.flatMap((side) => this.gateway.sessions(side).map((id) => ({ side, id })));
   }
@@ -63,7 +63,7 @@ export class Member {
     this.#record({ type: 'killed', member: this.plan.name });
   }
 
-  /** Stalls may overlap. */
+  /** Suspends the process until `end` resolves. If stalls overlap, the process resumes when the last one ends. */
   async stallUntil(end: Promise<void>): Promise<void> {
     const process = await this.process;
     this.#stalls += 1;

@@ -34,12 +34,12 @@ import { playScene } from './playScene';
 import { triggered } from './triggered';
 import { addressesOf, type World } from './World';
 
-/** How long a survey waits for its messages to be delivered. */
+/** How long a survey waits for its probe messages to be delivered. */
 const PROBE_MS = 1_000;
-/** A group that has not settled in time gets this much more, so that the trace shows whether it ever does. */
+/** Extra time for a group that has not settled in time, so that the trace shows whether it ever does. */
 const OVERTIME_MS = 40_000;
 const POLL_MS = 50;
-/** What each partition has from its start, so that it matters where a member begins. */
+/** How many messages a new partition gets at once, so that it matters at which offset a member starts. */
 const FIRST_MESSAGES = 2;
 
 /** Plays a schedule and records what happens. */
@@ -48,10 +48,10 @@ export class Player {
   readonly #world: World;
   readonly #rules: Rules;
   readonly #journal: Journal;
-  /** Servers have one fault at a time, so that they lose only the messages that the schedule names. */
+  /** Plays the servers' faults one at a time, so that the servers lose messages only where the schedule says so. */
   readonly #serverFaults = new PQueue({ concurrency: 1 });
   readonly #members = new Map<string, Member>();
-  /** By the name of the member that each has replaced. */
+  /** Maps the name of a replaced member to the name of its successor. */
   readonly #successors = new Map<string, string>();
   readonly #load: Load;
   readonly #embeddedFaults: EmbeddedFaults;
@@ -63,7 +63,8 @@ export class Player {
     this.#journal = journal;
     this.#rules = journal.rules;
     const { faults, gaps = [] } = schedule;
-    // Backlogs must be equal, and in a rewritten log an offset could be both a message and a gap.
+    // Backlog topics get no gaps, because their backlogs must be equal. Nor do rewritten topics, in which one offset
+    // could be both a message and a gap.
     const hasGaps = (topic: string): boolean =>
       TOPICS.includes(topic) && !faults.some((one) => 'refill' in one && one.topic === topic);
     this.#load = new Load(world.servers, new Draw(schedule.seed), journal.record, (topic) =>
@@ -73,7 +74,7 @@ export class Player {
     setMaxListeners(Infinity, this.#healing.signal);
   }
 
-  /** Rejects only if the schedule could not be played. The checker judges what the members did. */
+  /** Plays the whole schedule. Rejects only if it could not be played. The checker judges what the members did. */
   async play(): Promise<void> {
     const { topics, members, faults, healMs, group, historyMs, scene } = this.#schedule;
     const { servers } = this.#world;
@@ -127,7 +128,10 @@ export class Player {
     await Promise.all(Array.from(this.#members.values(), (member) => this.#untilEnded(member)));
   }
 
-  /** No message comes for a whole retention. Then the group stops, and a new member must read what it has missed. */
+  /**
+   * Leaves the group idle for longer than the retention of offsets. Then stops the group, writes messages, and starts a
+   * new member, which must read them.
+   */
   async #restartAfterLull(): Promise<void> {
     const { sessionMs } = this.#rules;
     await sleep(RETENTION_MS + PROBE_MS);
@@ -149,7 +153,10 @@ export class Player {
     await sleep(sessionMs);
   }
 
-  /** The reader starts before the backlog is written, so that `auto.offset.reset` does not matter. */
+  /**
+   * Lets one member read a backlog. It starts before the backlog is written, so that `auto.offset.reset` does not
+   * matter.
+   */
   async #readBacklog({ reader, topics }: Backlog): Promise<void> {
     const { sessionMs } = this.#rules;
     for (const [topic, partitions] of Object.entries(topics)) await this.#grow(topic, partitions);
@@ -165,14 +172,14 @@ export class Player {
   async #playFault(planned: Fault, id: number): Promise<void> {
     const fault = await triggered(planned, this.#journal, this.#healing.signal);
     if (fault === null) return;
-    // With triggers, a member may go earlier than planned, or its kill may come later.
+    // The member may be gone already, because a trigger can kill it earlier than planned, or delay this fault.
     if ((fault.kind === 'kill' || fault.kind === 'leave') && !this.#member(fault).isLive) return;
     const play = async (): Promise<void> => {
       this.#journal.record({ type: 'fault', id, fault });
       await this.#apply(fault, () => delay(fault.forMs, this.#healing.signal));
       if (!('member' in fault)) await this.#world.servers.untilRecovered();
     };
-    // To delete a node, ZooKeeper must be up.
+    // Deleting an owner node needs a running ZooKeeper, so that fault waits in the queue of the servers' faults.
     await ('member' in fault && fault.kind !== 'delete owner node' ? play() : this.#serverFaults.add(play));
     this.#journal.record({ type: 'fault over', id });
   }
@@ -278,7 +285,7 @@ export class Player {
     if (known > 0) await cluster.addPartitions(topic, partitions);
     else await cluster.createTopic(topic, { partitions, replicas: BROKERS.length });
     this.#load.topics.set(topic, partitions);
-    // As any other write, this may fail while a real partition has no leader.
+    // Like any other write, this one may fail while a partition on real brokers has no leader.
     for (const n of added) await this.#load.write(topic, n, FIRST_MESSAGES).catch(() => undefined);
   }
 
@@ -323,7 +330,7 @@ export class Player {
     await sleep(PROBE_MS);
     const atMs = nowMs();
     const names = live.map(({ plan }) => plan.name);
-    // No server knows a member without a group. It owns all that it subscribes to.
+    // No server knows a member without a group. Such a member owns all partitions that it subscribes to.
     const { owned, registered, ...group } =
       this.#rules.membership === 'none'
         ? { registered: names, owned: names.flatMap((member) => probes.map((at) => ({ ...at, member }))) }
@@ -345,13 +352,19 @@ export class Player {
     };
   }
 
-  /** A coordinator may keep the client id of the static member that another has replaced. */
+  /**
+   * Returns the name of the member's latest successor, or its own name if it has none. A coordinator may still report
+   * the client id of a static member that has been replaced.
+   */
   #nameNow(name: string): string {
     const successor = this.#successors.get(name);
     return successor === undefined ? name : this.#nameNow(successor);
   }
 
-  /** Gives up long after the limit, which the checker then reports. */
+  /**
+   * Waits for the member's process to end. Gives up long after the shutdown limit, and records a leftover for the
+   * checker.
+   */
   async #untilEnded(member: Member): Promise<void> {
     const process = await member.process;
     const lastMs = nowMs() + shutdownLimitMs(this.#rules) + this.#rules.slackMs + OVERTIME_MS;

@@ -12,18 +12,21 @@ import { Load } from './Load';
 import { Member } from './Member';
 import { addressesOf, type Addresses, type EmbeddedServers, type World } from './World';
 
-/** Longer than a refresh of the metadata, a fetch and a rebalance together, with the slowest timings of a scene. */
+/**
+ * The timeout of `until`. It is longer than a metadata refresh, a fetch and a rebalance together, even in a quiet
+ * scene.
+ */
 const LIMIT_MS = 180_000;
 const POLL_MS = 100;
 
-/** Ends a scene whose group does not get on. The checker reports that. */
+/** Thrown to end a scene whose group makes no progress. The checker reports the fact `stuck`. */
 export class Stuck extends Error {}
 
 /** The cluster and the group of a scene, and the steps of which the scenes consist. */
 export class Stage {
   readonly scene: Scene;
   readonly draw: Draw;
-  /** Has only the facts of the scene. */
+  /** A journal with only the scene's facts. `record` writes to both this journal and that of the whole seed. */
   readonly journal: Journal;
   readonly record: Journal['record'];
   readonly #world: World;
@@ -98,7 +101,7 @@ export class Stage {
 
   /** Starts the group, and waits until it has read all that there is. */
   async start(): Promise<void> {
-    // With KRaft, only its timestamps show that a partition is older than the group.
+    // Let the existing messages age. With KRaft, only message timestamps show that a partition is older than the group.
     await sleep(1_000);
     for (let n = 0; n < this.scene.size; n += 1) this.join();
     await this.catchUp();
@@ -108,7 +111,10 @@ export class Stage {
     for (const member of this.live) await member.tell(command);
   }
 
-  /** With manual commits, the application then commits, unless another client does that. */
+  /**
+   * Waits until the group has read all messages of these topics. With manual commits, the members then commit, unless
+   * another client commits for them.
+   */
   async catchUp(topics = SCENE_TOPICS): Promise<void> {
     const isReading = (history: History, { plan }: Member): boolean =>
       history.all('reading').some(({ member }) => member === plan.name);
@@ -126,7 +132,7 @@ export class Stage {
     await this.until('the commits have ended', (history) => history.all('call ended').length >= count);
   }
 
-  /** Writes to these topics, and waits until the group has read that. */
+  /** Writes messages to these topics, and waits until the group has read them. */
   async pass(topics = SCENE_TOPICS): Promise<void> {
     await this.write(topics);
     await this.catchUp(topics);
@@ -138,7 +144,7 @@ export class Stage {
       'the members have left',
       (history) => history.all('left').length === this.#members.length,
     );
-    // Their last work, and the check for what they have left behind.
+    // Give the members time to finish their last work, and to check for leaked timers, sockets and listeners.
     await sleep(POLL_MS);
   }
 
@@ -154,7 +160,10 @@ export class Stage {
     throw new Stuck(goal);
   }
 
-  /** An operator's tool. It names the store, because it may be used before the group has any offset. */
+  /**
+   * Returns a `GroupAdmin`, as an operator would use it. It is told the offset store of a ZooKeeper group, because it
+   * may be used before the group has stored any offset.
+   */
   admin(): GroupAdmin {
     const { kafka, group } = this.scene;
     const isInOneOfTwo = group.membership === 'zookeeper' && group.store !== 'dual';
@@ -165,7 +174,10 @@ export class Stage {
     );
   }
 
-  /** Starts a new cluster, and uses its ZooKeeper or all of it from now on. The members' addresses still lead to the old one. */
+  /**
+   * Replaces ZooKeeper, or the whole cluster, with a new and empty one. The addresses of the running members still lead
+   * to the old servers until `reroute` is called.
+   */
   async abandon(what: 'ZooKeeper' | 'cluster'): Promise<void> {
     const old = this.#servers;
     const next = await old.startAnother(this.scene);
@@ -182,7 +194,10 @@ export class Stage {
     this.#load = new Load(next, this.draw, this.record);
   }
 
-  /** Lets the members' addresses lead to the servers that are in use now. With a `shift`, each leads to another broker. */
+  /**
+   * Points the members' proxies at the servers that are in use now. With a `shift`, each broker's address leads to a
+   * different broker.
+   */
   reroute(shift = 0): void {
     const { zookeeperServers, brokers } = this.#addresses;
     const shifted = [...brokers.slice(shift), ...brokers.slice(0, shift)];

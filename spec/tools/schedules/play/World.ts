@@ -13,13 +13,18 @@ import {
   type Settings,
 } from '../plan/Schedule';
 
-/** Every broker can become the coordinator. */
+/**
+ * Gives the offsets topic one partition with a replica on each broker, so that any broker can become the coordinator.
+ */
 export const OFFSETS_TOPIC_SIZE = {
   'offsets.topic.num.partitions': '1',
   'offsets.topic.replication.factor': '3',
 };
 
-/** The times of classic members. Seeds would take more than four times as long with the default of 45 s. */
+/**
+ * Returns broker properties that give members with Kafka 4's protocol the session timeout and heartbeat interval of
+ * classic members. With the default timeout of 45 s, seeds would take more than four times as long.
+ */
 export function consumerProtocolTimes({ sessionMs }: GroupPlan): Record<string, string> {
   return {
     'group.consumer.session.timeout.ms': String(sessionMs),
@@ -59,7 +64,7 @@ export function addressesOf(
 /** What only embedded servers can do. */
 interface EmbeddedControls {
   readonly embedded: EmbeddedCluster;
-  /** Returns the offsets that it has used up. */
+  /** Appends an offset gap to the partition's log. Returns the gap's first offset and its size. */
   readonly leaveGap: (kind: GapKind, topic: string, partition: number) => { offset: number; size: number };
   /** Stores an offset of the group in Kafka at once, as the end of a transaction does. */
   readonly commitElsewhere: (partition: string, offset: number) => void;
@@ -81,9 +86,9 @@ export interface Servers extends Partial<EmbeddedControls> {
   };
   /** Waits until all replicas are in sync again after a fault. */
   untilRecovered(): Done;
-  /** Gives each partition another leader. */
+  /** Moves each partition of the topic to another leader. */
   moveLeaders(topic: string): Done;
-  /** Resolves with the offset of the first message. */
+  /** Writes the messages, and resolves with the offset of the first one. */
   produce(
     topic: string,
     partition: number,

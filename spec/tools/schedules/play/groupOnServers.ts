@@ -16,7 +16,7 @@ import type { Servers } from './World';
 const [OFFSET_COMMIT, LEAVE_GROUP, DESCRIBE_GROUPS] = [8, 13, 15];
 const OWNERS = `/consumers/${GROUP}/owners`;
 
-/** Beyond the end of every log. */
+/** An offset beyond the end of every log. */
 const STALE_OFFSET = 1_000_000;
 
 interface GroupState {
@@ -57,7 +57,10 @@ export async function storeStaleOffsets(servers: Servers, { group, topics }: Sch
   }
 }
 
-/** Version 2 is the one that all releases with migrations have. */
+/**
+ * Commits `STALE_OFFSET` for partition 0, and resolves with whether it was stored. Uses OffsetCommit version 2, which
+ * all releases that support a migration accept.
+ */
 function commitStaleOffset(servers: Servers, topic: string): Promise<boolean> {
   const nobody = new ByteWriter().string(GROUP).int32(-1).string('').int64(-1);
   const body = nobody.int32(1).string(topic).int32(1).int32(0).int64(STALE_OFFSET).string('').toBuffer();
@@ -77,7 +80,7 @@ async function groupInZookeeper({ cluster }: Servers): Promise<GroupState> {
   return { registered, owned: await ownerNodes(zookeeper) };
 }
 
-/** Does nothing if the member has no such node. */
+/** Deletes one of the member's owner nodes. Does nothing if the member has none. */
 export async function deleteOwnerNode(
   { cluster }: Servers,
   { member, pick }: Extract<Action, { kind: 'delete owner node' }>,
@@ -119,7 +122,7 @@ async function groupAtCoordinator(servers: Servers): Promise<GroupState> {
   };
 }
 
-/** Null if it is a classic group at the moment. */
+/** Describes a group that uses Kafka 4's protocol. Resolves with null if it is a classic group at the moment. */
 async function convertedGroup(servers: Servers): Promise<GroupState | null> {
   const body = new ByteWriter().noTags().compactLength(1).compactString(GROUP).int8(0).noTags().toBuffer();
   const read = (response: ByteReader) => {

@@ -6,7 +6,7 @@ import type { CommandPlan, Fault, Settings } from '../plan/Schedule';
 import type { Journal } from './Journal';
 import type { World } from './World';
 
-/** Many times what a command may wait for servers. */
+/** How long a command may run before it counts as hanging. This is many times longer than it may wait for servers. */
 const LIMIT_MS = 120_000;
 const POLL_MS = 20;
 
@@ -25,7 +25,7 @@ export async function playCommand(
     record({ member, ...fact }, atMs),
   );
   if (isKilled) {
-    // A real process takes a while to start.
+    // A real process takes a while to start, so count `forMs` from its first ZooKeeper session.
     while (!process.hasEnded && gateway.sessions('zookeeper').length === 0) await sleep(1);
     await sleep(forMs);
   } else {
@@ -33,6 +33,6 @@ export async function playCommand(
     if (!process.hasEnded) record({ type: 'leftover', member, what: 'a process that does not end' });
   }
   await process.kill();
-  await sleep(latency.frameMs + latency.writeMs + POLL_MS); // its last request still arrives
+  await sleep(latency.frameMs + latency.writeMs + POLL_MS); // lets the command's last request arrive
   await gateway.close();
 }

@@ -1,6 +1,7 @@
 /**
- * The scenes. Each has a rare event, such as an operator's command, after which the docs promise exactly where each partition
- * continues. Random faults would blur that promise, and would hardly ever give the event the circumstances that matter.
+ * Plays the scenes. Each has a rare event, such as an operator's command, after which the docs promise exactly where
+ * each partition continues. Scenes have no random faults, which would make several outcomes valid, and would hardly
+ * ever create the conditions in which the event matters.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -23,12 +24,12 @@ import type { Journal } from './Journal';
 import { Stage, Stuck } from './Stage';
 import type { World } from './World';
 
-/** The event hits the first topic. */
+/** If a scene's event affects only one topic, that is `TOPIC`. */
 const [TOPIC = '', OTHER = ''] = SCENE_TOPICS;
 const OLD_MESSAGES = 5;
-/** The larger default of `fetch.wait.max.ms`, and the way to the broker. */
+/** How long a fetch can be in flight: the larger default of `fetch.wait.max.ms`, plus network latency. */
 const LONGEST_FETCH_MS = 600;
-/** After this time without a commit, a renewal no longer waits for a partition to be quiet. */
+/** After this time without a commit, a member renews an offset even if its partition is still delivering messages. */
 const PATIENCE_MS = 15 * 60_000;
 
 const SCRIPTS: Readonly<Record<Scene['kind'], (stage: Stage) => Promise<void>>> = {
@@ -75,7 +76,7 @@ async function restart(stage: Stage): Promise<void> {
   await stage.stop();
 }
 
-/** The group reads new messages of topics that have older ones, or that it has read from the beginning. */
+/** Creates the topics, with or without old messages, starts the group, and lets it read some new messages. */
 async function begin(stage: Stage, oldMessages = stage.draw.one([0, OLD_MESSAGES])): Promise<void> {
   await stage.create(SCENE_TOPICS, oldMessages);
   await stage.start();
@@ -120,7 +121,7 @@ async function topicReturns(stage: Stage): Promise<void> {
   stage.record({ type: 'topic deleted' });
   await sleep(stage.draw.one([0.1, 1.1, 1.1, 1.1, 2]) * HOUR_MS);
   await stage.pass([OTHER]);
-  // More than the old topic had, so that its offsets are valid in the new one.
+  // The new topic gets more messages than the old one had, so that the old offsets are in range.
   await stage.create([TOPIC], 20);
   await stage.catchUp();
   await stage.pass();
@@ -135,7 +136,10 @@ async function offsetsDeletedInAStop(stage: Stage): Promise<void> {
   await stage.pass();
 }
 
-/** The members give up the topic for a while. Mostly it is newer than they are, so that they had to read all of it. */
+/**
+ * The members remove the topic's streams, an operator deletes its offsets, and the members add the streams again. In
+ * most seeds the topic is created after the members have started, so they had to read it from its first message.
+ */
 async function offsetsDeletedInARun(stage: Stage): Promise<void> {
   if (stage.draw.chance(0.3)) await begin(stage);
   else {
@@ -150,7 +154,7 @@ async function offsetsDeletedInARun(stage: Stage): Promise<void> {
     (history) => history.all('removed').length === stage.live.length,
   );
   await stage.write([TOPIC]);
-  // A coordinator refuses the deletion during a rebalance.
+  // Wait for the rebalance to end, because a coordinator refuses to delete offsets during one.
   await sleep(RENEWAL_MS);
   await deleteOffsets(stage);
   await stage.tell({ kind: 'add streams', member: '', topic: TOPIC });
@@ -179,8 +183,8 @@ async function resetOffsets(stage: Stage, topics: readonly string[], to: ResetTa
 }
 
 /**
- * While the group is stopped or suspended, one log loses messages that it has not read. The other loses just those that it
- * has read.
+ * Retention deletes messages while the group is stopped or suspended. Partition 0 loses messages that the group has not
+ * read. Partition 1 loses exactly those that it has read.
  */
 async function retention(stage: Stage): Promise<void> {
   const { embedded } = stage.servers;
@@ -189,7 +193,7 @@ async function retention(stage: Stage): Promise<void> {
   if (isStopped) await stage.stop();
   const suspended = await Promise.all(stage.live.map(({ process }) => process));
   for (const process of suspended) process.stall();
-  // Otherwise a fetch that is still waiting would get the messages.
+  // Wait until the fetches in flight have ended. Otherwise they would return the new messages.
   await sleep(LONGEST_FETCH_MS);
   const read = embedded.describeTopic(TOPIC);
   await stage.write(SCENE_TOPICS, OLD_MESSAGES);
@@ -214,11 +218,12 @@ async function otherClient(stage: Stage): Promise<void> {
   });
   await begin(stage);
   if (scene.isQuiet) await sleep(PATIENCE_MS + 3 * RENEWAL_MS);
-  // A coordinator group would lose the partition after `max.poll.interval.ms`.
+  // Only a ZooKeeper group gets work that outlasts `PATIENCE_MS`. In a coordinator group, the member would lose the
+  // partition after `max.poll.interval.ms`.
   const extraMs = scene.isQuiet && scene.group.membership === 'zookeeper' ? PATIENCE_MS : 0;
   for (const isLong of [true, false]) {
     const sinceMs = nowMs();
-    // The next round begins an interval after this one, and a message arrives at about that time.
+    // The next renewal begins `RENEWAL_MS` after this one. Write a message at about that time.
     await stage.until('an offset has been renewed', (history) =>
       history.all('commit').some(({ atMs }) => atMs > sinceMs),
     );
@@ -260,14 +265,17 @@ async function clusterReplaced(stage: Stage): Promise<void> {
   await stage.pass();
 }
 
-/** All connections to the brokers break. Those that are opened in the next seconds lead to the wrong broker, and stay open. */
+/**
+ * Breaks all connections to the brokers. For a few seconds, new connections reach the wrong broker, and they stay open
+ * afterwards.
+ */
 async function addressesSwapped(stage: Stage): Promise<void> {
   await stage.start();
   stage.record({ type: 'addresses swapped' });
   stage.reroute(stage.draw.between(1, BROKERS.length - 1));
   for (const { gateway } of stage.live) gateway.cutBrokers();
   await stage.write(SCENE_TOPICS);
-  // Any longer, and a session could expire, after which messages may repeat.
+  // The swap must be short. Otherwise a session could expire, after which messages may be repeated.
   await sleep(stage.draw.between(1_000, 3_500));
   stage.reroute();
   await stage.pass();
@@ -303,11 +311,12 @@ async function longDelay(stage: Stage): Promise<void> {
   const { embedded } = stage.servers;
   await stage.create(SCENE_TOPICS, 0);
   for (const partition of [0, 1]) embedded.moveLeader(TOPIC, partition, 1);
-  // Another stream on that broker keeps its fetcher going, which can hide a bug.
+  // Usually put the other topic on another broker. On the same one, its stream would keep the fetcher going, which can
+  // hide a bug.
   embedded.moveLeader(OTHER, 0, draw.chance(0.2) ? 1 : 2);
   await stage.start();
   await stage.pass();
-  // A batch that begins with this message is still filling up when the late one arrives.
+  // A batch that begins with this message is still filling up when the message with `LATE_KEY` arrives.
   await load.write(TOPIC, 0, 1);
   await sleep(draw.number(80));
   await load.write(TOPIC, 0, 1, () => LATE_KEY);
@@ -315,7 +324,7 @@ async function longDelay(stage: Stage): Promise<void> {
   const rounds = 12;
   for (let round = 0; round < rounds; round += 1) {
     await sleep(draw.number(LONG_DELAY_MS / rounds));
-    // In the second half, messages also pile up behind the late one.
+    // In the second half of the rounds, messages also pile up behind the delayed message.
     if (round < rounds / 2) await load.write(TOPIC, 1, draw.between(1, 5));
     else await stage.write(SCENE_TOPICS);
   }

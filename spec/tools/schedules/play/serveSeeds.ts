@@ -14,7 +14,7 @@ import { Journal } from './Journal';
 
 export interface Job {
   readonly seed: number;
-  /** Written if the seed fails, or always with `keepsTrace`. */
+  /** Where the trace is saved if the seed fails, or always with `keepsTrace`. */
   readonly traceFile: string;
   readonly keepsTrace: boolean;
   readonly countsExceptions: boolean;
@@ -44,8 +44,8 @@ interface Seed {
 type Play = (schedule: Schedule, journal: Journal) => Promise<void>;
 
 /**
- * Plays and checks the seeds that the parent process sends, one at a time. Returns a function that reports the current seed at
- * once, because this process will never finish it.
+ * Plays and checks the seeds that the parent process sends, one at a time. Returns a function to call if the event loop
+ * is blocked. It reports the current seed at once, because this process will never finish that seed.
  */
 export function serveSeeds(cluster: ClusterKind, play: Play): () => void {
   let playing: Seed | null = null;
@@ -57,7 +57,7 @@ export function serveSeeds(cluster: ClusterKind, play: Play): () => void {
     const seed = { job, schedule, journal };
     playing = seed;
     let violations: readonly Violation[] = [];
-    // If the checker throws, that must end the seed, too.
+    // An exception in the checker is reported like one in the schedule, so that the seed still gets a result.
     const error = await play(schedule, journal)
       .finally(() => (playing = null))
       .then(() => (violations = checkHistory(journal.history)))
@@ -67,7 +67,7 @@ export function serveSeeds(cluster: ClusterKind, play: Play): () => void {
   process.on('message', (job: Job) => void serve(job));
   process.on('disconnect', () => process.exit());
   return () => {
-    // The other rules need a whole history.
+    // Check only the rule about the event loop. The other rules need a complete history.
     if (playing) report(playing, [...eventLoopsTurn(playing.journal.history)], 'the simulation has stopped');
   };
 }

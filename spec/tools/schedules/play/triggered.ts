@@ -2,7 +2,10 @@ import type { Fact } from '../check/History';
 import { isCommand, type Fault } from '../plan/Schedule';
 import type { Journal } from './Journal';
 
-/** Proxies record these. In a simulation, what follows from a fact of a member would belong to that member's process. */
+/**
+ * The writes that a trigger counts. All of them are recorded by proxies. A member's own facts cannot serve as triggers,
+ * because the simulation would then run the fault as part of that member's process.
+ */
 const WRITES: readonly Fact['type'][] = ['commit', 'owner node', 'registration', 'state written'];
 
 /** Waits for the trigger of a fault, if it has one. Resolves with null if the signal is aborted first. */
