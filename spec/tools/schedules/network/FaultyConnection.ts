@@ -8,7 +8,10 @@ import { nowMs, STALL_MS, type WireFact } from '../check/History';
 import type { Latency, NetworkFault } from '../plan/Schedule';
 import type { Protocol } from './Protocol';
 
-/** After a silence, held frames arrive within this time. So those of an old connection may follow those of a new one. */
+/**
+ * When a silence ends, the frames that it has held back arrive within this time. So a frame of an old connection may
+ * arrive after the frames of a new one.
+ */
 export const RESEND_MS = 500;
 /** How long a coordinator tries to replicate a commit: the default of `offsets.commit.timeout.ms`. */
 const REPLICATION_MS = 5_000;
@@ -29,13 +32,13 @@ interface Pending {
   readonly request: Buffer;
   readonly sentMs: number;
   readonly arrivedMs: number;
-  /** The response, if the request is not passed on. */
+  /** The response that the proxy sends instead of forwarding the request; null if the server gets the request. */
   readonly refusal: Buffer | null;
 }
 
 /** Carries one connection between a member and a server. Applies the schedule's faults, and records what the member writes. */
 export class FaultyConnection {
-  /** The last ZooKeeper session or member id that the server has handed out on it. */
+  /** The last ZooKeeper session id or member id that the server has assigned on this connection. */
   session: string | null = null;
   watchesPhase = false;
   readonly #link: Link;
@@ -45,7 +48,10 @@ export class FaultyConnection {
 
   /** Requests without a response, oldest first. */
   readonly #pending: Pending[] = [];
-  /** When the last request ended. A server handles those of a connection in turn. */
+  /**
+   * When the last request ended. A server handles the requests of a connection one at a time, so the next one cannot
+   * have started earlier.
+   */
   #endedMs = 0;
   #isHandshake: boolean;
   #awaitsHandshake: boolean;
@@ -126,7 +132,7 @@ export class FaultyConnection {
     this.#sendRefusals();
   }
 
-  /** Responses keep the order of their requests. */
+  /** Sends the proxy's own responses that are next in line. Responses must keep the order of their requests. */
   #sendRefusals(): void {
     for (let refusal = this.#pending[0]?.refusal; refusal; refusal = this.#pending[0]?.refusal) {
       this.#pending.shift();

@@ -14,12 +14,12 @@ import { zookeeperProtocol } from './zookeeperProtocol';
 
 /** The network of one member: a proxy for each server, so that a fault can hit this member alone. */
 export class Gateway {
-  /** An isolated broker that still acts as the coordinator, and its release. */
+  /** An isolated broker that still acts as the coordinator, and its Kafka release. */
   deposed: { readonly broker: number; readonly kafka: string } | null = null;
   #latency: Latency;
   readonly #draw: Draw;
   readonly #record: (fact: WireFact) => void;
-  /** In the order of the servers. */
+  /** One proxy for each server, in the order in which the servers were passed to `open`. */
   readonly #proxies: FaultProxy[] = [];
   #connections: FaultyConnection[] = [];
   #faults: NetworkFault[] = [];
@@ -35,7 +35,7 @@ export class Gateway {
     return Object.fromEntries(await Promise.all(routes));
   }
 
-  /** New connections go to these servers instead of those that `open` has got. */
+  /** Sends new connections to these servers, instead of those that were passed to `open`. */
   leadTo(servers: readonly ServerAddress[]): void {
     for (const [index, proxy] of this.#proxies.entries()) proxy.target = servers[index] ?? proxy.target;
   }
@@ -55,7 +55,7 @@ export class Gateway {
     this.#faults.push(fault);
   }
 
-  /** Resolves when the frames that the fault has delayed have arrived. */
+  /** Ends the fault. Resolves when the frames that it has delayed have arrived. */
   async remove(fault: NetworkFault): Promise<void> {
     this.#faults = this.#faults.filter((one) => one !== fault);
     for (const connection of this.#connections) connection.faultIsOver();

@@ -3,12 +3,14 @@ import type { WireFact } from '../check/History';
 
 export type Journey = Pick<Extract<WireFact, { type: 'commit' }>, 'sentMs' | 'arrivedMs' | 'isAbandoned'>;
 
-/** What a faulty connection must understand of its frames, which come without their lengths. */
+/** What a `FaultyConnection` needs to know about a wire protocol. Frames are passed without their length prefix. */
 export interface Protocol {
   readonly server: 'zookeeper' | 'kafka';
   /** Whether a connection begins with a request and a response that have no id. */
   readonly hasHandshake: boolean;
-  /** The number at the start of the response to this request; null if that may come out of turn. */
+  /**
+   * Returns the request's correlation id or xid, with which its response starts; null if that may arrive out of order.
+   */
   idOf(request: Buffer): number | null;
   /** The ZooKeeper session or member id that this response hands out, if any. The request is null for a handshake. */
   sessionIn(request: Buffer | null, response: Buffer): string | null;
@@ -18,8 +20,8 @@ export interface Protocol {
   isWrite(request: Buffer): boolean;
   /** Whether a healthy server may hold back its response, to wait for messages or for other members. */
   mayWait(request: Buffer): boolean;
-  /** A response with a temporary error; null if there is none for this request. */
+  /** Returns a response with a temporary error, or null if this type of request is never made to fail. */
   refusalOf(request: Buffer, draw: Draw): Buffer | null;
-  /** @param response - null if the server has hung up */
+  /** Returns the facts to record for a request and its response. `response` is null if the server has hung up. */
   factsOf(request: Buffer, response: Buffer | null, journey: Journey): WireFact[];
 }

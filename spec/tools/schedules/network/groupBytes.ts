@@ -1,4 +1,4 @@
-/** Reads the partitions in the bytes that members of a coordinator group exchange, without the code under test. */
+/** Reads the partitions from the subscriptions and assignments of a classic group, without the code under test. */
 import { ByteReader } from '../../../support/produce/bytes';
 
 export function assignedIn(assignment: Buffer): string[] {

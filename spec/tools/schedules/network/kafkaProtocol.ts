@@ -26,14 +26,18 @@ const ERRORS: Partial<Record<ApiName, readonly KafkaErrorName[]>> = {
   OffsetCommit: [...OF_COORDINATORS, 'REQUEST_TIMED_OUT', 'UNKNOWN_SERVER_ERROR'],
   JoinGroup: [...OF_COORDINATORS, 'UNKNOWN_SERVER_ERROR'],
   SyncGroup: [...OF_COORDINATORS, 'REBALANCE_IN_PROGRESS'],
-  // With REBALANCE_IN_PROGRESS a coordinator renews the session, but a refused request does not reach it.
+  // REBALANCE_IN_PROGRESS is left out. It tells the member that its session was renewed, but a request that the proxy
+  // refuses never reaches the coordinator.
   Heartbeat: [...OF_COORDINATORS, 'ILLEGAL_GENERATION'],
   LeaveGroup: OF_COORDINATORS,
   ConsumerGroupHeartbeat: [...OF_COORDINATORS, 'UNKNOWN_SERVER_ERROR'],
   ConsumerGroupDescribe: OF_COORDINATORS,
 };
 
-/** After other errors, a commit may still be in the log of the next coordinator. */
+/**
+ * The errors that prove that a commit was not stored. After any other error, the commit may still be in the log of the
+ * next coordinator.
+ */
 const REFUSALS = (
   [
     'ILLEGAL_GENERATION',
@@ -69,7 +73,8 @@ export const kafkaProtocol: Protocol = {
     const request = new KafkaRequest(frame);
     const errors = request.api && ERRORS[request.api];
     if (errors === undefined) return null;
-    // As after two lost responses. The coordinator keeps such a member, and never sends this to one that leaves.
+    // A real coordinator sends FENCED_MEMBER_EPOCH after two lost responses, and keeps the member in the group. It
+    // never sends this error to a member that is leaving (negative epoch). Joins (epoch 0) are spared too.
     const mayBeFenced = (request.as('ConsumerGroupHeartbeat')?.memberEpoch ?? 0) > 0;
     return request.refusal(errorCodeOf(draw.one(mayBeFenced ? [...errors, 'FENCED_MEMBER_EPOCH'] : errors)));
   },

@@ -21,7 +21,7 @@ export const zookeeperProtocol: Protocol = {
 
   isWrite(request) {
     const operation = request.readInt32BE(4);
-    // The first operation of a transaction tells a new registration from a heartbeat, which only checks a node.
+    // In a multi request, the first operation decides. A new registration writes, but a heartbeat only checks a node.
     return [CREATE, DELETE, SET_DATA].includes(operation === MULTI ? request.readInt32BE(8) : operation);
   },
 
