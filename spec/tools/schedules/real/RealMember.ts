@@ -9,7 +9,7 @@ import type { ProcessPlan } from '../plan/Schedule';
 import type { MemberProcess } from '../play/World';
 
 const running = new Set<ChildProcessWithoutNullStreams>();
-// A stalled process would not notice that its parent is gone.
+// Kill the members on exit, because a stalled process would not notice that its parent is gone.
 process.on('exit', () => running.forEach((child) => child.kill('SIGKILL')));
 
 /** Controls a process that runs memberProgram.ts. */

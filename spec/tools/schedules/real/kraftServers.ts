@@ -10,7 +10,7 @@ import { WAIT_LIMIT_MS, waitFor } from '../../../support/waitFor';
 import { BROKERS, type Schedule } from '../plan/Schedule';
 import { consumerProtocolTimes, OFFSETS_TOPIC_SIZE, type Servers } from '../play/World';
 
-/** The embedded cluster behaves like 4.0.0. */
+/** The release of the real KRaft brokers. It differs from 4.0.0, which the embedded cluster imitates. */
 const RELEASE = '4.4.0';
 /** The last release that comes with a ZooKeeper. */
 const ZOOKEEPER_OF = '3.9.1';
@@ -56,7 +56,10 @@ export async function kraftServers({ group, zookeepers }: Schedule): Promise<Ser
   };
 }
 
-/** Otherwise the next fault could make the brokers themselves lose messages. */
+/**
+ * Throws unless every partition has all its replicas in sync. Until then, another fault could make the brokers
+ * themselves lose messages.
+ */
 async function isHealthy(brokers: readonly BrokerAddress[]): Promise<true> {
   for (const { topic, partitions } of (await ask(brokers, metadataRequest([]))).topics) {
     const behind = partitions.find(({ isr }) => isr.length < BROKERS.length);
@@ -66,7 +69,7 @@ async function isHealthy(brokers: readonly BrokerAddress[]): Promise<true> {
   return true;
 }
 
-/** Like Kafka's tools: puts another replica first, then elects the preferred leaders. */
+/** Moves the leaders as Kafka's tools do: puts another replica first, and then elects the preferred leaders. */
 async function moveLeaders(brokers: readonly BrokerAddress[], topic: string): Promise<void> {
   const partitionsOfTopic = async (): Promise<PartitionMetadata[]> =>
     (await ask(brokers, metadataRequest([]))).topics.find((one) => one.topic === topic)?.partitions ?? [];

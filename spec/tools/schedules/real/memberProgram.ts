@@ -1,4 +1,7 @@
-/** A member or a command in a process of its own. Reads commands from stdin, and writes what it sees to stdout. */
+/**
+ * Runs a member or a migration command in a process of its own. Reads the schedule's instructions from stdin, and
+ * writes facts to stdout.
+ */
 import { writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 
@@ -16,7 +19,7 @@ import { watchStalls } from './watchStalls';
 const STDOUT = 1;
 const PAUSE_MS = 5;
 
-/** Synchronous, so that a kill loses nothing. Blocks while the pipe is full. */
+/** Writes to stdout synchronously, so that a kill loses no fact. Blocks while the pipe is full. */
 function writeNow(text: string): void {
   for (let rest = Buffer.from(text); rest.length > 0;) {
     try {
@@ -36,7 +39,7 @@ watchEventLoop((stack) => {
   record({ type: 'spin', stack });
   process.kill(process.pid, 'SIGKILL');
 });
-// A stalled process gets this signal when the shell of a background run ends.
+// Ignore SIGHUP, which a stalled process gets when the shell of a background run ends.
 process.on('SIGHUP', () => undefined);
 redirect(() => routes);
 

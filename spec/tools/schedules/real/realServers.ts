@@ -46,7 +46,10 @@ export async function realServers({ kafka, zookeepers }: Schedule): Promise<Serv
   };
 }
 
-/** Otherwise the next fault could make the brokers themselves lose messages. */
+/**
+ * Throws unless every partition has all its replicas in sync. Until then, another fault could make the brokers
+ * themselves lose messages.
+ */
 async function isHealthy(cluster: RealCluster): Promise<true> {
   await using zookeeper = await cluster.zookeeper();
   for (const topic of await zookeeper.children('/brokers/topics')) {
@@ -60,7 +63,7 @@ async function isHealthy(cluster: RealCluster): Promise<true> {
   return true;
 }
 
-/** Like Kafka's tools: puts another replica first, then elects the preferred leaders. */
+/** Moves the leaders as Kafka's tools do: puts another replica first, and then elects the preferred leaders. */
 async function moveLeaders(cluster: RealCluster, topic: string): Promise<void> {
   await using zookeeper = await cluster.zookeeper();
   const partitions = (await statesOf(zookeeper, topic)).map(({ partition, leader }) => ({

@@ -1,10 +1,15 @@
 import { nowMs, STALL_MS, type Stall } from '../check/History';
 
 const LOOK_MS = 25;
-/** A request and its response take this many turns of a proxy's event loop, so their delays add up. */
+/**
+ * A stall is measured over this many turns of the event loop. A request and its response take that many turns in a
+ * proxy, so the delays of those turns add up.
+ */
 const TURNS = 4;
 
-/** Records when the timers of this process do not get to run. Its start does not count. */
+/**
+ * Records a stall when the timers of this process run late. The time that the process takes to start does not count.
+ */
 export function watchStalls(of: Stall['of'], record: (stall: Stall) => void): Disposable {
   let looks: number[] = [];
   return setInterval(() => {
