@@ -7,9 +7,9 @@ import type { ProcessPlan } from '../plan/Schedule';
 import type { MemberProcess } from '../play/World';
 import { SimulatedProcess, type Simulation } from './Simulation';
 
-/** A member whose events the simulation can hold back or drop, as an operating system does with those of a process. */
+/** A member in a simulated process. A stall holds back the process's events, and a kill drops them. */
 export class SimulatedMember implements MemberProcess {
-  /** After an orderly end: the objects that must not stay in memory. */
+  /** The objects that must be garbage-collected. Empty until the program has ended normally. */
   remains: WeakRef<object>[] = [];
   readonly #simulation: Simulation;
   readonly #process = new SimulatedProcess();

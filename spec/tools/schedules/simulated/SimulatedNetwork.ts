@@ -7,9 +7,9 @@ import type { SimulatedProcess, Simulation } from './Simulation';
 
 const FIRST_PORT = 10_000;
 
-/** The part of `node:net` that opens connections, without the operating system. */
+/** An in-memory replacement for `net.connect` and `net.createServer`. */
 export class SimulatedNetwork {
-  /** By port. */
+  /** The listening servers, by port. */
   readonly servers = new Map<number, SimulatedServer>();
   readonly #simulation: Simulation;
   #lastPort = FIRST_PORT;

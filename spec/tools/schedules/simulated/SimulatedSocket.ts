@@ -32,7 +32,7 @@ export class SimulatedSocket extends EventEmitter implements Handle {
   readonly #unread: Packet[] = [];
   #isPaused = false;
   #hasPeerEnded = false;
-  /** Where `onread` wants the next bytes. Node asks for it right after each read. */
+  /** The buffer that `onread` has provided for the next read. Node asks for it right after each read. */
   #room: Uint8Array | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
 
@@ -74,7 +74,7 @@ export class SimulatedSocket extends EventEmitter implements Handle {
     this.#process.handles.delete(this);
     if (error) process.nextTick(() => this.emit('error', error));
     this.#simulation.post(this.#process, 0, () => this.emit('close', error !== undefined));
-    // A real peer does not keep this end in memory.
+    // Unlink the two ends once both are closed, because a real socket does not keep its peer in memory.
     if (this.peer?.destroyed === true) this.peer = this.peer.peer = undefined;
     return this;
   }

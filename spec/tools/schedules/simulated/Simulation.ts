@@ -4,12 +4,12 @@ import type { Routes } from '../network/redirect';
 import { EventLoopTurn, ExitWarnings, NameLookUps } from './processWide';
 import type { SimulatedNames } from './SimulatedNames';
 
-/** Taken before it is replaced. */
+/** Node's own `setImmediate`, saved before `simulateTime` replaces it. */
 const realSetImmediate = setImmediate;
 
-/** Each event takes a little time, so that no two have the same. */
+/** Each event advances the clock by at least this much, so that no two events have the same time. */
 const STEP_MS = 0.002;
-/** Many times what any schedule needs. */
+/** These two limits end a simulation that would run forever. They are many times what any schedule needs. */
 const MAX_EVENTS = 5_000_000;
 const MAX_MS = 36_000_000;
 const EVENTS_PER_TURN = 200;
@@ -26,7 +26,7 @@ export class SimulatedProcess {
   names: SimulatedNames | undefined;
   /** Stands in for Node's `process`, so that a killed member takes its exit listener with it. */
   readonly emitter = new EventEmitter();
-  /** The connectors of one process share these three. */
+  /** These three objects exist once per process in the package, so each simulated process needs its own. */
   readonly exitWarnings = new ExitWarnings(this.emitter);
   readonly turn = new EventLoopTurn();
   readonly lookUps = new NameLookUps();
@@ -49,11 +49,14 @@ export interface SimulatedEvent {
 export class Simulation {
   nowMs = 1_000;
   current = new SimulatedProcess();
-  /** The next one is the last. Most new events are due soon, so they are inserted near the end. */
+  /** The pending events, latest first. Most new events are due soon, so they are inserted near the end. */
   #events: SimulatedEvent[] = [];
   #count = 0;
 
-  /** Events with the same time keep their order. */
+  /**
+   * Schedules an event for this process. Events that are due at the same time run in the order in which they were
+   * posted.
+   */
   post(process: SimulatedProcess, delayMs: number, run: () => void): SimulatedEvent {
     const event = { process, dueMs: this.nowMs + delayMs, run };
     this.#insert(event);
@@ -95,7 +98,7 @@ export class Simulation {
   }
 
   #next(): SimulatedEvent | undefined {
-    // Most timeouts are cancelled long before they are due.
+    // Drop cancelled events now and then, because most timeouts are cancelled long before they are due.
     if ((this.#count += 1) % 500 === 0) this.#events = this.#events.filter(({ run }) => run !== null);
     for (let event = this.#events.pop(); event !== undefined; event = this.#events.pop()) {
       const { process, dueMs, run } = event;

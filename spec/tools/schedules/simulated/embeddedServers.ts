@@ -9,7 +9,10 @@ type ClusterPlan = Pick<Schedule, 'seed' | 'kafka' | 'zookeepers' | 'group' | 'h
   readonly deletesTopics: boolean;
 };
 
-/** The brokers of the clusters that are starting. A cluster does not show them, since no user needs their logs and stores. */
+/**
+ * The brokers of the clusters that are starting, captured by the patch below. `EmbeddedCluster` does not expose them,
+ * because its users need no access to their logs and offset stores.
+ */
 const starting: EmbeddedKafka[] = [];
 const startBrokers = Reflect.get(EmbeddedKafka.prototype, 'start');
 EmbeddedKafka.prototype.start = function (this: EmbeddedKafka) {
@@ -22,7 +25,10 @@ export function embeddedServers(schedule: Schedule): Promise<EmbeddedServers> {
   return start({ ...schedule, deletesTopics: schedule.faults.some(({ kind }) => kind === 'recreate topic') });
 }
 
-/** With a simulated clock, waiting costs nothing, so the times are the defaults of real servers. */
+/**
+ * Starts an embedded cluster. Waiting costs nothing with a simulated clock, so the tick time and the initial rebalance
+ * delay are those of real servers.
+ */
 async function start({
   seed,
   kafka,

@@ -1,4 +1,6 @@
-/** Embedded brokers have neither transactions nor compaction. This leaves in their logs what those would leave. */
+/**
+ * Embedded brokers have neither transactions nor compaction. This file writes the offset gaps that those would leave.
+ */
 import { splitEntries } from '../../../../lib/testing/kafka/log/entryLayout';
 import type { PartitionLog } from '../../../../lib/testing/kafka/log/PartitionLog';
 import { readBatchHeader } from '../../../../lib/testing/kafka/log/recordBatch';
@@ -7,12 +9,12 @@ import { fetchHandler } from '../../../../lib/testing/kafka/requests/fetch';
 import { crc32c } from '../../../../lib/kafka/records/crc32c';
 import type { GapKind } from '../plan/Schedule';
 
-/** Places in a record batch. */
+/** Byte positions of fields in the header of a record batch. */
 const [CRC_AT, ATTRIBUTES_AT, FLAGS_AT, PRODUCER_ID_AT] = [17, 21, 22, 43];
 const [TRANSACTIONAL, CONTROL] = [0x10, 0x20];
 const [ABORT, COMMIT] = [0, 1];
 const PRODUCE_VERSION = 7;
-/** The transactions of one producer all commit, and those of the other all abort. So a batch shows how it has ended. */
+/** One producer commits all its transactions, and the other aborts all. So a batch's producer id shows the outcome. */
 const [COMMITTING_PRODUCER, ABORTING_PRODUCER] = [1, 2];
 const COMPACTED_MESSAGES = 3;
 const ABORTED: OutgoingMessage = { key: null, value: Buffer.from('aborted') };
@@ -32,7 +34,9 @@ function markerOf(type: number): OutgoingMessage {
   return { key: Buffer.from([0, 0, 0, type]), value: Buffer.alloc(6) };
 }
 
-/** The log refuses transactional batches, so this changes an ordinary one after it is stored. */
+/**
+ * Appends a transactional batch. The log refuses those, so this stores an ordinary batch and then patches its header.
+ */
 function append(log: PartitionLog, messages: OutgoingMessage[], producerId: number, flags: number): void {
   const records = encodeRecords(messages, { format: 2, codec: 'none', timestampMs: Date.now() });
   const { baseOffset } = log.append(records, PRODUCE_VERSION);

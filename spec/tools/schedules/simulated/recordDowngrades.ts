@@ -1,7 +1,7 @@
 import { GroupCoordinator } from '../../../../lib/testing/kafka/groups/GroupCoordinator';
 import type { Fact } from '../check/History';
 
-/** Reports each group that embedded brokers convert back to the classic protocol. No response shows that. */
+/** Records when embedded brokers convert a group back to the classic protocol, which none of their responses shows. */
 export function recordDowngrades(record: (fact: Fact) => void): void {
   const downgrade = Reflect.get(GroupCoordinator.prototype, 'downgrade');
   GroupCoordinator.prototype.downgrade = function (this: GroupCoordinator, group) {

@@ -38,7 +38,7 @@ class Timer implements Handle {
     return this;
   }
 
-  /** Such a timer does not keep a process alive, but it is a leak all the same. */
+  /** Does nothing. A timer that is left running counts as a leak, even if it would not keep the process alive. */
   unref(): this {
     return this;
   }
@@ -49,7 +49,7 @@ class Timer implements Handle {
   }
 }
 
-/** Replaces the clocks and timers of this process for good. */
+/** Permanently replaces the clocks and timers of this process with simulated ones. */
 export function simulateTime(current: () => Simulation): void {
   const starter =
     (repeats: boolean) =>
