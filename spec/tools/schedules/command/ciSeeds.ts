@@ -5,7 +5,10 @@ import { seedRange } from './runSeeds';
 export const TEST_SEEDS = seedRange(1, 2);
 
 const DEFECT_SEEDS = DEFECTS.map(({ searchFrom = 1 }) => searchFrom);
-/** Without these, CI would reach no `forEach` with one slot among faults, no aborted messages, no compaction gap, and no work that fails and is retried. */
+/**
+ * Extra seeds for situations that CI would otherwise not reach: `concurrency: 1` during faults, aborted messages,
+ * compaction gaps, and work that fails and is retried.
+ */
 const SITUATION_SEEDS = [17, 22, 26];
 
 /** The seeds that CI plays, including those of `npm test`. */

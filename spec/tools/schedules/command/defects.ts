@@ -5,9 +5,12 @@ import type { Rule } from '../check/Violation';
 /** A bug that is put into the package on purpose, to show that the schedules find it. */
 export interface Defect {
   readonly name: string;
-  /** The rule that it must break. */
+  /** The rule that the checker must report as violated. */
   readonly rule: Rule;
-  /** The seed that found it last, which CI plays. If it is in a `Series`, only that is searched. */
+  /**
+   * The seed that last found the defect (default 1). CI plays it, and the search starts there. If the seed is in the
+   * series `MIGRATIONS` or `CONSUMER_PROTOCOL`, only that series is searched.
+   */
   readonly searchFrom?: number;
   readonly edits: readonly Edit[];
 }

@@ -42,7 +42,7 @@ async function play(run: Options): Promise<number> {
   const range = `${seeds.length} seeds from ${seeds[0]} to ${seeds.at(-1)}`;
   console.log(`Playing ${seeds.length === 1 ? `seed ${seeds[0]}` : range} on ${run.cluster} servers`);
   setInterval(() => console.log(`... ${progress()}`), PROGRESS_MS).unref();
-  // Also after Ctrl-C.
+  // Print the totals on exit, so that they also appear after Ctrl-C.
   process.on('exit', () => {
     if (run.printsSituations) {
       printCounts(situations);
@@ -87,6 +87,6 @@ async function main(): Promise<number> {
   return 2;
 }
 
-// The workers end with this process.
+// Exit normally on these signals, so that the exit listeners run. The workers end with this process.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 void main().then((code) => (process.exitCode = code));

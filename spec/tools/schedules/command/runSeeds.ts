@@ -11,7 +11,7 @@ import type { Job, Result } from '../play/serveSeeds';
 import { bundle, ROOT } from './bundle';
 
 const FOLDER = path.join(ROOT, 'build', 'schedules');
-/** Only ends a seed that hangs. */
+/** The timeout for one seed. Only a seed that hangs should reach it. */
 const SEED_LIMIT_MS = 540_000;
 
 export interface Run {
@@ -19,7 +19,7 @@ export interface Run {
   readonly seeds: readonly number[];
   /** How many seeds are played at once. */
   readonly parallel: number;
-  /** A deliberate defect. */
+  /** A deliberate defect to compile into the package. */
   readonly defect?: { readonly name: string; readonly edits: readonly Edit[] } | undefined;
   /** The commit whose package the members run. Default: the working tree. */
   readonly commit?: string | undefined;
@@ -54,9 +54,9 @@ export async function runSeeds({
   const cleanUp = (): void => rmSync(folder, { recursive: true, force: true });
   const program = path.join(folder, 'main.js');
   const source = (file: string): string => path.join(__dirname, '..', file);
-  // Faults cause many errors, whose stacks take time. A seed that is repeated alone has them.
+  // Faults cause many errors, and capturing their stack traces is slow. So only a run of a single seed has them.
   const stacks = `--stack-trace-limit=${seeds.length === 1 ? 10 : 0}`;
-  // A function that waits for the compiler's thread keeps its objects, so that they look like a leak.
+  // A function that is queued for V8's background compiler keeps its objects alive, which would look like a leak.
   const compiler = '--no-concurrent-recompilation';
   const startWorker = (): ChildProcess =>
     cluster === 'real'
@@ -89,7 +89,7 @@ export async function runSeeds({
       results.push(result);
       if (onResult?.(result) === 'stop') next = Infinity;
       if (result.error === null) continue;
-      // Parts of the schedule may still be running.
+      // After an error, replace the worker, because parts of the schedule may still be running in it.
       await end(worker);
       worker = undefined;
     }
