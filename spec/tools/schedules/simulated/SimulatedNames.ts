@@ -8,11 +8,11 @@ import type { SimulatedNetwork } from './SimulatedNetwork';
 import type { SimulatedSocket } from './SimulatedSocket';
 import type { Simulation } from './Simulation';
 
-/** What the brokers advertise. */
+/** The host name that the brokers advertise. */
 export const BROKER_NAME = 'broker.test';
 
 const ADDRESSES = ['127.0.0.2', '127.0.0.3', '127.0.0.4'];
-/** How often other addresses become the bad ones. Open connections are not affected. */
+/** How often the bad addresses are chosen again. Open connections are not affected. */
 const CHANGE_MS = 20_000;
 const BEHAVIOURS = ['works', 'refuses', 'hangs up', 'is silent'] as const;
 
@@ -21,7 +21,7 @@ type BadPorts = Readonly<Record<Exclude<Behaviour, 'works'>, number>>;
 
 export type LookUpCallback = (error: Error | null, found?: readonly LookupAddress[]) => void;
 
-/** Starts the servers that stand behind all bad addresses. */
+/** Returns a port for each way in which an address can be bad, and starts the servers that hang up or stay silent. */
 export function listenAtBadPorts(network: SimulatedNetwork): BadPorts {
   const listen = (accept: Parameters<SimulatedNetwork['createServer']>[1]): number =>
     network.createServer({}, accept).listen(0).address().port;
@@ -32,7 +32,7 @@ export function listenAtBadPorts(network: SimulatedNetwork): BadPorts {
   };
 }
 
-/** The same settings, with names instead of addresses. */
+/** Returns the settings with host names instead of IP addresses. */
 export function byName(settings: Settings): Settings {
   const named = (key: string, name: string): Settings =>
     key in settings ? { [key]: String(settings[key]).replaceAll(HOST, name) } : {};
@@ -44,8 +44,8 @@ export function byName(settings: Settings): Settings {
 }
 
 /**
- * The names as one process sees them. Each has three addresses, of which at least one works. After the first, many look-ups
- * are slow or fail. Unlike a fault, this lasts for the whole run.
+ * Simulates DNS for one process. Each name has three addresses, of which at least one works. The first look-up of a
+ * name succeeds quickly, but many later ones are slow or fail. Unlike a fault, this lasts for the whole run.
  */
 export class SimulatedNames {
   readonly #simulation: Simulation;
@@ -70,7 +70,7 @@ export class SimulatedNames {
     const fails = isKnown && this.#draw.chance(0.25);
     this.#record({ type: 'look-up', host, delayMs, fails, overlaps: this.#running.has(host) });
     this.#running.add(host);
-    // Not a timer, which would count as left behind: nobody can cancel a look-up.
+    // Post an event instead of starting a timer. A look-up cannot be cancelled, so it must not count as a leak.
     this.#simulation.post(this.#simulation.current, delayMs, () => {
       this.#running.delete(host);
       this.#answered.add(host);

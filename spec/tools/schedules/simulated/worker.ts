@@ -23,9 +23,14 @@ import { SimulatedNetwork } from './SimulatedNetwork';
 import { simulateTime } from './simulateTime';
 import { Simulation } from './Simulation';
 
-/** All members share this process, so some findings cannot name one. */
+/**
+ * The member name for crashes and leaks that cannot be traced to one member, because all members share this process.
+ */
 const SOMEBODY = 'a member';
-/** A forced garbage collection also discards compiled code. After each seed, it would triple the time of a run. */
+/**
+ * Only two in this many seeds check for memory leaks. The check forces a garbage collection, which also discards
+ * compiled code. Doing that after each seed would triple the time of a run.
+ */
 const SEEDS_PER_COLLECTION = 500;
 
 let simulation = new Simulation();
@@ -44,7 +49,7 @@ Object.assign(dns, {
   lookup: (host: string, _options: unknown, callback: LookUpCallback) =>
     simulation.current.names?.lookUp(host, callback),
 });
-// The ids of clusters and topics appear in the traces.
+// The ids of clusters and topics appear in the traces, so they must depend only on the seed.
 Object.assign(crypto, {
   randomUUID: () => Array.from({ length: 32 }, () => Math.floor(Math.random() * 16).toString(16)).join(''),
 });
