@@ -29,7 +29,7 @@ export interface ZookeeperRecord {
   /** Whether a read asked for a watch. */
   readonly watch: boolean;
   readonly ephemeral: boolean;
-  /** The sequence number (`nextInOrder`) at which the request arrived from the client, or the event from the server. */
+  /** When the proxy received this request or watch event, as a sequence number from `nextInOrder`. */
   readonly sentAt: number;
   readonly sentMs: number;
   /** The sequence number at which the response was passed to the client; Infinity until then. */
