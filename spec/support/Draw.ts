@@ -18,7 +18,7 @@ export class Draw {
     return least + this.number(most - least + 1);
   }
 
-  /** Returns true with this probability. */
+  /** Returns true with the probability `share`, from 0 to 1. */
   chance(share: number): boolean {
     return this.#random() < share;
   }

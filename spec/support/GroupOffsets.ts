@@ -11,8 +11,8 @@ interface Coordinator extends BrokerAddress {
 }
 
 /**
- * Reads and writes the offsets that a group has stored with its coordinator. It has its own encoder, so it does not
- * depend on the code under test. Each call looks up the coordinator and retries until it responds.
+ * Reads and writes the offsets that a group has stored with its coordinator. This class has its own encoder, so it does
+ * not depend on the code under test. Each call looks up the coordinator, and retries until the coordinator responds.
  */
 export class GroupOffsets {
   readonly #brokers: readonly BrokerAddress[];

@@ -12,23 +12,23 @@ const LOG_LINES = 400;
 export interface LineProcessOptions {
   readonly command: string;
   readonly args: readonly string[];
-  /** The network namespace to run in. Default: that of this process. */
+  /** The network namespace in which the child runs. Default: the parent's namespace. */
   readonly namespace?: string | undefined;
-  /** Called for each line of stdout. Returns `false` if the line belongs to the log. */
+  /** Called for each line of stdout. If the callback returns `false`, the line is kept as log output. */
   readonly onLine: (line: string) => boolean;
   /** Called for each line of stderr, which also goes to the log. */
   readonly onErrorLine?: (line: string) => void;
 }
 
 /**
- * A process that communicates in lines of text. It must exit when its stdin ends, so that it cannot outlive this
- * process.
+ * A child process that communicates in lines of text. The program must exit when its stdin ends, so that it cannot
+ * outlive its parent.
  */
 export class LineProcess {
   /** Resolves with the exit code or signal when the process has exited and its output has been read. */
   readonly exited: Promise<string>;
   readonly #child: ChildProcessWithoutNullStreams;
-  /** The last lines of stderr, and of stdout lines that belong to the log. */
+  /** The child's latest log output: all of stderr, and the stdout lines for which `onLine` returned `false`. */
   readonly #log: string[] = [];
   /** A shell that kills the child if this process ends while the child is suspended. See `guard`. */
   #guard: ChildProcess | null = null;

@@ -5,7 +5,7 @@ import type { ZookeeperAdmin } from './cluster/ZookeeperAdmin';
 
 const PAUSE_MS = 2;
 
-/** Polls a node through one server, to find out when it disappeared there. */
+/** Polls a znode on one ZooKeeper server, to find out when that server deleted the znode. */
 export class NodeSights implements AsyncDisposable {
   /** `performance.now()` when the last request that still found the node was sent. The node disappeared later. */
   presentAtMs = 0;

@@ -25,14 +25,14 @@ export interface Reader extends AsyncDisposable {
   /** Resolves after this many messages, and fails if there are more. */
   untilRead(count: number): Promise<readonly Message[]>;
   untilErrors(count: number): Promise<ReadOn['errors']>;
-  /** Resolves when both the member's position and the high watermark that it knows are `end`. */
+  /** Resolves when the member reports `end` as both its position and the partition's high watermark. */
   untilAtEnd(end: number): Promise<void>;
 }
 
 /** One broker of a release and that release's own producers, for specs about single messages. */
 export class OneBroker implements AsyncDisposable {
   readonly cluster: RealCluster;
-  /** The specs' own producer. It looks up offsets, and writes data that no correct producer writes. */
+  /** A producer written for the specs, used to look up offsets and to write data that no correct producer would. */
   readonly asking: Producer;
   readonly zookeeper: ZookeeperAdmin;
   /** The JVM producers, by their options as JSON. */
@@ -86,7 +86,7 @@ export class OneBroker implements AsyncDisposable {
     return readerOf(await this.member(topic, options));
   }
 
-  /** The position stored in ZooKeeper for the topic's default group; null if there is none. */
+  /** Returns the offset that the group `group-TOPIC` has committed to ZooKeeper, or null if there is none. */
   async stored(topic: string, partition = 0): Promise<number | null> {
     const node = await this.zookeeper.get(`/consumers/group-${topic}/offsets/${topic}/${partition}`);
     return node?.data == null ? null : Number(node.data.toString());
@@ -99,7 +99,10 @@ export class OneBroker implements AsyncDisposable {
     await this.zookeeper.create(`${parent}/0`, String(nextOffset));
   }
 
-  /** Resolves when the log ends at this offset. Transaction markers are written after the response to a commit. */
+  /**
+   * Waits until partition 0 ends at `offset`. Specs need this after committing a transaction, because the broker writes
+   * the transaction marker only after it has responded.
+   */
   async untilEnd(topic: string, offset: number): Promise<void> {
     await waitFor(async () => (await this.asking.offset(topic, 0)) === offset, {
       timeoutMs: LIMIT_MS,
@@ -129,7 +132,7 @@ function readerOf(member: LocalMember): Reader {
       return read.errors;
     },
     async untilAtEnd(end) {
-      // The member may know an older end: a transaction's marker is written some time after its last message.
+      // Wait for the high watermark too, because a transaction marker raises it some time after the last message.
       await until(`the end at ${end}`, () => {
         const [position] = member.connector.ownedPartitions();
         return position?.highWatermark === end && position.nextOffset === end;

@@ -12,7 +12,7 @@ export interface Reply {
   readonly body: string;
 }
 
-/** The events that one page has received. */
+/** The server-sent events that one client, acting as a browser page, has received from the monitor. */
 export interface EventFeed extends Disposable {
   readonly received: { readonly [Name in keyof Events]: Events[Name][] };
   /** Waits until the latest event of this name is as expected. */

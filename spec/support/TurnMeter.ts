@@ -5,8 +5,8 @@ export function holdUp(ms: number): void {
 }
 
 /**
- * Counts the work done between two turns of the event loop. If each piece of work takes a fixed minimum time, the
- * count has an upper limit on every machine: a slower one does less.
+ * Counts the pieces of work done between two turns of the event loop. If each piece takes a fixed minimum time, a spec
+ * can assert an upper limit on any machine, because a slower machine only lowers the count.
  */
 export class TurnMeter implements Disposable {
   /** The highest number of `add` calls between two turns of the event loop. */

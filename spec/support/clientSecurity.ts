@@ -19,7 +19,7 @@ export const ALL_ACCESSES: readonly Access[] = [
   ...MECHANISMS.map((mechanism) => ({ protocol: 'SASL_SSL', mechanism }) as const),
 ];
 
-/** The settings of a member that connects to brokers of `securedBrokers`. */
+/** Returns the security settings that a member needs for a cluster configured by `securedBrokers`. */
 export async function settingsFor(
   { protocol, mechanism }: Access,
   { username, password }: { username: string; password: string } = {

@@ -1,4 +1,4 @@
-/** Returns a copy with one bit of that text changed, or the same bytes if the text does not occur. */
+/** Returns a copy of `bytes` with one bit flipped where `text` first occurs, or `bytes` itself if `text` is absent. */
 export function flipped(bytes: Buffer, text: string): Buffer {
   const at = bytes.indexOf(text);
   if (at < 0) return bytes;

@@ -1,4 +1,7 @@
-/** Whether to test all releases, kinds of member and planted defects (INTEROP=full) instead of the usual selection. */
+/**
+ * Whether INTEROP=full is set. Specs then cover all releases, kinds of member and deliberately injected bugs, instead
+ * of the usual selection.
+ */
 export function isFull(): boolean {
   return process.env['INTEROP'] === 'full';
 }

@@ -1,6 +1,7 @@
 /**
- * Matches a message by its key words, so that it can be reworded. In `group.id … missing`, each ` … ` stands for any
- * text. A number matches only a whole one: `line 1` does not match "line 12".
+ * Builds a regex that matches only the key words of a message, so that rewording the message does not break specs. In a
+ * pattern such as `group.id … missing`, ` … ` stands for any text. Numbers must match in full: `line 1` does not match
+ * "line 12".
  */
 export function keywords(pattern: string): RegExp {
   const parts = pattern.split(' … ').map((part) =>

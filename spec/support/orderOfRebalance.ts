@@ -56,7 +56,7 @@ export function stepsIn(
     .map(({ at, payload: { step } }) => ({ at, step }));
 }
 
-/** The steps and the outcome of each completed attempt. */
+/** Returns the steps and the outcome of each rebalance attempt that the member has completed. */
 export function attemptsOf(
   member: TracedMember,
 ): { readonly steps: readonly string[]; readonly end: 'success' | 'nothing' | 'failure' }[] {
@@ -93,9 +93,9 @@ export class PartitionTrace {
   }
 
   /**
-   * The first request for releasing the owner node. Responses arrive in the order of the requests, and the node is
-   * read before it is removed. So the removal alone does not show whether the member waited for the response to the
-   * commit.
+   * The first request that the member sends to release the partition: usually a read of the owner node, which precedes
+   * the delete. Use this request to check that the member waited for the response to its commit. The delete cannot show
+   * that, because it waits for the read, and ZooKeeper always answers the read after the commit.
    */
   get releaseBegin(): ZookeeperRecord {
     const first = this.#records.find(
@@ -110,8 +110,8 @@ export class PartitionTrace {
   }
 
   /**
-   * The last creation of the owner node. Earlier attempts may have created it too, and removed it because of a
-   * conflict on another partition.
+   * The last request that created the owner node. Earlier rebalance attempts may also have created the node, and then
+   * removed it because of a conflict on another partition.
    */
   get claim(): ZookeeperRecord {
     const claim = this.#records.findLast(

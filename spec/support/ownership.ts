@@ -47,7 +47,7 @@ function javaHash(text: string): number {
   return Buffer.from(text, 'ascii').reduce((hash, code) => (Math.imul(31, hash) + code) | 0, 0);
 }
 
-/** The thread ids in the owner nodes by "topic/partition". Default: of all topics of the group. */
+/** Reads the group's owner nodes, and returns their thread ids by "topic/partition". `topics` defaults to all. */
 export async function ownersOf(
   zookeeper: ZookeeperAdmin,
   group: string,
@@ -84,8 +84,8 @@ export interface OwningMember {
 }
 
 /**
- * Resolves when ZooKeeper and the members agree that each has its `range` assignment. Each member must have one
- * stream.
+ * Resolves when both the owner nodes in ZooKeeper and the members' own reports match the expected `range` assignment.
+ * Each member must have exactly one stream.
  */
 export async function untilRanges(
   zookeeper: ZookeeperAdmin,

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
-/** The code blocks between this heading of a page in docs/ and the next one. */
+/** Returns the code blocks of a page in docs/ that stand between `heading` and the next heading. */
 export function blocksOf(page: string, heading: string, language = '[jt]s'): string[] {
   const text = readFileSync(path.join(__dirname, '../../docs', page), 'utf8');
   const section = text.split(/^#+ /m).find((one) => one.startsWith(`${heading}\n`)) ?? '';

@@ -3,8 +3,8 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 
 /**
- * Fills the cache of tsx before the tests of the file. Otherwise their first processes would each compile the library
- * within the limit for their start, which takes minutes on a busy machine.
+ * Fills the compile cache of tsx before the tests of a spec file. Otherwise, the first child processes would each have
+ * to compile the library within their startup timeout, and compiling takes minutes on a busy machine.
  *
  * @param modules - paths from the root of the project
  */

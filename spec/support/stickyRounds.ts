@@ -48,7 +48,10 @@ function entriesOf(plan: Plan): { memberId: string; topic: string; key: string }
   );
 }
 
-/** The claimed partitions that the plan gives to a member that is not a claimant of the highest generation. */
+/**
+ * Returns the partitions that the plan moves away from their previous owner. If several members claim a partition, any
+ * claimant with the highest generation counts as its previous owner.
+ */
 export function movedBy(plan: Plan, members: readonly ClaimingMember[]): string[] {
   return entriesOf(plan).flatMap(({ memberId, key }) => {
     const claimants = claimantsOf(members, key);
@@ -58,8 +61,8 @@ export function movedBy(plan: Plan, members: readonly ClaimingMember[]): string[
 }
 
 /**
- * Runs both rounds of a cooperative rebalance, and lists the rules that they break. It shares no logic with the
- * assignor.
+ * Runs both rounds of a cooperative rebalance, and lists in `faults` the rules that the assignments break. The checks
+ * share no logic with the assignor.
  */
 export async function checkedRebalance(
   members: readonly ClaimingMember[],

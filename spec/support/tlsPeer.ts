@@ -10,7 +10,7 @@ export interface Handshake {
   readonly cipher: string;
 }
 
-/** Connects with the TLS settings of a connector to a server for localhost that requests a client certificate. */
+/** Starts a local TLS server that requests a client certificate, and connects to it with these connector settings. */
 export async function handshakeWith(options: TlsOptions, settings: object): Promise<Handshake> {
   const required = { 'group.id': 'g', 'zookeeper.connect': 'localhost', 'security.protocol': 'SSL' };
   const secureContext = resolveConfig({ ...required, ...settings }).security.tls?.contexts.current();

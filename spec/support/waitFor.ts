@@ -26,8 +26,8 @@ export interface WaitOptions {
 type Truthy<T> = Exclude<T, false | 0 | '' | null | undefined>;
 
 /**
- * Calls `condition` repeatedly and resolves with its first truthy value. If it throws, it is called again, because the
- * polled service is often still starting.
+ * Calls `condition` repeatedly and resolves with its first truthy value. If `condition` throws, polling continues,
+ * because the polled service is often still starting.
  */
 export async function waitFor<T>(
   condition: () => T | Promise<T>,

@@ -1,20 +1,21 @@
 import { clusterKind } from './cluster/clusterKinds';
 
-/** The most that the clocks advance between two readings. */
+/** The most that the patched clocks advance between two readings. The rest of a longer gap counts as a stall. */
 const MAX_STEP_MS = 50;
 const READ_EVERY_MS = 10;
 
-/** A monotonic time that includes stalls, as timers do. */
+/** Returns the real monotonic time, which timers also use. `useClocksWithoutStalls` does not affect it. */
 export function realMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
 /**
  * Makes `performance.now()` and `Date.now()` leave out the time in which this process does not get to run, for the
- * tests of the file or describe block. Otherwise, a busy machine can end a short session that a test needs alive.
- * `blockEventLoop` is left out too, but `holdUp` counts. Real servers have their own clocks, so nothing changes with them.
+ * tests of the file or describe block. Otherwise, a busy machine can expire a short session that a test needs alive.
+ * Time spent in `blockEventLoop` is also left out, but time spent in `holdUp` counts. With real servers, which have
+ * their own clocks, this function does nothing.
  *
- * Call this after `useCluster`, so that the cluster has stopped when the clocks catch up.
+ * Call this after `useCluster`, so that the cluster has stopped before the clocks jump back to the real time.
  */
 export function useClocksWithoutStalls(): void {
   if (clusterKind() === 'real') return;

@@ -6,7 +6,7 @@ import { partitionOf, type Delivered, type Excuse } from './deliveries';
 const POLL_MS = 5;
 
 interface PartitionHistory {
-  /** The offsets that polling has seen in ZooKeeper. A gap between two versions means that it missed a write. */
+  /** The committed offsets seen in ZooKeeper. A gap between two versions means that polling missed a write. */
   readonly stored: { readonly zxid: bigint; readonly version: number; readonly nextOffset: number }[];
   readonly claims: { readonly zxid: bigint; readonly thread: string }[];
 }
@@ -34,8 +34,9 @@ export class ClaimHistory implements AsyncDisposable {
   }
 
   /**
-   * A Scala member reads the offset before it claims the partition. It may therefore start at the offset that was
-   * stored before the release, and may repeat the one message it had already peeked at.
+   * Allows the duplicates that arise because a Scala member reads the offset before it claims the partition. The member
+   * may start at the offset from before the previous owner's last commit, and may also repeat the one message that it
+   * had already peeked at.
    */
   readBeforeClaim(consumerId: string): Excuse {
     return (repetition) => {
@@ -54,9 +55,9 @@ export class ClaimHistory implements AsyncDisposable {
   }
 
   /**
-   * A Scala member commits and releases a partition without waiting for its streams. A stream that is between `hasNext()`
-   * and `next()` then still delivers one message: the one at the stored offset, where the next owner starts. A stream
-   * that has just taken a chunk from its queue even delivers all of that chunk.
+   * Allows the duplicates that arise because a Scala member commits and releases a partition without waiting for its
+   * streams. A stream that is between `hasNext()` and `next()` still delivers the message at the stored offset, where
+   * the next owner starts. A stream that has just taken a chunk from its queue even delivers that whole chunk.
    */
   deliveredAfterRelease(member: ScalaMember): Excuse {
     const { consumerId } = member;
@@ -75,7 +76,8 @@ export class ClaimHistory implements AsyncDisposable {
       const isExplained = ownerships.some(({ start, earlier }, n) => {
         if (ownerships[n - 1]?.isScala !== true) return false;
         if (start === offset) return true;
-        // The member would also fetch such a chunk if another one had set the offset back, or had failed to commit.
+        // Do not excuse the chunk if the duplicate may come from another member's bug instead: moving the stored offset
+        // back, or failing to commit.
         const wasSetBack = earlier.some((nextOffset) => nextOffset > offset);
         const wasLeftUncommitted =
           by.some((id) => id !== consumerId) &&

@@ -41,7 +41,7 @@ export interface DeliveryReport {
 
 export interface Expectations {
   readonly excuses?: readonly Excuse[];
-  /** The end offsets by "topic/partition", if the logs contain nothing but the produced messages. */
+  /** The end offsets by "topic/partition". Set this only if the logs contain nothing but the produced messages. */
   readonly ends?: ReadonlyMap<string, number> | undefined;
 }
 
@@ -117,7 +117,10 @@ function valueOf(message: Produced): string {
   return `${partitionOf(message)} "${String(message.value)}"`;
 }
 
-/** Lists a member's out-of-order messages. Its offset may go back only to a message that is delivered twice or more. */
+/**
+ * Lists the messages that a member received out of order. A step back in offsets is not listed if that message was
+ * delivered more than once, because duplicates are checked separately.
+ */
 function outOfOrder({ consumerId, messages }: Receiver, byMessage: ReadonlyMap<string, unknown[]>): string[] {
   const last = new Map<string, number>();
   return messages.flatMap((message) => {

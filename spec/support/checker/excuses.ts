@@ -2,13 +2,13 @@
 import type { ConnectorEvents } from '../../../lib';
 import { messageOf, partitionOf, Receiver, type Delivered, type Excuse } from './deliveries';
 
-/** The recorded messages and events of a member that runs this connector. `at` puts both in one order. */
+/** The recorded messages and events of a member that runs this connector. Both share the sequence number `at`. */
 export interface Recorded extends Receiver {
   readonly messages: readonly (Delivered & { readonly at: number })[];
   readonly events: readonly { readonly at: number; readonly event: string; readonly payload: unknown }[];
 }
 
-/** Each message that a member has received and that was not committed may be delivered once more. */
+/** Allows one more delivery of each of these messages that is at or after its partition's committed offset. */
 export function uncommitted(messages: readonly Delivered[], committed: ReadonlyMap<string, number>): Excuse {
   const open = messages.filter((message) => message.offset >= (committed.get(partitionOf(message)) ?? 0));
   const names = new Set(open.map(messageOf));
@@ -16,7 +16,8 @@ export function uncommitted(messages: readonly Delivered[], committed: ReadonlyM
 }
 
 /**
- * Allows one more delivery of each message that was uncommitted when the member lost a session, for each loss so far.
+ * For each session that the member has lost so far, allows one more delivery of the messages that it had received but
+ * not committed at that moment.
  */
 export function lostSessions(member: Recorded): Excuse {
   const losses = member.events.filter(({ event }) => event === 'session:lost').map(({ at }) => at);

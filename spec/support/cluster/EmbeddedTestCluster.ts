@@ -12,7 +12,8 @@ import type {
 import { ZookeeperAdmin } from './ZookeeperAdmin';
 
 /**
- * ZooKeeper settings that are not passed to the embedded server, because it does not have the limits that they lift.
+ * ZooKeeper settings that lift limits of real servers. The embedded server has no such limits, so it does not get these
+ * settings.
  */
 const ONLY_FOR_REAL = ['4lw.commands.whitelist', 'maxClientCnxns'];
 

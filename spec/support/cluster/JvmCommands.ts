@@ -7,8 +7,8 @@ interface PendingResponse {
 }
 
 /**
- * A JVM that receives commands as lines on its stdin, one at a time. It responds to each with any number of lines ">
- * item ...", then one line "> ok ..." or "> failed ...".
+ * A JVM that receives commands as lines on its stdin, one at a time.
+ * It responds to each command with any number of "> item ..." lines, then one "> ok ..." or "> failed ..." line.
  */
 export class JvmCommands {
   readonly #jvm: JavaProcess;
@@ -45,8 +45,8 @@ export class JvmCommands {
   }
 
   /**
-   * Resolves with the items of the response. Commands run one after the other. Additional lines are input for the
-   * command.
+   * Sends a command once the previous command has finished, and resolves with the items of the response. The first line
+   * of `lines` is the command, and any further lines are its input.
    */
   command(lines: string, timeoutMs: number): Promise<string[]> {
     return this.#ask(lines, timeoutMs);

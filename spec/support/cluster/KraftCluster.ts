@@ -100,7 +100,7 @@ export class KraftCluster implements AsyncDisposable {
     );
   }
 
-  /** Resolves like `createTopic`. The controller chooses the brokers of the new partitions. */
+  /** Grows the topic to `total` partitions, and resolves when they are usable. The controller picks their brokers. */
   async addPartitions(topic: string, total: number): Promise<void> {
     await this.#change(topic, total, createPartitionsRequest(topic, total, TOPIC_LIMIT_MS));
   }

@@ -10,7 +10,10 @@ import { RealCluster, type RealClusterOptions } from './RealCluster';
 
 const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
 
-/** The password of each user. DIGEST-MD5 encodes a password differently if it has characters beyond Latin-1. */
+/**
+ * The password of each user. They cover ASCII, Latin-1 and other characters, because DIGEST-MD5 encodes a password
+ * differently if it has characters beyond Latin-1.
+ */
 export const PASSWORDS = { app: 'app-secret', latin: 'grüße, "quoted"', unicode: 'grüße-€' };
 
 /** The server's JAAS entry for the users in `PASSWORDS`. */
@@ -77,12 +80,12 @@ export class SecuredZookeeper implements AsyncDisposable {
     }
   }
 
-  /** The settings for the ports without TLS, with the host name that Kerberos needs. */
+  /** The client settings for connecting without TLS. They use `localhost`, because Kerberos needs a host name. */
   get plain(): Partial<ConnectorConfig> {
     return { 'zookeeper.connect': this.cluster.zookeeperConnect.replaceAll(HOST, 'localhost') };
   }
 
-  /** The settings for the port with TLS, with a client certificate, as Kafka's tools take them. */
+  /** Returns the client settings for connecting with TLS and a client certificate, named as in Kafka's own tools. */
   async tls(): Promise<Partial<ConnectorConfig>> {
     const { trustStore, client } = await certificates();
     return {

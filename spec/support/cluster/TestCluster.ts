@@ -20,8 +20,8 @@ export interface TestClusterOptions {
 }
 
 /**
- * The `zookeeperProperties` for specs about expired sessions: servers of both kinds accept session timeouts from one
- * second on. The default minimum of real servers is six seconds.
+ * The `zookeeperProperties` for specs about expired sessions. They lower the minimum session timeout to one second on
+ * both embedded and real servers. By default, real servers require at least six seconds.
  */
 export const SHORT_SESSIONS = { tickTime: '500', maxSessionTimeout: '40000' };
 
@@ -79,7 +79,10 @@ export interface TestCluster extends AsyncDisposable {
 
   /** Resolves when every running broker knows all leaders, and the leaders respond. */
   createTopic(topic: string, options?: TopicOptions): Promise<void>;
-  /** Resolves like createTopic. New partitions are on broker (p % brokers) + 1. */
+  /**
+   * Grows the topic to `total` partitions, and resolves when they are usable. A new partition p is led by broker (p %
+   * brokers) + 1.
+   */
   addPartitions(topic: string, total: number): Promise<void>;
   /**
    * Resolves when ZooKeeper and all running brokers have forgotten the topic. Before 1.0, brokers delete topics only
@@ -87,8 +90,9 @@ export interface TestCluster extends AsyncDisposable {
    */
   deleteTopic(topic: string): Promise<void>;
   /**
-   * Deletes the old messages of a partition, except for about `kept` of them. An embedded log does this immediately. A
-   * real one does it some time later, if the topic's retention.bytes is set to match.
+   * Deletes the old messages of a partition, and keeps about the last `kept`. An embedded cluster does this
+   * immediately. On a real cluster the call does nothing: set the topic's retention.bytes so that the broker deletes
+   * them later.
    */
   shortenLog(topic: string, partition: number, kept: number): Promise<void>;
 
@@ -107,7 +111,7 @@ export interface TestCluster extends AsyncDisposable {
 
   /** All sessions that are connected at this moment. */
   sessions(): Promise<ZookeeperSession[]>;
-  /** Ends the session on the server immediately and removes its ephemeral nodes. To the client, it has expired. */
+  /** Ends the session on the server immediately and removes its ephemeral nodes. The client sees a session expiry. */
   expireSession(id: string): Promise<void>;
   /** Closes the session's connection, but keeps the session. Rejects if there is no connection. */
   dropConnection(id: string): Promise<void>;

@@ -14,8 +14,8 @@ const LIMIT_MS = 90_000;
 export type AclText = string;
 
 /**
- * Reads and sets the ACLs of nodes. It logs in, because newer servers show digests only to clients that may change
- * them.
+ * Reads and sets the ACLs of nodes. This client logs in, because newer servers hide the digests in an ACL from clients
+ * that may not change the ACL.
  */
 export class ZookeeperAcls implements AsyncDisposable {
   readonly #client: Client;

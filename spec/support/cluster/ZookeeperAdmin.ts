@@ -22,7 +22,7 @@ export interface ZookeeperNodeState {
 /** A callback of node-zookeeper-client. Its `Exception` is an `Error`, although the typings do not say so. */
 type Callback<T> = (error: Error | Exception | null, value: T) => void;
 
-/** Access to ZooKeeper that is independent of the code under test: promises with deadlines, and no watches. */
+/** A ZooKeeper client for specs, independent of the code under test. Each call has a timeout, and sets no watch. */
 export class ZookeeperAdmin implements AsyncDisposable {
   readonly #client: Client;
   readonly #timeoutMs: number;
@@ -177,9 +177,9 @@ export class ZookeeperAdmin implements AsyncDisposable {
 }
 
 /**
- * Ends a client that is not connected. After the library's close(), the client would fail on the response to a connect
- * request in flight. So this function prevents new connection attempts instead, and closes the client if it connects
- * anyway.
+ * Ends a client that is not connected. Calling close() is unsafe here: node-zookeeper-client would then fail on the
+ * response to a connect request in flight. Instead, this function prevents new connection attempts, and closes the
+ * client if it connects anyway.
  */
 function abandon(client: Client): void {
   const { connectionManager } = client as unknown as {

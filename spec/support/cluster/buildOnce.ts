@@ -9,8 +9,9 @@ import { isRunning } from './isRunning';
 const BUILD_LIMIT_MS = 600_000;
 
 /**
- * Creates the folder `target` once for all processes. The folder appears by a rename, so it is always complete. Builds
- * with the same parent folder run one after the other, because two of them could damage Maven's local repository.
+ * Builds the folder `target` once for all processes. The build runs in a temporary folder that is then renamed, so
+ * `target` is never incomplete. Builds with the same parent folder run one after the other, because concurrent builds
+ * could damage Maven's local repository.
  */
 export async function buildOnce(target: string, build: (folder: string) => Promise<void>): Promise<string> {
   if (existsSync(target)) return target;
@@ -48,9 +49,9 @@ async function removeLeftovers(target: string): Promise<void> {
 }
 
 /**
- * The lock is a symbolic link whose target is the process id of its owner, so it is created and labelled in one step.
- * The lock of a dead process is removed. If two waiting processes do this at the same moment, both build, which costs
- * time but does no harm.
+ * Waits for the lock and takes it. The lock is a symbolic link to the owner's process id, so one atomic call both
+ * creates it and records the owner. The lock of a dead process is removed. If two waiting processes remove it at the
+ * same moment, both build, which costs time but does no harm.
  */
 async function takeLock(lock: string): Promise<void> {
   await waitFor(() => tryLock(lock), {

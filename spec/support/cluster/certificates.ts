@@ -7,8 +7,8 @@ import { runJavaTool } from './javaTools';
 import { CACHE } from './kafkaJars';
 
 /**
- * The paths of the test certificates. Their keys are in PKCS12 files with the password STORE_PASSWORD. keytool creates
- * them when `certificates` is first called on a machine.
+ * The paths of the test certificates. The private keys are in PKCS12 files with the password STORE_PASSWORD. keytool
+ * creates all these files when `certificates` is first called on a machine.
  */
 export interface Certificates {
   /** The authority that signed all other certificates, as PEM. */

@@ -11,9 +11,7 @@ const END_PORT = 32_000;
 
 const START_TRIES = 3;
 
-/**
- * Calls `start`, which chooses free ports, and calls it again if another process has taken one of them in the meantime.
- */
+/** Calls `start`, which chooses free ports, and retries if another process takes one of the ports first. */
 export async function startOnFreePorts<T>(start: () => Promise<T>): Promise<T> {
   for (let left = START_TRIES - 1; ; left--) {
     try {

@@ -54,10 +54,7 @@ export async function kafkaJars(version: string): Promise<string[]> {
     .map((name) => path.join(folder, name));
 }
 
-/**
- * The folder with the classes of these sources. They are compiled at the first call, and again when one of them has
- * changed.
- */
+/** Compiles the Java sources, and returns the folder with the classes. The result is cached until a source changes. */
 export async function compileJava(
   name: string,
   sources: string[],

@@ -8,7 +8,7 @@ const ITERATIONS = 4096;
 /** Any salt works. A fixed one makes runs reproducible. */
 const SALT = Buffer.from('salt of the specs');
 
-/** Creates a SCRAM user or changes the password, like kafka-configs.sh. Brokers read it when they start. */
+/** Creates a SCRAM user or changes the password, like kafka-configs.sh. Brokers load the credentials at startup. */
 export async function writeScramUser(
   zookeeper: ZookeeperAdmin,
   name: string,

@@ -15,7 +15,7 @@ import type { BrokerProperties } from './TestCluster';
 /** This user can log in with any mechanism. */
 export const USER = { name: 'alice', password: 'alice-secret' };
 
-/** The brokers' JAAS configuration. Brokers before 1.0 read it only from a file, and later ones still support that. */
+/** The brokers' JAAS configuration. It goes into a file, because brokers before 1.0 support no other way. */
 const LOGINS = `KafkaServer {
   org.apache.kafka.common.security.plain.PlainLoginModule required user_${USER.name}="${USER.password}";
   org.apache.kafka.common.security.scram.ScramLoginModule required;
@@ -31,7 +31,7 @@ export interface SecuredBrokersOptions {
   readonly properties?: BrokerProperties;
 }
 
-/** The options of a cluster with these listeners: TLS from 0.9 on, SASL (PLAIN and SCRAM) from 0.10.2 on. */
+/** Returns the options of a cluster with secured listeners. TLS needs Kafka 0.9 or later, and SASL needs 0.10.2. */
 export async function securedBrokers({
   protocols,
   properties = {},

@@ -12,8 +12,8 @@ import type { Brokers, BrokerProperties, TestCluster, TestClusterOptions } from 
 
 export interface TapOptions {
   /**
-   * Puts a tap in front of each broker, which records requests and can hold back or change them. With `clients`, it does
-   * so only for client ids that start with this text. A broker keeps its tap when it restarts.
+   * Puts a tap in front of each broker: a proxy that records requests and can hold back or change them. If `clients` is
+   * set, the taps affect only clients whose id starts with that text. A broker keeps its tap when it restarts.
    */
   readonly taps?: true | { readonly clients: string };
 }

@@ -5,14 +5,15 @@ import type { ZookeeperAdmin } from './ZookeeperAdmin';
 
 const ASK_LIMIT_MS = 3000;
 
-/** The content of /brokers/topics/T. Later releases add fields, which must be kept. */
+/** The content of /brokers/topics/TOPIC. Later Kafka releases add fields, which an update of the node must keep. */
 interface TopicNode {
   readonly partitions: Record<string, number[]>;
 }
 
 /**
- * The replicas of each partition: broker (p % brokers) + 1 leads partition p, and the next brokers have the other
- * replicas. Kafka itself starts at a random broker. This does not, so that specs know the leader.
+ * Returns the replicas of each partition: broker (p % brokers) + 1 leads partition p, and the next brokers have the
+ * other replicas. Unlike Kafka, which starts at a random broker, this always starts at broker 1, so that specs know the
+ * leader.
  */
 export function roundRobin(partitions: number, brokers: number, replicas = 1): number[][] {
   return Array.from({ length: partitions }, (_, partition) =>
@@ -20,7 +21,7 @@ export function roundRobin(partitions: number, brokers: number, replicas = 1): n
   );
 }
 
-/** Creates a topic like Kafka's own tools before 2.2: the controller watches these nodes. */
+/** Creates a topic as Kafka's own tools did before 2.2, by writing the znodes that the controller watches. */
 export async function writeTopic(
   zookeeper: ZookeeperAdmin,
   topic: string,

@@ -6,7 +6,10 @@ import { startZkconsumer, zkconsumer, type RunningCommand } from '../zkconsumer'
 import { MigratingGroup, type MigratingGroupOptions } from './MigratingGroup';
 import type { Cluster, JoinOptions } from './TestGroup';
 
-/** A migrating group `g` without load, on an embedded cluster, for specs of `zkconsumer`. It reads the topic `t`. */
+/**
+ * A migrating group `g` for specs of `zkconsumer`. The group reads the topic `t` on an embedded cluster, and has no
+ * background producer.
+ */
 export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends MigratingGroup<C> {
   /** Creates the topic with two partitions, and writes three messages to each. */
   static override async on<C extends Cluster>(

@@ -4,13 +4,14 @@ import type { MemberSubscription } from '../members/subscription';
 /** Whether ZooKeeper or the coordinator manages a group, as in the setting `group.membership`. */
 export type GroupKind = 'coordinator' | 'zookeeper';
 
-/** A member of a group, whatever its client. Disposing of it ends it, even if the cluster is gone. */
+/** A group member that runs any Kafka client. Disposal stops the member, even if the cluster is gone. */
 export interface Member extends Receiver, AsyncDisposable {
   readonly messages: readonly (Delivered & { readonly threadId?: string })[];
   /** Each "topic/partition" that the member believes it owns, with the thread id if the member reports one. */
   readonly owned: readonly string[] | ReadonlyMap<string, string>;
   /**
-   * The whole group's assignment (thread id by "topic/partition") as this member has computed it, if it reports that.
+   * The whole group's assignment (thread id by "topic/partition") as this member has computed it. Not every client
+   * reports this assignment.
    */
   readonly assigned?: ReadonlyMap<string, string> | null;
   readonly errors: readonly unknown[];

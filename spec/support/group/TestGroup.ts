@@ -58,7 +58,7 @@ export interface TestGroupOptions {
   readonly startAt?: number;
   /** The `zookeeper.connect` of the members. Default: the cluster's. */
   readonly zookeeperConnect?: string;
-  /** Whether a member's client.id is its whole consumer id, so that a tap can tell the members of several groups apart. */
+  /** Whether each client.id includes the group's name, so that a proxy can tell members of different groups apart. */
   readonly uniqueClientIds?: boolean;
   /** Connector settings for all members that `join`, `prepare` and `joinProcess` create. */
   readonly properties?: LocalMemberOptions['properties'];
@@ -91,7 +91,7 @@ export const NO_AUTO_COMMIT = { 'auto.commit.interval.ms': 600_000 };
 
 let created = 0;
 
-/** A consumer group of either kind, with its topics, their load, and members of any client. */
+/** A ZooKeeper or coordinator group under test, with its topics, their producers, and members of any Kafka client. */
 export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   readonly cluster: C;
   readonly name: string;
@@ -107,9 +107,9 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   /** The members that have not left through `leave` or `kill`. */
   readonly #present = new Set<Member>();
   readonly #excuses: Excuse[] = [];
-  /** The running loads by topic; null while the topics get none. */
+  /** The background producer of each topic; null while the load is off. */
   #running: Map<string, SteadyLoad> | null = null;
-  /** All loads whose messages the group must receive. */
+  /** All background producers, running or stopped, whose messages the group must receive. */
   #loads: Load[] = [];
   readonly #cleanUps: (() => unknown)[] = [];
   #claims: ClaimHistory | undefined;
@@ -171,7 +171,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return this.#loads.flatMap(({ produced }) => produced);
   }
 
-  /** Who has claimed which partition of a ZooKeeper group. The recording begins with the first use. */
+  /** The history of partition owners in a ZooKeeper group. Recording starts when this getter is first read. */
   get claims(): ClaimHistory {
     return (this.#claims ??= new ClaimHistory(this.zookeeperConnect, this.name, () => this.#allPartitions));
   }
@@ -236,7 +236,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return this.prepare(options).start();
   }
 
-  /** Like `join`, but the spec starts the member. */
+  /** Creates a member in this process without starting it. The spec must call the member's `start`. */
   prepare(options: JoinOptions = {}): LocalMember {
     const all = this.#withDefaults(options);
     return this.add(new LocalMember(all), all);
@@ -291,8 +291,8 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   }
 
   /**
-   * Resolves when these members, by default all that are present, have their shares. Under load, each partition must
-   * then deliver new messages to its owner, and the owners must still be the same.
+   * Waits until these members (default: all present members) own their expected partitions. Under load, it also waits
+   * until each partition has delivered a new message to its owner, and then checks the assignment again.
    */
   async settle(...members: readonly Member[]): Promise<void> {
     const state = this.#stateOf(members);
@@ -302,7 +302,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     await this.#untilAssigned(state);
   }
 
-  /** Resolves when each partition has delivered a message to its owner that nobody had received before. */
+  /** Resolves when the owner of each partition has received a new message, which no member had received before. */
   async progress(...members: readonly Member[]): Promise<void> {
     const state = this.#stateOf(members);
     const highest = new Map<string, number>();
@@ -336,7 +336,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
 
   // Checking
 
-  /** Allows the repeated messages that this excuse explains. */
+  /** Allows certain duplicate deliveries: `flaws` and `end` do not report those that `excuse` accounts for. */
   excuse(excuse: Excuse): void {
     this.#excuses.push(excuse);
   }
@@ -361,7 +361,10 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return new Map((await Promise.all(reads)).flat());
   }
 
-  /** Ends the load, waits for its messages, and resolves with all that went wrong. Compare it with `FLAWLESS`. */
+  /**
+   * Stops the load, waits until all messages have arrived, and returns the delivery problems and the members' errors.
+   * Compare the result with `FLAWLESS`.
+   */
   async flaws(ends?: Expectations['ends']): Promise<Flaws> {
     await this.#drain(ends);
     const { missing, repeated, wrong } = this.#compare(ends);
@@ -449,7 +452,8 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   #startLoad(): void {
     const running = (this.#running ??= new Map<string, SteadyLoad>());
     const { load: given } = this.#options;
-    // Kafka 0.9 may lose a request when a member starts, see docs/reference/compatibility.md.
+    // Produce attempts have a timeout, because Kafka 0.9 may lose a request when a member starts.
+    // See docs/reference/compatibility.md.
     const options = { magic: this.#magic, attemptMs: BUSY_MS, ...(typeof given === 'object' && given) };
     for (const [topic, partitions] of this.#topics) {
       if (running.has(topic)) continue;

@@ -3,7 +3,7 @@ import { LocalMember } from '../members/LocalMember';
 import { asText, rangeOf, roundRobinOf } from '../ownership';
 import { ownedBy, streamsOf, type Member, type Reading } from './Member';
 
-/** The assignment strategy of all members: `range`, or `roundrobin` with one of its two text orders. */
+/** The assignment strategy of all members: `range`, or `roundrobin` with a value for `roundrobin.text.order`. */
 export type Strategy = 'range' | { readonly textOrder: '0.8' | '1.0' };
 
 export interface GroupState {
@@ -13,7 +13,7 @@ export interface GroupState {
   readonly strategy: Strategy;
 }
 
-/** The thread id of each "topic/partition" that a member subscribes to, as a ZooKeeper group assigns them. */
+/** Returns the thread id that should own each subscribed "topic/partition" in a ZooKeeper group. */
 export function expectedOwners({ topics, members, strategy }: GroupState): Map<string, string> {
   const read = Array.from(topics, ([topic, partitions]) => {
     const threads = members.flatMap(([{ consumerId }, reading]) =>
@@ -25,7 +25,7 @@ export function expectedOwners({ topics, members, strategy }: GroupState): Map<s
   return new Map(read.flatMap(({ topic, partitions, threads }) => [...rangeOf(topic, partitions, threads)]));
 }
 
-/** Whether each member of a ZooKeeper group reports exactly its part of these owners. */
+/** Whether each member of a ZooKeeper group reports exactly the partitions that `owners` assigns to that member. */
 export function agreeWith(owners: ReadonlyMap<string, string>, { members, strategy }: GroupState): boolean {
   const part = (isIn: (at: string, thread: string) => boolean): Map<string, string> =>
     new Map([...owners].filter(([at, thread]) => isIn(at, thread)));
@@ -40,8 +40,9 @@ export function agreeWith(owners: ReadonlyMap<string, string>, { members, strate
 }
 
 /**
- * In a coordinator group, the leader's client decides who gets what. So this only requires one owner for each
- * partition, some for each member, and even shares if there is a single topic.
+ * Whether a coordinator group has shared out its partitions. The exact assignment depends on the leader's client, so
+ * this checks only that each partition has one owner. With a single topic, the members' shares must also be even. With
+ * several topics, each member must own at least one partition.
  */
 export function isShared(state: GroupState): boolean {
   const all = [...expectedOwners(state).keys()];

@@ -53,8 +53,8 @@ export interface Outcome {
 const UNEVENTFUL = { errors: [], outOfRange: [], truncated: [], recreated: [], replaced: [] };
 
 /**
- * Starts one member of each kind, each in its own group "NAME-KIND". They use the cluster and topics of `group`, which
- * also disposes of them.
+ * Starts one member of each kind, each in its own consumer group "NAME-KIND". The `group` argument only provides the
+ * cluster and topics, and stops the members when it is disposed of.
  */
 export function joinEach(
   group: TestGroup,
@@ -138,8 +138,8 @@ export async function outcomesOf(
 }
 
 /**
- * Returns the expected result of `outcomesOf` if all members have this outcome. Omitted fields are expected to be
- * empty.
+ * Builds the value that `outcomesOf` should return when every member has this outcome. Omitted fields default to empty
+ * lists.
  */
 export function alike(
   members: readonly LocalMember[],

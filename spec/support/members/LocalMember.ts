@@ -68,10 +68,7 @@ export type EmittedEvent = {
 
 let made = 0;
 
-/**
- * A connector in the process of the spec. It records its events, and loops over its streams collect the
- * messages.
- */
+/** A connector in the spec's own process. This class records the connector's events and the messages of its streams. */
 export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
   readonly connector: ZookeeperConsumerConnector;
   /** The number of streams per topic. Empty if the member subscribes with a filter. */
@@ -83,7 +80,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
   readonly events: EmittedEvent[] = [];
   /** The warnings and errors that the connector has logged. They stay empty if the options have a `logger`. */
   readonly logged: Readonly<Record<'warnings' | 'errors', string[]>> = { warnings: [], errors: [] };
-  /** Threads whose loop has ended. */
+  /** The thread ids of the streams whose consuming loop has ended. */
   readonly endedThreads = new Set<string>();
   /** The streams by topic, or by the regex of the filter. Empty until `start` has created them. */
   streams: ReadonlyMap<string, readonly KafkaStream<K, V>[]> = new Map();
@@ -96,7 +93,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.connector = new ZookeeperConsumerConnector(
       {
         ...DEFAULTS,
-        // A member of a coordinator group without offsets logs a warning if `zookeeper.connect` is set.
+        // Omit `zookeeper.connect` in coordinator groups, where it causes a warning if the group has no offsets.
         ...(options.properties?.['group.membership'] !== 'coordinator' && {
           'zookeeper.connect': options.zookeeperConnect,
         }),

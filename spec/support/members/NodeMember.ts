@@ -216,7 +216,7 @@ export class NodeMember implements AsyncDisposable {
     this.#process.pause();
   }
 
-  /** Makes the process suspend itself at this place. Resolves when it has printed its last line before that. */
+  /** Makes the process suspend itself at `place`. Resolves when the process reports that it is about to suspend. */
   async pauseAt(place: StopPlace): Promise<void> {
     this.#process.guard();
     this.#process.writeLine(place);

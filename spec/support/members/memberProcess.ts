@@ -48,7 +48,7 @@ export type MemberProcessLine =
   | { readonly line: 'stopped' }
   | { readonly line: 'closed' };
 
-/** Writes to pipes are synchronous, so the parent has the line before the next message is requested. */
+/** Reports to the parent. Writes to pipes are synchronous, so the line is sent before the next message is read. */
 function print(line: MemberProcessLine): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
 }
@@ -69,20 +69,20 @@ function fileLogger(file: string): Logger {
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
-/** Nothing in this process runs from here on until the parent sends SIGCONT. */
+/** Suspends this process until the parent sends SIGCONT. */
 function stopItself(): void {
   print({ line: 'stopped' });
   process.kill(process.pid, 'SIGSTOP');
 }
 
 /**
- * A member in a separate process. Commands are lines on stdin:
+ * Runs a member in this process. Commands are lines on stdin:
  *
- * - "shutdown" shuts the connector down. The process then ends by itself, since nothing keeps it.
- * - A `StopPlace` stops the process there. A stop from outside could fall between the delivery of a message and
- *   its line, and nobody would know whether the message was delivered before or after.
+ * - "shutdown" shuts the connector down. The process then exits, since nothing keeps its event loop alive.
+ * - A `StopPlace` makes the process suspend itself at that place. A SIGSTOP from the parent could land between
+ *   receiving a message and reporting it, so the spec could not tell whether the delivery preceded the suspension.
  *
- * The end of stdin before "shutdown" ends the process at once.
+ * If stdin ends before "shutdown", the process exits at once.
  */
 async function run({ config, workMs, logFile, ...subscription }: MemberProcessOptions): Promise<void> {
   const logger = logFile === undefined ? undefined : fileLogger(logFile);

@@ -9,8 +9,8 @@ import { CACHE } from '../cluster/kafkaJars';
 const ROOT = path.resolve(__dirname, '../../..');
 
 /**
- * The folder with the library and the test support of an earlier commit. They come from the history of this clone, and
- * use the packages that are installed now.
+ * Extracts lib/ and spec/support/ of an earlier commit from the Git history, and returns the folder. The extracted code
+ * uses the npm packages that are installed now.
  */
 export function sourcesOf(commit: string): Promise<string> {
   // The folder is named "build" so that the linter skips these sources.

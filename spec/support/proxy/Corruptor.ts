@@ -16,13 +16,13 @@ export interface CorruptorOptions {
   readonly share: (response: Response) => number;
   /** Whether `frame` is the response to `request`. Both include their length prefix. */
   readonly isResponse: (request: Buffer, frame: Buffer) => boolean;
-  /** Returns a response to corrupt when the server closes the connection without one. */
+  /** If the server closes the connection without answering `request`, this supplies a substitute response to corrupt. */
   readonly instead?: (request: Buffer) => Buffer;
 }
 
 /**
  * Matches a ZooKeeper response to its request by xid. A connect request and its response have no xid, but they match
- * too, because both have the same protocol version in its place.
+ * too, because both have the same protocol version at the position of the xid.
  */
 export function byXid(request: Buffer, frame: Buffer): boolean {
   return request.readInt32BE(XID_AT) === frame.readInt32BE(XID_AT);

@@ -31,11 +31,12 @@ export class FaultProxy implements Faults, AsyncDisposable {
   readonly #links = new Set<Link>();
   #server: Server;
   #port = 0;
-  /** Keeps the port while new connections are refused. Another program could take it otherwise. */
+  /** Reserves the port while the proxy refuses connections, so that no other program can take the port. */
   #heldPort: HeldPort | null = null;
 
   /**
-   * Creates a proxy that does not listen yet, for classes that create it in their constructor. Other callers use `to`.
+   * Creates a proxy that does not listen yet. Use `FaultProxy.to` instead, unless you cannot await, as in another
+   * class's constructor.
    */
   constructor(target: ServerAddress, carry: Carrier) {
     this.target = target;

@@ -96,7 +96,7 @@ export class KafkaTap implements AsyncDisposable {
     return tap;
   }
 
-  /** The requests of this kind so far, of one client or of all. */
+  /** Returns the requests of `api` recorded so far. If `clientId` is given, only that client's requests are returned. */
   requests<A extends ApiName>(api: A, clientId?: string): Fields<A>[] {
     return this.#seen.flatMap(({ request }) => {
       const fields = matches({ api, clientId }, request) ? request.as(api) : null;
@@ -117,9 +117,7 @@ export class KafkaTap implements AsyncDisposable {
     });
   }
 
-  /**
-   * Returns one string for each connection on which this client has fetched: its sorted partitions, such as "t/0 t/1".
-   */
+  /** Lists the partitions that this client has fetched, as one sorted string per connection, such as "t/0 t/1". */
   fetchersOf(clientId: string, which: 'open' | 'all' = 'open'): string[] {
     const fetched = new Map<Link, Set<string>>();
     for (const { request, link } of this.#seen) {

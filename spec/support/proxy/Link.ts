@@ -45,8 +45,8 @@ export class Link {
   }
 
   /**
-   * Calls `arrive` after the proxy's latency, once that direction is not silenced. Calls in one direction keep their
-   * order.
+   * Calls `arrive` after the proxy's added latency, but not while `direction` is black-holed. Calls for the same
+   * direction keep their order.
    */
   pass(direction: Direction, arrive: () => void): void {
     this.lanes[direction].send(this.isSpared ? 0 : this.#faults.delayMs, arrive);

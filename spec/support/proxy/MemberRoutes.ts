@@ -3,7 +3,7 @@ import { FaultProxy, passBytes } from './FaultProxy';
 import { KafkaRequest } from './kafkaFrames';
 import type { Link } from './Link';
 
-/** A proxy in front of each broker of a cluster. Its faults affect one client id, so groups can share the cluster. */
+/** Puts a proxy in front of each broker. Each fault affects only one client id, so groups can share the cluster. */
 export class MemberRoutes implements AsyncDisposable {
   readonly #proxies: FaultProxy[] = [];
   readonly #clientIds = new Map<Link, string | null>();

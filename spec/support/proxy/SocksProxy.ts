@@ -47,7 +47,7 @@ export class SocksProxy implements Disposable {
       const [response] = (await once(socket, 'data')) as [Buffer];
       if (response[1] !== SUCCEEDED) throw new Error(`the proxy cannot reach ${host}`);
     }
-    // The npm package `socks` also returns a paused socket.
+    // Pause the socket to imitate the npm package `socks`, which returns its sockets paused.
     return socket.pause();
   };
 

@@ -39,7 +39,7 @@ export interface ZookeeperRecord {
   error: number | null;
 }
 
-/** Responses that are held back, with all that follow them on the same connection. */
+/** A handle on responses that the tap holds back. Later responses on the same connection wait behind them. */
 export interface Hold {
   /** Resolves with the first response that is held back. */
   readonly held: Promise<ZookeeperRecord>;
@@ -57,7 +57,7 @@ export class ZookeeperTap implements AsyncDisposable {
   readonly proxy: FaultProxy;
   /** All requests and watch events, in the order in which they were sent. */
   readonly records: ZookeeperRecord[] = [];
-  /** Every session that the server has opened or resumed here, by its id as ZooKeeper writes it. */
+  /** Every session that was opened or resumed through this tap, by session id, such as "0x15c0ffee". */
   readonly sessions = new Map<string, SessionKey>();
   readonly #chroot: string;
   readonly #rules = new Set<Rule>();

@@ -65,12 +65,12 @@ export class KafkaRequest {
     this.#body = body;
   }
 
-  /** The decoded body; null if this is another kind of request. */
+  /** Returns the decoded body if this is a request of `api`, and null otherwise. */
   as<A extends ApiName>(api: A): Fields<A> | null {
     return api === this.api ? (withTopicNames(this.#decoded as object) as Fields<A>) : null;
   }
 
-  /** Decodes the response to this request, which must be of that kind. */
+  /** Decodes the response to this request. `api` must be the request's own API. */
   readResponse<A extends ClientApiName>(api: A, frame: Buffer): ResponseFields<A> {
     const layout = CLIENT_APIS[api];
     const { version } = this.header;
@@ -80,7 +80,7 @@ export class KafkaRequest {
     return withTopicNames(layout.response.read(reader)) as ResponseFields<A>;
   }
 
-  /** Takes note of the ids in a response to Metadata, so that later messages have the names of these topics. */
+  /** Records the topic ids in a Metadata response, so that topic names can be added to messages that have only ids. */
   learnFrom(frame: Buffer): void {
     if (this.api !== 'Metadata' || this.header.version < FIRST_WITH_TOPIC_IDS) return;
     for (const { name, topicId } of this.readResponse('Metadata', frame).topics) {
@@ -88,7 +88,7 @@ export class KafkaRequest {
     }
   }
 
-  /** Encodes a response to this request, which must be of that kind. */
+  /** Encodes a response to this request. `api` must be the request's own API. */
   writeResponse<A extends ClientApiName>(api: A, fields: ChangedResponse<A>): Buffer {
     const layout: Layout = CLIENT_APIS[api];
     return writeResponse(layout, this.header, fields as never);
