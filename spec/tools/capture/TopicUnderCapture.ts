@@ -19,7 +19,7 @@ export interface ProduceOptions {
   readonly isAppendTime?: boolean;
 }
 
-/** A topic with one partition. It records what was produced to it and fetched from it. */
+/** A topic with one partition, from which a fixture is made. Records the produced messages and the fetch responses. */
 export class TopicUnderCapture {
   readonly topic: string;
   readonly #cluster: RealCluster;
@@ -150,8 +150,8 @@ export class TopicUnderCapture {
   }
 
   /**
-   * Fetches and records a response. If another version has returned the same bytes, only adds this version to that
-   * capture.
+   * Fetches and records a response. If another Fetch version has already returned the same bytes, adds `version` to the
+   * existing capture instead of recording the response twice.
    */
   async #capture(version: FetchVersion, args: FetchArguments): Promise<void> {
     const { errorCode, highWatermark, endsAt, isCut, body } = await this.#fetch(version, args);

@@ -1,6 +1,6 @@
 /**
- * The content of a file in spec/fixtures/fetch: one topic of one broker, the messages produced to it, and fetches from
- * it.
+ * The content of a file in spec/fixtures/fetch: the messages that were produced to one topic, and the broker's
+ * responses to fetches of that topic.
  */
 export interface CapturedTopic {
   /** The release of the broker. */
@@ -23,7 +23,9 @@ export interface CapturedMessage {
   readonly offset: number;
   readonly key: string | null;
   readonly value: string | null;
-  /** The timestamp that the producer has set, or with LogAppendTime the broker. Null if the message has none. */
+  /**
+   * The producer's timestamp, or the broker's if the topic uses LogAppendTime. Null if the message has no timestamp.
+   */
   readonly timestamp: number | null;
   /** Who set the timestamp, if the message is stored in a format with timestamps. */
   readonly timestampType: 'create' | 'append' | null;
@@ -52,9 +54,9 @@ export interface Capture extends FetchArguments {
   readonly fetchVersions: readonly FetchVersion[];
   readonly errorCode: number;
   readonly highWatermark: number;
-  /** The offset after the last complete entry; null if there is none. Only offsets and sizes are read to find it. */
+  /** The offset after the last complete entry (a message or batch) in the response. Null if no entry is complete. */
   readonly endsAt: number | null;
-  /** Whether the last complete entry is followed by more bytes. */
+  /** Whether the response is truncated, so that it ends with an incomplete message or batch. */
   readonly isCut: boolean;
   /** The body of the response in base64: all bytes after the correlation id. */
   readonly body: string;

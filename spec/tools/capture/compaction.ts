@@ -73,7 +73,7 @@ async function produceBatches(
 ): Promise<void> {
   const { format } = releaseOf(cluster.kafka);
   for (const [index, keys] of batches.entries()) {
-    // Without timestamps, the broker's clock decides when a segment ends.
+    // Format 0 has no timestamps, so the broker rolls segments by its own clock. Wait until the next roll is due.
     if (format === 0) await delay(SEGMENT_MS + 200);
     const messages = keys.map((key, at): JvmOutgoing =>
       messageFor(format, {

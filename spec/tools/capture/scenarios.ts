@@ -100,8 +100,8 @@ export async function appendTime(cluster: RealCluster, codec: Codec): Promise<To
 }
 
 /**
- * Captures a topic that sets `compression.type`. For such a topic, the broker checks the Fetch version even if it has
- * nothing to convert.
+ * Captures a topic that sets `compression.type`. For such a topic, the broker checks that the Fetch version supports
+ * the codec, even if no message needs converting to an older format.
  */
 export async function topicCodec(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'topic-codec', codec, { 'compression.type': codec });
@@ -113,8 +113,9 @@ export async function topicCodec(cluster: RealCluster, codec: Codec): Promise<To
 }
 
 /**
- * Captures a compressed message set inside another one, as from a producer that compresses twice. Kafka 0.8 unpacks
- * both, and 0.10 and later reject them. 0.9 stores them, but assigns offsets only to the entries of the outer set.
+ * Captures a compressed message set inside another one, as from a producer that compresses twice. Kafka 0.9 stores such
+ * nested sets, but assigns offsets only to the entries of the outer set. Kafka 0.8 unpacks both levels, and 0.10 and
+ * later reject nested sets.
  */
 export async function nested(cluster: RealCluster): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'nested', 'gzip');

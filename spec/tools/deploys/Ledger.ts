@@ -7,8 +7,8 @@ export interface Period {
 
 export interface Entry {
   /**
-   * How long the handler takes for this message. It is fixed in advance, so it does not depend on the order of
-   * delivery.
+   * How long the handler takes for this message. The time is chosen when the message is produced, so that it does not
+   * depend on the order of delivery.
    */
   readonly workMs: number;
   readonly sentMs: number;
@@ -67,8 +67,9 @@ export class Ledger {
   }
 
   /**
-   * Returns the longest time that a message of a live partition has waited within one of the periods. A message that is
-   * not delivered within a period counts as waiting until the period ends.
+   * Returns the longest time that a message has waited for the handler within one of the periods. Only live partitions
+   * count, which get a steady flow of messages instead of a backlog. A message that is not delivered within a period
+   * counts as waiting until the period ends.
    */
   longestLiveWaitMs(periods: readonly Period[]): number | null {
     const live = this.#entries.filter((_, partition) => isLive(partition)).flat();

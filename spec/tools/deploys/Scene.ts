@@ -26,7 +26,7 @@ export interface Sent {
   readonly workMs: number;
 }
 
-/** A cluster, a group that reads its topic, and the record of what the group has done. */
+/** The setup of one measurement: an embedded cluster, a consumer group, and a record of the processed messages. */
 export class Scene {
   readonly ledger = new Ledger();
   readonly service: Service;
@@ -57,7 +57,7 @@ export class Scene {
       zookeeperProperties: { tickTime: 3000 },
     });
     const scene = new Scene(simulation, seed, cluster, options);
-    // The topic is still empty, so these rebalances repeat nothing.
+    // The topic is still empty, so the rebalances that these members cause cannot deliver any message twice.
     for (let n = 0; n < members; n += 1) await scene.service.startMember();
     await sleep(RUN.stepMs);
     return scene;

@@ -40,13 +40,16 @@ export class Service {
       this.#members.push({ process, connector });
       connector.on('session:lost', () => (this.lostSessions += 1));
       const streams = await connector.createMessageStreams({ [TOPIC]: 1 });
-      // A loop that rejects ends the run as an unhandled rejection.
+      // Nothing catches errors here: if a consumer loop fails, the unhandled rejection ends the run.
       for (const stream of streams.get(TOPIC) ?? []) void this.#read(stream);
     });
     await this.#settle();
   }
 
-  /** Shuts down the oldest member and then kills its process, so a message that was committed too early is lost. */
+  /**
+   * Shuts down the oldest member and then kills its process. If the member has committed a message that its handler has
+   * not finished, the measurement then counts that message as lost.
+   */
   async stopOldest(): Promise<void> {
     const oldest = this.#members.shift();
     if (oldest === undefined) throw new Error('No member runs');

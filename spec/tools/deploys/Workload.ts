@@ -20,9 +20,9 @@ export interface Workload {
 }
 
 /**
- * The group for each kind of change. A deploy replaces each member, and a join hands the only partition to a second
- * member. Even partitions start with `backlog` messages, and odd ones get live messages, so that each member of a
- * deploy owns both kinds.
+ * The size of the group in each scenario. In a `deploy`, each member is replaced in turn. In a `join`, a second member
+ * takes over the only partition. Even-numbered partitions start with `backlog` messages, and odd-numbered partitions
+ * get a steady flow of new ("live") messages, so that each member of a deploy owns both kinds.
  */
 export const GROUPS = {
   deploy: { members: 3, partitions: 24, backlog: 12_000 },
@@ -33,20 +33,20 @@ export const RUN = {
   valueBytes: 200,
   concurrency: 10,
   /**
-   * How long the group runs undisturbed before and after the change. A full batch at 50 ms per message fits into this
-   * time.
+   * How long the group runs undisturbed before and after the deploy or join. This is long enough to process a full
+   * batch at 50 ms per message.
    */
   calmMs: 60_000,
   /**
-   * Replaces `calmMs` for handlers of 500 ms. In a shorter time, what a loop reads ahead at its start would inflate the
-   * throughput.
+   * Replaces `calmMs` for handlers that take 500 ms. Over a shorter time, the messages that a consumer loop reads ahead
+   * when it starts would inflate the measured throughput.
    */
   longCalmMs: 600_000,
   /** The pause between the end of one rebalance and the next step of a deploy. */
   stepMs: 3_000,
   /**
-   * The interval between live messages. It is not a multiple of a handler's duration, so that live messages arrive at
-   * all points of a partition's turn.
+   * The interval at which new messages are produced during the run. It is not a multiple of any handler's duration, so
+   * that the messages do not always arrive at the same point in the stream's rotation through its partitions.
    */
   liveIntervalMs: 470,
 } as const;
@@ -55,11 +55,14 @@ export interface Figures {
   /** How often the handler finished a message that it had finished before. */
   readonly repeats: number;
   readonly lost: number;
-  /** The throughput of the whole group before the change, not counting repeated messages. */
+  /** The throughput of the whole group before the deploy or join, not counting repeated messages. */
   readonly perSecondBefore: number;
-  /** The throughput over the whole run: before, during and after the change. */
+  /** The throughput over the whole run: before, during and after the deploy or join. */
   readonly perSecond: number;
-  /** The longest wait of a live message between two rebalances. Null without live messages. */
+  /**
+   * The longest time that a message produced during the run has waited for the handler, not counting rebalances. Null
+   * if the workload has only a backlog.
+   */
   readonly liveWaitMs: number | null;
 }
 

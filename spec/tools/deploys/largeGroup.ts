@@ -6,8 +6,8 @@ import type { Simulation } from '../schedules/simulated/Simulation';
 import { Service, TOPIC } from './Service';
 
 /**
- * The wait before each request count. It lets the last rebalance end, even one that began after all partitions seemed
- * assigned.
+ * How long to wait before reading ZooKeeper's request counter. The wait lets the last rebalance finish, even if that
+ * rebalance began after all partitions seemed to be assigned.
  */
 const SETTLE_MS = 1_000;
 

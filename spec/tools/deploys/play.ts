@@ -34,7 +34,7 @@ export async function play(simulation: Simulation, workload: Workload, seed: num
     );
     produce(partition, keys);
   }
-  // Each live message has a key of its own.
+  // The current time serves as the key, so that each message produced during the run has a different key.
   const producer =
     live.length === 0
       ? undefined

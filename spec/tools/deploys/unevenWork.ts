@@ -1,4 +1,7 @@
-/** Workloads with live traffic and uneven work. Rules that are tuned for steady backlogs can easily slow these down. */
+/**
+ * Workloads in which messages keep arriving and handler times vary. They are measured because scheduling that is tuned
+ * for a steady backlog can easily slow such workloads down.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { ForEachOptions } from '../../../lib';
@@ -63,8 +66,8 @@ function computing(share: number, expensiveMs: number): UnevenCase {
       }),
     async play(scene) {
       const { draw, ledger, service } = scene;
-      // The first 1,000 messages are cheap. If the first batch lost the session, the connector would keep its batches
-      // small for minutes.
+      // The first 1,000 messages are cheap. If the first batch blocked the process until its session expired, the
+      // connector would keep its batches small for minutes, which would distort the measurement.
       scene.produce(
         0,
         times(200_000, (key) => ({ key, workMs: key >= 1_000 && draw.chance(share) ? expensiveMs : 1 })),
@@ -114,8 +117,8 @@ function backlog(concurrency: number, messageAt: (offset: number, draw: Draw) =>
 }
 
 /**
- * A case that counts the repeats when a member joins at a lag of about 900. A quarter of the live messages have the
- * same key, which falls behind.
+ * A case that counts the messages processed twice when a member joins while the lag is about 900. A quarter of the
+ * messages have the same key, so the handler falls behind on that key.
  */
 function joinAtShortLag(options: ForEachOptions): UnevenCase {
   return {

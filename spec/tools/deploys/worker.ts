@@ -27,8 +27,8 @@ Object.assign(net, {
   connect: (options: TcpNetConnectOpts) => network.connect(options),
   createServer: (options: ServerOpts, accept: () => void) => network.createServer(options, accept),
 });
-// No proxies are needed, but `redirect` also sends `net.createConnection` and `net.connect(port, host)` to the
-// simulated network.
+// `redirect` normally routes connections through proxies. Here it has no proxies, and is called only so that
+// `net.createConnection` and `net.connect(port, host)` also use the simulated network.
 redirect(() => ({}));
 Object.defineProperty(EventLoopTurn, 'shared', { get: () => simulation.current.turn });
 Math.random = randomOf(seed);

@@ -136,8 +136,8 @@ export function configurationMarkdown(): string {
 }
 
 /**
- * Returns the section for one subject. If all its settings are only for ZooKeeper groups, the section says so once,
- * below its heading.
+ * Returns the section for a group of related settings. If all of them apply only to ZooKeeper groups, the section says
+ * so once, below its heading.
  */
 function subject(title: string, settings: Settings): string {
   const only = 'Only for ZooKeeper groups';

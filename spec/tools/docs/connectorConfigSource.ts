@@ -46,8 +46,8 @@ function connectorSettings(): string {
       ]),
       '      }',
     ].join('\n');
-  // The order of the variants matters: if none matches, TypeScript's error suggests the last one. That must not be
-  // `none`, with which every process would read all partitions.
+  // The order of the union's variants matters: if the user's settings match no variant, TypeScript's error suggests the
+  // last one. The last must not be `group.membership=none`, because every process would then read all partitions.
   return `/**
  * The settings that a connector takes: those of {@link ConnectorConfig}, and the values of the Java consumer.
  * \`zookeeper.connect\` is required, except with \`group.membership=coordinator\`, which requires \`bootstrap.servers\`.
@@ -73,8 +73,8 @@ function widerProperty(name: string, setting: Setting): string {
 }
 
 /**
- * Returns the declaration of a property. An optional one also gets the type `undefined`, which it would otherwise
- * reject with `exactOptionalPropertyTypes`.
+ * Returns the declaration of a property. The type of an optional property includes `undefined`, because users with
+ * `exactOptionalPropertyTypes` could not pass that value otherwise.
  */
 function declaration(name: string, mark: '' | '?', type: string, spaces = 2): string {
   const indent = ' '.repeat(spaces);

@@ -10,7 +10,7 @@ const CHARACTER_PX = 8;
 const LINE_PX = 16;
 const MARGIN_PX = 16;
 
-/** Piped output has no styles, so this adds those that the demo has on a terminal. */
+/** Adds the bold text and colours that the demo shows on a terminal, but omits when its output is piped. */
 function styled(line: string): string {
   const text = line.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
   if (!line.startsWith(' ')) return `<tspan fill="#ffffff" font-weight="bold">${text}</tspan>`;

@@ -7,7 +7,9 @@ import { connectorConfigSource } from './connectorConfigSource';
 
 const ROOT = path.join(__dirname, '../../..');
 
-/** `npm run docs`: writes the files that are generated from the table of settings and the results of the matrix. */
+/**
+ * `npm run docs`: generates the files that derive from the table of settings and from the compatibility test results.
+ */
 writeFileSync(path.join(ROOT, 'docs/reference/configuration.md'), configurationMarkdown());
 writeFileSync(path.join(ROOT, 'lib/config/ConnectorConfig.ts'), connectorConfigSource());
 writePage();

@@ -10,9 +10,9 @@ const ARRAY = 'Array';
 const BYTES_PER_PLACE = 8;
 
 /**
- * Counts the bytes requested from `Buffer.alloc` and similar functions, which node:zlib also uses, and from `new
- * Uint8Array(n)` and similar constructors, even if the allocation fails. Other memory is not counted, because it can
- * only grow gradually, so the running time limits it.
+ * Counts the bytes requested from `Buffer.alloc` and similar functions (which node:zlib also uses), and from
+ * constructors such as `new Uint8Array(n)`. Failed allocations count too. Other memory is not counted, because it can
+ * only grow gradually, so the fuzzer's time limit also bounds it.
  */
 export class AllocationMeter {
   #bytes = 0;

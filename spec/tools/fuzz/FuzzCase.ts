@@ -34,11 +34,13 @@ export interface FuzzCase {
   readonly isolationLevel: 'read_committed' | 'read_uncommitted';
   /** The random source for the choices during the check, such as the offset to read from. */
   readonly chance: Chance;
-  /** The random source for `LayoutCheck`, which damages a second response, to any request, in each case. */
+  /**
+   * The random source for `LayoutCheck`. In each case, that check damages a second response, which can be of any API.
+   */
   readonly layoutChance: Chance;
 }
 
-/** The list that corruptions are drawn from. Each occurs as many times as its weight. */
+/** The list that corruptions are drawn from. A corruption with weight n occurs in the list n times. */
 const DECK = FUZZ_CORRUPTIONS.flatMap((one) => new Array<FuzzCorruption>(one.weight ?? 1).fill(one));
 
 /**

@@ -13,7 +13,7 @@ export class FuzzReport {
   readonly errors = new Map<string, number>();
   /** How often each corruption was used. */
   readonly kinds = new Map<string, number>();
-  /** How many responses of each request were read, and how many were rejected. */
+  /** How many damaged responses the client accepted and how many it rejected, for each Kafka API. */
   readonly layouts = new Map<string, number>();
   elapsedMs = 0;
 

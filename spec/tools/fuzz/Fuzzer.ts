@@ -32,8 +32,8 @@ export interface FailedCase {
 }
 
 /**
- * Runs fuzz cases, which the seed determines. Cases with odd numbers run without the libraries for codecs and
- * checksums.
+ * Generates fuzz cases from a seed and runs them. Odd-numbered cases run without the libraries for codecs and
+ * checksums, to test the built-in implementations too.
  */
 export class Fuzzer {
   readonly report = new FuzzReport();
@@ -50,8 +50,8 @@ export class Fuzzer {
     loadLibraries();
     this.#seed = seed;
     this.#timeoutMs = timeoutMs;
-    // The captured responses are numerous and similar, so the generated ones, which all differ, get three times the
-    // weight.
+    // The responses captured from real brokers are numerous and similar, while the generated responses all differ. So
+    // each generated response is listed three times, to be drawn more often.
     const made = sampleResponses(seed);
     this.#samples = [...capturedResponses(), ...made, ...made, ...made];
   }

@@ -109,7 +109,9 @@ function hasAll(ours: unknown, theirs: Value): boolean {
 
 const listOf = (value: Value | undefined): readonly Fields[] => (value ?? []) as readonly Fields[];
 
-/** Returns a fetch request that knows every topic id in the response. Each id also serves as the topic's name. */
+/**
+ * Returns a fetch request that maps each topic id in the response to a topic name. The id itself is used as the name.
+ */
 function fetchOfTopicsIn(response: Fields | null): KafkaRequest<unknown> {
   const ids = listOf(response?.['responses']).flatMap(({ topicId }) =>
     typeof topicId === 'string' ? [topicId] : [],

@@ -24,8 +24,8 @@ export function maxSetBytes(records: Buffer, setsOpened: number): number {
 }
 
 /**
- * Decodes zstd frames with entropy coding for the reference decoder, by calling the code under test. So for these
- * frames, the fuzzer has no independent result to compare with.
+ * Decodes entropy-coded zstd frames on behalf of the reference decoder. This function calls the code under test, so for
+ * such frames the fuzzer has no independent result to compare with.
  */
 export const zstdOfLib: ZstdReader = (bytes, maxBytes) => {
   try {

@@ -53,8 +53,9 @@ function contentOf(sample: Sample): Content {
 }
 
 /**
- * Throws if a message was not in the undamaged samples. Unless the checksums were recomputed, no changed message may
- * pass them. No checksum covers the offset of an entry, so offsets are compared only if all entries are unchanged.
+ * Throws if a decoded message is not in the undamaged samples, because its checksum should have rejected it. Do not
+ * call this if the fuzzer has recomputed the checksums. Offsets are not covered by checksums, so they are compared only
+ * if no entry (message or batch) was changed.
  */
 export function mustBeOriginal(one: FuzzCase, messages: readonly ReferenceMessage[]): void {
   const contents = one.samples.map(contentOf);

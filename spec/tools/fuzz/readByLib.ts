@@ -13,7 +13,7 @@ export type LibMessage = Pick<
 
 export interface LibResult {
   readonly messages: readonly LibMessage[];
-  /** The error that ended the reading, or null at the regular end. */
+  /** The error that stopped the cursor, or null if the cursor reached the end of the message set. */
   readonly error: ConnectorError | null;
 }
 
@@ -42,7 +42,7 @@ export interface HowToRead {
    */
   readonly unpinAt: number;
   /**
-   * The expected number of messages. Reading stops as soon as the cursor exceeds it, because the case has then failed.
+   * The expected number of messages. Reading stops if the cursor returns more, because the fuzz case has then failed.
    */
   readonly maxMessages: number;
 }

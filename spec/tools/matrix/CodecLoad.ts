@@ -7,7 +7,7 @@ import type { Load, TestGroup } from '../../support/group/TestGroup';
 import { JvmProducer } from '../../support/jvm/JvmProducer';
 import { isSince, type Codec } from './releases';
 
-/** The number of messages per produce request, first in `fill` and then under load. */
+/** The number of messages per produce request: `FILL_MESSAGES` for `fill`, and `LOAD_MESSAGES` after `start`. */
 const FILL_MESSAGES = 500;
 const LOAD_MESSAGES = 10;
 const PAUSE_MS = 20;
@@ -15,8 +15,8 @@ const RETRY_PAUSE_MS = 50;
 /** How long a failed send is retried. It is long enough for a broker to be stopped and restarted. */
 const LIMIT_MS = 90_000;
 /**
- * Shortens the producer's ack timeout, which is 10 to 30 s by default. After the loss of a follower, brokers of 0.8 and
- * 0.9 may respond only when it expires. The old and the new producer have different names for it.
+ * Shortens the producer's ack timeout, which is 10 to 30 s by default. After the loss of a follower, Kafka 0.8 and 0.9
+ * may not respond until this timeout expires. The old and the new producer use different names for the setting.
  */
 const ACK_TIMEOUT = { 'request.timeout.ms': '2500', 'timeout.ms': '2500' };
 /** The producer of Kafka 0.8.2 has no flush(), so each send waits for `linger.ms`. */
@@ -32,13 +32,13 @@ export class CodecLoad implements Load {
   readonly partitions: readonly number[];
   /** The messages in the order of sending. They have no offsets, because the old producer does not report any. */
   readonly produced: Produced[] = [];
-  /** Why the load ended early. */
+  /** The errors that stopped the producer before `stop` was called. */
   readonly errors: string[] = [];
   readonly #producer: JvmProducer;
   readonly #stopping = new AbortController();
   /** True once the producer is being closed, which ends the retries. */
   #isClosed = false;
-  /** Resolves when the load has ended. */
+  /** Resolves when the send loop that `start` began has ended. */
   #running: Promise<void> = Promise.resolve();
 
   private constructor(codec: Codec, partitions: number, producer: JvmProducer) {

@@ -28,7 +28,7 @@ const REPEAT = `In a clone, \`npm run matrix\` repeats the tests behind both tab
 
 const GREEN = '✅';
 const RED = '❌';
-/** Shown for what a release does not support, or what is not tested here. */
+/** The table entry for a feature that a release does not support, or that is not tested on that release. */
 const NONE = '–';
 
 const PLATFORMS = `## Hosted and compatible servers
@@ -120,7 +120,9 @@ Such a group has these limits:
   up to \`metadata.max.age.ms\`.
 `;
 
-/** The text of docs/reference/compatibility.md; `releases` are those with available jars. */
+/**
+ * Returns the text of docs/reference/compatibility.md. `releases` lists the Kafka releases whose jars are available.
+ */
 export function compatibilityMarkdown(results: MatrixResults, releases: readonly string[]): string {
   const { rows, lacks } = verdictsOf(results, releases);
   const { groups = [] } = results;

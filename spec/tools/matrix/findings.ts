@@ -8,7 +8,7 @@ import type { CodecLoad } from './CodecLoad';
 import type { Cell } from './play';
 import type { CellFindings, CodecResult } from './results';
 
-/** How many examples are listed for each kind of flaw. */
+/** How many examples are listed for each kind of delivery problem, such as missing messages. */
 const NAMED = 5;
 
 /** Returns one line for each kind of flaw that was found, such as "missing: 1 (t/0@5)". */
@@ -23,7 +23,10 @@ export function linesOf({ repeated, errors, ...flaws }: Flaws): string[] {
     .map(([what, found]) => `${what}: ${found.length} (${found.slice(0, NAMED).join(', ')})`);
 }
 
-/** Collects the results of a cell from its members, its loads and the broker taps. */
+/**
+ * Collects the results of the test of one Kafka release from the group's members, the producers and the recorded
+ * fetches.
+ */
 export function findingsOf(
   cell: Cell,
 ): Pick<CellFindings, 'codecs' | 'jvmDelivered' | 'rebalances' | 'errors'> {

@@ -22,8 +22,8 @@ export interface Cell {
 }
 
 /**
- * Takes the group of a cell through joins, a broker restart, an expired session and a crash, while messages are
- * produced. Calls `next` with the name of each step.
+ * Takes a consumer group through joins, a broker restart, an expired session and a crash, while messages are produced.
+ * Calls `next` with the name of each step.
  */
 export async function play(cell: Cell, next: (step: string) => void): Promise<Flaws> {
   const { group, loads, taps } = cell;

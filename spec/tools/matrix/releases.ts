@@ -25,8 +25,8 @@ const SINCE: Readonly<Record<Codec, string>> = {
 };
 
 /**
- * Parses the name of a folder of jars into its Kafka and ZooKeeper versions. `zookeeper` is null if the folder has the
- * version that Kafka ships with.
+ * Parses the name of a folder of jars into its Kafka and ZooKeeper versions. `zookeeper` is null if the folder uses the
+ * ZooKeeper that comes with that Kafka release.
  */
 export function versionsIn(release: string): { readonly kafka: string; readonly zookeeper: string | null } {
   const [kafka = '', zookeeper = null] = release.split('-zookeeper-');

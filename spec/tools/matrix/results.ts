@@ -34,10 +34,10 @@ export interface MatrixCell {
   readonly errors: readonly string[];
 }
 
-/** The results of a cell, without the date, commit and Node version that `codeState` adds. */
+/** The results of one run, without the date, commit and Node version that `codeState` adds. */
 export type CellFindings = Omit<MatrixCell, 'date' | 'commit' | 'node'>;
 
-/** The results of one group without other clients (`joinLeaveKill`) on real brokers. */
+/** The results of the `joinLeaveKill` scenario on real brokers, in a group whose members all use this package. */
 export interface GroupCell {
   readonly kafka: string;
   readonly membership: GroupKind;
@@ -55,13 +55,15 @@ export interface MatrixResults {
   readonly groups?: readonly GroupCell[];
 }
 
-/** Replaces the cells of the same releases, and sorts all cells by version. */
+/**
+ * Adds the results in `newer`, which replace earlier results for the same Kafka releases. Sorts the list by version.
+ */
 export function withCells(results: MatrixResults, newer: readonly MatrixCell[]): MatrixResults {
   const byRelease = new Map([...results.cells, ...newer].map((cell) => [cell.release, cell]));
   return { ...results, cells: [...byRelease.values()].sort(byVersion) };
 }
 
-/** Replaces the result of the same release and membership, and sorts all by version. */
+/** Adds `newer`, which replaces an earlier result for the same release and kind of group. Sorts the list by version. */
 export function withGroup(results: MatrixResults, newer: GroupCell): MatrixResults {
   const { groups = [] } = results;
   const others = groups.filter(

@@ -12,9 +12,9 @@ const HELP = `npm run matrix [-- [--groups] RELEASE...] runs groups against real
 --groups runs only the rows of the table under "Coordinator groups".`;
 
 /**
- * `npm run matrix [-- RELEASE...]`: runs the cells of these releases, by default all, one after the other.
- * Writes results.json and docs/reference/compatibility.md after each release. The exit code is 1 if a cell is red, or if
- * a required version is not covered after the last release.
+ * `npm run matrix [-- RELEASE...]`: tests the given Kafka releases (by default all), one after the other. Writes
+ * results.json and docs/reference/compatibility.md after each release. The exit code is 1 if a test fails, or if the
+ * run ends with the newest release and a required Kafka or ZooKeeper version still has no result.
  */
 async function main(args: readonly string[]): Promise<number> {
   const asked = args.filter((arg) => arg !== '--groups');

@@ -10,7 +10,7 @@ import type { CellFindings } from './results';
 import { jarVersions, zookeeperVersion } from './versions';
 
 const BROKERS = 2;
-/** The number of partitions of each topic, so that each of two members gets two. */
+/** The number of partitions of each topic. With two members, each member gets two partitions. */
 const PARTITIONS = 4;
 const CHROOT = '/matrix/cell';
 /**

@@ -1,12 +1,12 @@
 import { codecsOf, formatOf, versionsIn, WANTED_KAFKAS, WANTED_ZOOKEEPERS } from './releases';
 import type { CellFindings, MatrixCell, MatrixResults } from './results';
 
-/** Returns the reasons why a cell has failed (is red), or an empty list if it has passed. */
+/** Returns the reasons why the test of a Kafka release has failed, or an empty list if it has passed. */
 export function redReasons(cell: CellFindings): string[] {
   return [...cell.errors, ...wrongVersions(cell), ...wrongCounts(cell)];
 }
 
-/** One row of the matrix; `cell` is null if the release was not run. */
+/** One row of the compatibility table. `cell` holds the test results, and is null if the release was not tested. */
 export interface Verdict {
   readonly release: string;
   readonly cell: MatrixCell | null;
@@ -25,7 +25,7 @@ export function verdictsOf(
   const rows = all.map((release) => {
     const cell = cells.find((one) => one.release === release) ?? null;
     const reasons = cell === null ? ['it was not run'] : redReasons(cell);
-    // A result without its jars cannot be reproduced.
+    // A result counts as failed if the release's jars are missing, because nobody could reproduce it.
     if (!releases.includes(release)) reasons.push('its jars are missing');
     return { release, cell, reasons };
   });

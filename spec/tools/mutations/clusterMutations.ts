@@ -4,7 +4,7 @@ import { SPECS } from './specNames';
 const TOPIC = 'lib/cluster/KnownTopic.ts';
 const COMMITS = 'lib/consumption/OffsetCommits.ts';
 
-/** Faults in the view of the cluster, and in the safeguards that depend on it. */
+/** Faults in how the client tracks cluster metadata, and in the safety checks that depend on that metadata. */
 export const CLUSTER_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'the cluster id of a new connection is not checked',

@@ -12,7 +12,10 @@ const cooperative = spec('integration/coordinatorGroup/cooperative.ci');
 const faults = spec('integration/coordinatorGroup/cooperativeFaults.ci');
 const inZookeeper = spec('integration/zookeeperGroup/cooperativeFaults.ci');
 
-/** Faults in cooperative rebalances. The random schedules cover more of them, in schedules/command/defects.ts. */
+/**
+ * Faults in cooperative rebalances. schedules/command/defects.ts has more such faults, which randomized tests must
+ * catch.
+ */
 export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   {
     fault: "a cooperative member offers kafkajs's eager strategy",

@@ -6,7 +6,7 @@ const FILE = 'lib/group/zookeeper/PartitionOwnership.ts';
 const RELEASE_CHECK = `const there = await this.#session.exists(path);
       if (there?.ephemeralOwner === this.#session.id) {`;
 
-/** Faults in the claim, the release and the watch of owner nodes. */
+/** Faults in how a member creates, deletes and watches the ZooKeeper nodes that mark it as a partition's owner. */
 export const OWNERSHIP_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'a claim that fails because of a conflict is not rolled back',

@@ -8,12 +8,15 @@ import { MUTATIONS } from './mutations';
 import { runJest } from './runJest';
 
 const ROOT = path.resolve(__dirname, '../../..');
-/** Each working copy gets its own copy of these files, and symbolic links to those in `LINKED`. */
+/**
+ * Mutations run in temporary copies of the repository. The paths in `COPIED` are copied, and those in `LINKED` are
+ * symlinked.
+ */
 const COPIED = ['lib', 'spec', 'package.json', 'jest.config.js'];
 const LINKED = ['node_modules', '.cluster'];
 /**
- * How many mutations run at once. There can be more than cores, because the tests mostly wait: one that catches a fault
- * often waits until it times out.
+ * How many mutations run at once. The number can exceed the core count, because the tests mostly wait: a test that
+ * catches a fault often runs until its timeout.
  */
 const COPIES = Math.min(12, 3 * availableParallelism());
 
@@ -34,7 +37,7 @@ async function main(wanted: readonly string[], isVerbose: boolean): Promise<numb
     );
     return 1;
   }
-  // A fresh clone lacks this folder, and a spec could not create it through its link.
+  // A fresh clone has no .cluster folder, and a spec could not create the folder through a dangling symlink.
   await mkdir(path.join(ROOT, '.cluster'), { recursive: true });
   const parent = await mkdtemp(path.join(tmpdir(), 'mutations-'));
   try {

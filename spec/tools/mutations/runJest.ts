@@ -5,8 +5,8 @@ import path from 'node:path';
 /** The timeout for the whole jest process. It is longer than any test takes. */
 const LIMIT_MS = 1_800_000;
 /**
- * The timeout for each test, because some faults make their test hang. The test must also pass within it on the
- * unchanged code.
+ * The timeout for each test. It is needed because some faults make a test hang, and it must be long enough for every
+ * test to pass on the unchanged code.
  */
 const TEST_LIMIT_MS = 180_000;
 

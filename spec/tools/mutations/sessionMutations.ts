@@ -6,7 +6,9 @@ const afterLoss = (test: string): Mutation['spec'] => ({
   test: `a ZooKeeper session that outlives its lease ${test}`,
 });
 
-/** Faults in the lease, and in the recovery from an outage. */
+/**
+ * Faults in how a member decides whether its ZooKeeper session is still valid, and in how it recovers from an outage.
+ */
 export const SESSION_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'a session counts as alive after the machine was suspended for longer than its timeout',

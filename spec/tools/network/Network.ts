@@ -36,8 +36,8 @@ export class Network {
 
   /** Creates the namespaces. They are deleted when this process ends. */
   create(): void {
-    // A detached shell deletes the namespaces when its stdin closes. An exit handler would not do, because a second
-    // Ctrl-C would kill its commands.
+    // A detached shell deletes the namespaces when this process exits and so closes the shell's stdin. An exit handler
+    // would be unreliable, because a second Ctrl-C would kill the handler's `ip` commands.
     const names = (['switch', ...HOSTS] as const).map((host) => this.namespaceOf(host));
     spawn('/bin/sh', ['-c', 'read line; for name; do ip netns delete "$name"; done', 'sh', ...names], {
       detached: true,
@@ -80,7 +80,7 @@ export class Network {
     return counters.reduce((sum, [, packets]) => sum + Number(packets), 0);
   }
 
-  /** Runs `work` while the host has no route to the others, so that its connections to them fail at once. */
+  /** Runs `work` while `host` has no route to `others`, so that its attempts to connect to those hosts fail at once. */
   async withoutRoutes(host: Host, others: readonly Host[], work: () => Promise<void>): Promise<void> {
     const change = (verb: string): void =>
       this.#configure(

@@ -10,7 +10,9 @@ import type { Kind, NetworkGroup, Place } from './NetworkGroup';
 
 export interface Scene extends Place {
   readonly groups: readonly NetworkGroup[];
-  /** The ZooKeeper server to which each group's first member is connected, and its second member is not. */
+  /**
+   * The ZooKeeper server that the first member of each group is connected to. The second member uses another server.
+   */
   readonly server: Host;
   /** Prints an event, with the time since the start of the fault. */
   readonly note: (text: string) => void;
@@ -52,8 +54,9 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     limits: onlyUnfinished,
     async play(scene) {
       scene.network.separate(scene.server, ZOOKEEPERS);
-      // Keep member2 away from the old leader. A member that reaches the old leader in time keeps its session. One that
-      // reaches it later may be told that its session has expired, although the other servers still have the session.
+      // Keep member2 from connecting to the old ZooKeeper leader, because the outcome would depend on timing. A member
+      // that connects early keeps its session. A member that connects later may be told that its session has expired,
+      // although the other servers still have the session.
       await scene.network.withoutRoutes('member2', [scene.server], () => untilSessionsLost(scene));
       await untilElected(scene);
       await untilReading(scene);
@@ -78,7 +81,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       await untilTakenOver(scene);
     },
   },
-  // The isolated member can still fetch, so only its session lease keeps it from reading alongside the new owner.
+  // The isolated member can still fetch. It must notice by itself that its session has timed out, or it would keep
+  // reading alongside the new owner of its partitions.
   'member-isolated': {
     kinds: OF_BOTH,
     async play(scene) {
@@ -95,8 +99,9 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'coordinator-deposed': {
     kinds: ['coordinator'],
-    // The limits allow for the few seconds that members need to find the new coordinator. A second reader that never
-    // stopped would exceed them even on one partition, which gets 240 messages during the 60 s delay below.
+    // The limits allow two members to read the same partition for the few seconds that it takes to find the new
+    // coordinator. If the old owner never stopped reading, even a single partition would exceed the limits, because
+    // each partition gets 240 messages during the 60 s delay below.
     limits: () => ({ repeated: 199, unexplained: 199, twoReaders: 199 }),
     async play(scene) {
       scene.network.separate('broker3', ZOOKEEPERS);

@@ -1,6 +1,6 @@
 /**
- * Plays the faults. run.ts starts this program in the switch's namespace, which can reach all hosts. Arguments:
- * DIRECTORY FAULT...
+ * Runs the test of each named network fault. run.ts starts this program in the network namespace of the virtual switch,
+ * from which all hosts can be reached. Arguments: DIRECTORY FAULT...
  */
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,7 +15,7 @@ const [directory = '', ...names] = process.argv.slice(2);
 const run = path.basename(directory);
 const network = new Network(run);
 
-/** Each fault gets new servers, so that their roles are known and one failure causes no others. */
+/** Tests a fault on a new cluster, so that the servers' roles are known and a failed test cannot affect later tests. */
 async function playOnNewCluster(name: string, logs: string): Promise<string[]> {
   await mkdir(logs, { recursive: true });
   await using cluster = new NetworkCluster(network, directory);

@@ -12,11 +12,15 @@ import { NetworkGroup, type Place } from './NetworkGroup';
  * yet.
  */
 const BEFORE_MS = 10_000;
-/** How long a fault goes on after the groups have recovered, and how long they run after its end. */
+/**
+ * How long a fault continues after the groups have recovered, and also how long the groups run after the fault ends.
+ */
 const AFTER_MS = 15_000;
 const LIMITS: Partial<Counts> = { lost: 0, unexplained: 0, twoReaders: 0, wrong: 0 };
 
-/** Takes new groups through a fault, and prints what happens. Resolves with all that went wrong. */
+/**
+ * Starts new consumer groups, causes the network fault, and prints what happens. Resolves with a list of the failures.
+ */
 export async function play(fault: Fault, place: Place): Promise<string[]> {
   const groups = fault.kinds.map((kind) => new NetworkGroup(place, kind));
   try {
@@ -43,8 +47,8 @@ export async function play(fault: Fault, place: Place): Promise<string[]> {
 }
 
 /**
- * Plays the fault, heals the network and ends the groups. It continues after a failure, because the final counts help
- * to explain it.
+ * Causes the fault, restores the network and shuts down the groups. If a step fails, the remaining steps still run,
+ * because the final message counts help to explain the failure.
  */
 async function goThrough(fault: Fault, scene: Scene): Promise<string[]> {
   const failures: string[] = [];

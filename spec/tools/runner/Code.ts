@@ -7,7 +7,10 @@ import { importsOf } from './plan';
 
 /** Files that do not count as code: documentation, and the results that the checks write. */
 const NOT_CODE = /\.md$|^docs\/|^bench\/results\/|^spec\/tools\/matrix\/results\.json$/;
-/** Matches the folder of a tool or of a kind of spec. Code outside these folders is shared by every step. */
+/**
+ * Matches the folder of a tool (such as spec/tools/fuzz/) or of a kind of spec (such as spec/unit/). A change to code
+ * outside these folders invalidates all earlier test results.
+ */
 const OWN_FOLDER = /^(bench|spec\/tools\/(?!runner\/)[^/]+|spec\/(?!(support|fixtures|tools)\/)[^/]+)\//;
 
 const isSpec = (name: string): boolean => name.endsWith('.spec.ts');
@@ -15,8 +18,8 @@ const folderOf = (name: string): string | undefined => OWN_FOLDER.exec(name)?.[0
 const hash = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex').slice(0, 12);
 
 /**
- * A snapshot of the hashes of all code in a clone, committed or not. The release tier uses it to decide which earlier
- * results are still valid.
+ * A snapshot of the hashes of all code files in a clone, committed or not. `npm run test:all` uses the hashes to decide
+ * which results of earlier runs are still valid.
  */
 export class Code {
   readonly #files = new Map<string, { readonly hash: string; readonly imports: readonly string[] }>();
@@ -32,9 +35,9 @@ export class Code {
   }
 
   /**
-   * Returns one hash for the shared code, the given spec files and folders, and everything that they import. A spec
-   * also depends on each whole folder from which it imports, because helpers and tools start other programs in their
-   * folder by path.
+   * Returns one hash that covers the shared code (such as lib/), the spec files and folders in `sources`, and
+   * everything that they import. If a spec imports a file from another folder, the hash covers all helpers in that
+   * folder, because the imported file may start them as programs without importing them.
    */
   hashOf(sources: readonly string[]): string {
     const names = [...this.#files.keys()];

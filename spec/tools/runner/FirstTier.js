@@ -3,9 +3,9 @@ const path = require('node:path');
 const { default: Sequencer } = require('@jest/test-sequencer');
 
 /**
- * A jest sequencer that leaves out the specs of higher tiers, unless a path argument selects them. Unlike `testMatch`,
- * a sequencer sees the path arguments, even those typed in watch mode. This file is JavaScript, because jest does not
- * compile sequencers.
+ * A jest sequencer that leaves out the specs of the CI and release tiers, unless a path argument selects them. Unlike
+ * `testMatch`, a sequencer sees the path arguments, even those typed in watch mode. This file is JavaScript, because
+ * jest does not compile sequencers.
  */
 module.exports = class FirstTier extends Sequencer {
   #config;
@@ -20,7 +20,7 @@ module.exports = class FirstTier extends Sequencer {
     if (testPathPatterns.isSet() && !findRelatedTests) return tests;
     const unregister = require('tsx/cjs/api').register();
     const { tierOf } = require('./tiers.ts');
-    // With --runInBand, the hooks of tsx would keep jest from loading environment.ts.
+    // Remove the require hooks of tsx again. With --runInBand, they would keep jest from loading environment.ts.
     unregister();
     return tests.filter(
       (test) =>

@@ -1,14 +1,20 @@
 import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
-/** A run of a spec file, or a command. If any part of a step fails, the whole step must run again. */
+/**
+ * One unit of a test run: a spec file, or a command such as the fuzzer. If any part fails, the whole step must run
+ * again.
+ */
 export interface Step {
   readonly name: string;
   /** The name of the row in the results table that counts this step. */
   readonly part: string;
   /** The spec files and tool folders that the step runs, relative to the repository root. */
   readonly sources: readonly string[];
-  /** The hash of the step's code, which only the release tier sets. A result counts only if it has the same hash. */
+  /**
+   * The hash of the code that the step depends on. Only `npm run test:all` sets it. A stored result is valid only if it
+   * was recorded with the same hash.
+   */
   readonly code?: string | undefined;
 }
 

@@ -11,9 +11,9 @@ AsyncLocalStorage.prototype.run = new Proxy(AsyncLocalStorage.prototype.run, {
 });
 
 /**
- * Disables each AsyncLocalStorage that has been used since the last call. jest-circus creates one per spec file and
- * never disables it. Before Node 24, every new promise gets a property for each of them, so a worker would become
- * slower with every file.
+ * Disables each AsyncLocalStorage that has been used since the last call. jest-circus creates a storage for each spec
+ * file and never disables it. Before Node 24, every new promise gets a property for each enabled storage, so a jest
+ * worker would become slower with every file.
  */
 export function disableStorages(): void {
   for (const storage of used) storage.disable();

@@ -37,8 +37,8 @@ export default class SpecEnvironment extends TestEnvironment {
     // original.
     Object.assign(process.env, config.projectConfig.testEnvironmentOptions['env']);
     super(config, context);
-    // If a test fails and its `await using` then fails too, the code that swc 1.16 generates creates a
-    // `_SuppressedError`, which it does not define. The resulting ReferenceError would hide both errors.
+    // Define `_SuppressedError`. The code that swc 1.16 generates uses this class, without defining it, when a test
+    // fails and the disposal of an `await using` then fails too. The resulting ReferenceError would hide both errors.
     this.global['_SuppressedError'] = class extends this.global.AggregateError {
       constructor(ofDisposal: unknown, ofTest: unknown) {
         super([ofTest, ofDisposal], 'The test has failed, and so has its clean-up');
@@ -64,7 +64,7 @@ export default class SpecEnvironment extends TestEnvironment {
     watch(test ? `${this.#file}, in "${test.name}"` : this.#file, this.#limitMs + HANG_MARGIN_MS);
     if (event.name === 'test_done' && event.test.errors.length > 0) this.#hasFailed = true;
     if (event.name !== 'run_finish') return;
-    // Node emits warnings asynchronously.
+    // Node emits warnings asynchronously, so wait for any pending warning about an illegal transition.
     await nextTurn();
     state.unhandledErrors.push(...this.#illegalTransitions);
     if (this.#hasFailed) return;
@@ -72,7 +72,8 @@ export default class SpecEnvironment extends TestEnvironment {
     let open = this.#opened();
     while (open.length > 0 && performance.now() < deadline) {
       await delay(POLL_MS);
-      // Node lists the timer of this delay as active until the code that it has resumed yields.
+      // Wait one more turn of the event loop. Until then, Node lists the timer of `delay` as active, which looks like a
+      // leak.
       await nextTurn();
       open = this.#opened();
     }

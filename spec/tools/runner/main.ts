@@ -29,7 +29,8 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
   // Runs with JVMs or coverage need more CPU time, so they get fewer workers.
   const perCore = runs.some(usesJava) || jest.coverage ? 2.5 : 4;
   const workers = Math.min(MAX_WORKERS, Math.ceil(perCore * availableParallelism()));
-  // Where it can, watch mode runs without the plan, which would miss new files and the patterns typed while watching.
+  // Watch mode ignores the planned list of spec files, which would miss new files and patterns typed while watching.
+  // The exception is a run with --tier or real servers, which needs the list.
   const isPlanned = !isWatching(options) || tier !== undefined || kinds.includes('real');
   return runProgram(
     process.execPath,
@@ -41,8 +42,8 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
         path.join(isPlanned ? __dirname : ROOT, 'jest.config.js'),
       ],
       ...(jest.runInBand || jest.maxWorkers !== undefined ? [] : [`--maxWorkers=${workers}`]),
-      // Jest must find every planned file. For the runner, the pattern "spec/a" also selects spec/unit/a, so pass "a"
-      // as well.
+      // This runner lets the pattern "spec/a" select spec/unit/a too, but jest does not. Also pass "a", so that jest
+      // finds every file that the runner has selected.
       ...patterns.map(belowSpec).filter((pattern) => !patterns.includes(pattern)),
       ...jestArgs,
       // --reporters replaces the configured reporters, so the runner's own must be added again.
@@ -74,7 +75,9 @@ function stepOf(run: Run): Run & Step {
   return { ...run, part, name: `${run.file} (${run.clusters})`, sources: [`spec/${run.file}`] };
 }
 
-/** Runs what has not passed yet, and prints the totals at exit. Returns whether everything has passed. */
+/**
+ * Runs the specs and commands that have not passed yet, and prints the totals at exit. Returns whether all have passed.
+ */
 async function runAndCount(options: Options): Promise<boolean> {
   const isRelease = options.tier === 'release' && !options.isPartial;
   if (options.tier === 'release' && !isRelease)
@@ -106,8 +109,8 @@ async function runAndCount(options: Options): Promise<boolean> {
   const print = options.jest.json ? console.error : console.log;
   let running: readonly Step[] = [];
   /**
-   * Drops the results of running steps whose code has been edited since the start, because they may have run either
-   * version.
+   * Discards the result of each running step whose code has been edited since the run began, because the step may have
+   * tested either the old or the new code.
    */
   const dropEdited = (): void => {
     const now = code && new Code(ROOT);
@@ -130,7 +133,7 @@ async function runAndCount(options: Options): Promise<boolean> {
       console.log(`\nResults in ${path.relative(ROOT, results.file)}\n\n${results.table(counted())}`);
     const { passed, failed, skipped } = results.total(counted());
     const hasOtherFailure = status !== 0 && failed + skipped === 0;
-    // Other programs parse this line, so it must be the last one.
+    // Other programs parse this summary, so it must be the last line of the output.
     print(`${passed} passed, ${hasOtherFailure ? 1 : failed} failed, ${skipped} skipped`);
   });
 

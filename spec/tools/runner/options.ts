@@ -66,12 +66,12 @@ export async function readOptions(args: string[]): Promise<Options> {
   const jest = await buildArgv(jestArgs);
   const ignored = ['_', '$0', ...Object.values(yargsOptions).flatMap(({ alias }) => alias ?? [])];
   const names = Object.keys(jest).filter((name) => !ignored.includes(name));
-  // Jest overlooks an unknown option in the form --name=value.
+  // Check for unknown options here, because jest silently ignores them if they have the form --name=value.
   const unknown = names.find((name) => !(name in yargsOptions));
   if (unknown !== undefined) throw new Error(`Unknown option "${unknown}". See "npm test -- --help".`);
   if (jest.config !== undefined) throw new Error('The runner sets --config itself. Use "npx jest" instead.');
 
-  // Jest turns "4.0" into the number 4.
+  // Jest parses a pattern such as "4.0" as the number 4, so look up the original text.
   const paths = jest._.map((one) => jestArgs.find((arg) => Number(arg) === one) ?? String(one));
   const patterns = [...paths, ...(jest.testPathPatterns ?? [])];
   const isPartial = names.some((name) => !NEUTRAL.includes(name));

@@ -69,8 +69,9 @@ export function allRuns(): Run[] {
 }
 
 /**
- * Whether a tier includes a run. Each run belongs to one tier, with one exception: a spec that imports `isFull` covers
- * only some releases or kinds of member in its own tier, so the release tier runs it again in full.
+ * Whether a test tier includes a run of a spec file. Each run belongs to one tier, with one exception: a spec that
+ * imports `isFull` normally tests only some Kafka releases or clients, so the release tier runs it again with all of
+ * them.
  */
 export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');
@@ -79,7 +80,9 @@ export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   );
 }
 
-/** Returns the runs on the given kinds of cluster. A spec that is not repeated on real servers keeps its only run. */
+/**
+ * Keeps the runs on the given kinds of cluster. A spec file that has only one run is always kept, whatever `kinds` is.
+ */
 export function onClusters(runs: readonly Run[], kinds: readonly ClusterKind[]): Run[] {
   const hasChoice = (file: string): boolean => runs.filter((run) => run.file === file).length > 1;
   return runs.filter(({ file, clusters }) => kinds.includes(clusters) || !hasChoice(file));

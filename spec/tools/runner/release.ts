@@ -42,7 +42,7 @@ const seeds = (first: number, count: number): string[] =>
 const NEWEST_NODE = `node-${process.platform}-${process.arch}@latest`;
 const MUTATED = [...tool('mutations'), ...specs(MUTATIONS.map(({ spec }) => spec.file))];
 
-/** What `npm run test:all` runs besides the specs. `npm run test:release` selects some of them by name. */
+/** The commands that `npm run test:all` runs besides the specs. `npm run test:release` runs some of these commands. */
 export const COMMANDS: readonly Command[] = [
   ...slices('embedded-seeds', tool('schedules'), 2000, 100, seeds),
   whole('newest-node', specs(specFiles().filter((file) => tierOf(file) === 'test')), [
@@ -74,8 +74,8 @@ export const COMMANDS: readonly Command[] = [
 ];
 
 /**
- * Whether a step runs before the others. These steps are the most likely to find a bug in lib/, and after a fix there,
- * every step must run again.
+ * Whether a spec or command runs before all others. The selected ones are the most likely to find a bug in lib/. Such a
+ * bug should be found early, because any change to lib/ means that everything must run again.
  */
 export const runsFirst = ({ name }: Step): boolean => /^embedded-seeds|schedules\.plantedDefects/.test(name);
 

@@ -15,7 +15,7 @@ module.exports = class ResultOfEachFile {
 
   onTestFileResult({ path: found, context: { config } }, result) {
     const file = path.relative(path.join(config.rootDir, 'spec'), found).replaceAll(path.sep, '/');
-    // Jest reports the tests that -t leaves out as pending.
+    // Jest reports the tests that -t leaves out as pending. Find them, so that they do not count as skipped.
     const unwanted = result.testResults.filter(
       ({ status, fullName }) => status === 'pending' && !this.#wanted.test(fullName),
     );

@@ -1,7 +1,10 @@
 import { spawn, type SpawnOptions } from 'node:child_process';
 import { once } from 'node:events';
 
-/** Runs a program, and then sends `endSignal` to whatever it has left behind. Returns whether it succeeded. */
+/**
+ * Runs a program, and then sends `endSignal` to any processes that it left running. Returns whether the program
+ * succeeded.
+ */
 export async function runProgram(
   program: string,
   args: readonly string[],

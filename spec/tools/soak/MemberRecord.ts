@@ -15,7 +15,7 @@ const MAX_GROWTH_BYTES = 2 * LIMIT_BYTES;
 export class MemberRecord {
   readonly #member: MeasuredMember;
   readonly #samples: Figures[] = [];
-  /** The number of rounds in which the member has opened at least one new connection. */
+  /** The number of intervals between samples in which the member has opened at least one new connection. */
   #reconnects = 0;
   #openedSockets = 0;
 
@@ -48,8 +48,8 @@ export class MemberRecord {
   }
 
   /**
-   * Returns the member's summary and failures. Only a run of full length (`isFull`) must also reach `MIN_RECONNECTS`
-   * and read the size of the large topic.
+   * Returns the member's summary and failures. In a run of full length (`isFull`), the member must also have
+   * reconnected `MIN_RECONNECTS` times and have read at least `LARGE.bytes`.
    */
   async result(isFull: boolean): Promise<{ summary: string; failures: string[] }> {
     const { name } = this.#member.plan;

@@ -7,12 +7,15 @@ import { COMPRESSED, LARGE } from './topics';
 
 const OUTAGE_MS = 500;
 /**
- * The members on the compressed topic decompress 1.2 GB after each new session. To save CPU time, their sessions expire
- * only once in this many cycles.
+ * The members that read the compressed topic must decompress 1.2 GB after each new session. To save CPU time, their
+ * sessions are expired only once in this many cycles. A cycle is three rounds, one for each kind of fault.
  */
 const COSTLY_EXPIRY_EVERY = 4;
 
-/** Causes the fault of this round, and ends it. Each fault breaks connections of every member. */
+/**
+ * Causes one fault and ends it again. Depending on `round`, the fault is a restart of all servers, dropped connections
+ * or expired sessions. Each fault breaks connections of every member.
+ */
 export async function causeFault(
   round: number,
   cluster: EmbeddedCluster,

@@ -1,4 +1,7 @@
-/** A member that reads a topic again and again. It responds to the lines `progress` and `figures` with a line of JSON. */
+/**
+ * A group member that reads a topic again and again. When it reads the line `progress` or `figures` from stdin, it
+ * prints a line of JSON.
+ */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -40,8 +43,8 @@ let sessionId = '';
 let lostSessions = 0;
 let readBytes = 0;
 /**
- * The number of handlers that are waiting for a timer. These timers are subtracted from the count, because with many
- * streams they could hide a leak in the connector or look like one.
+ * The number of message handlers that are sleeping on a timer. `figures` subtracts these timers from the reported timer
+ * count, because with many streams they could hide a timer leak in the connector or look like one.
  */
 let sleepingHandlers = 0;
 
@@ -91,8 +94,8 @@ function progress(): Progress {
 }
 
 /**
- * Returns the peak resident size. On Linux, it reads /proc, because `maxRSS` starts at the size of the parent process,
- * which holds the topics.
+ * Returns the peak resident size of this process. On Linux, the value comes from /proc, because `maxRSS` starts at the
+ * size of the parent process, which has all topics in memory.
  */
 function peakResidentBytes(): number {
   if (process.platform !== 'linux') return process.resourceUsage().maxRSS * 1024;

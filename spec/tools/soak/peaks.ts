@@ -8,7 +8,9 @@ import { COMPRESSED, createCompressedTopic } from './topics';
 
 const LOOPS = ['for await', 'batches', 'forEach'] as const;
 const { partitions: streams, setBytes } = COMPRESSED;
-/** A topic with many partitions, which a single stream reads until each partition has had a turn. */
+/**
+ * A topic with many partitions. With `IN_TURNS`, a single stream reads it until every partition has delivered messages.
+ */
 const WIDE = { name: 'wide', partitions: 100, setBytes: 16_000_000 } as const;
 const IN_TURNS = { topic: WIDE.name, streams: 1, speed: 1_000_000, bytes: 25_000_000 } as const;
 /** The reading speeds. A case ends when the member has read `bytes`. */
