@@ -42,7 +42,7 @@ class KafkaNodeMember implements Member {
   owned: readonly string[] = [];
   readonly #process: LineProcess;
   readonly #releasesBeforeCommit: boolean;
-  /** The number of messages that kafka-node had received at its last commit, which it makes when a rebalance starts. */
+  /** The number of messages that kafka-node had received when it last committed. It commits when a rebalance starts. */
   #committed = 0;
 
   constructor(options: KafkaNodeOptions) {
@@ -78,7 +78,8 @@ class KafkaNodeMember implements Member {
     switch (line.line) {
       case 'message':
         this.messages.push(line.message);
-        // kafka-node commits and gives up a partition without waiting for the fetch in flight.
+        // kafka-node commits and gives up a partition without waiting for the fetch in flight, so the next owner will
+        // receive the messages of that fetch again.
         if (!this.owned.includes(partitionOf(line.message))) this.repeatable.push(messageOf(line.message));
         break;
       case 'rebalancing':

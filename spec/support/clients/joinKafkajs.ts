@@ -19,7 +19,8 @@ interface Received extends Delivered {
 
 /**
  * The only assignor of kafkajs (round robin), renamed to "range" so that kafkajs can share a group with other clients.
- * The assignment is then round robin if kafkajs leads the group, and by range if our connector does.
+ * The group leader computes the assignment, so the group really gets round robin if kafkajs is the leader, and range if
+ * our connector is the leader.
  */
 const range: PartitionAssigner = (options) => ({ ...PartitionAssigners.roundRobin(options), name: 'range' });
 
@@ -30,7 +31,7 @@ export async function joinKafkajs(
 ): Promise<Member> {
   const { name, topic, bootstrapServers } = group;
   const kafka = new Kafka({ brokers: bootstrapServers.split(','), logLevel: logLevel.NOTHING });
-  // kafkajs notices a rebalance only between two fetches.
+  // Keep fetches and heartbeat intervals short, because kafkajs notices a rebalance only between two fetches.
   const quick = { heartbeatInterval: 200, maxWaitTimeInMs: 200 };
   const consumer = kafka.consumer({
     groupId: name,
@@ -53,7 +54,8 @@ export async function joinKafkajs(
     },
   });
   const stop = (): Promise<void> => consumer.disconnect();
-  // kafkajs does not always commit before it rejoins, so allow duplicates of the messages that it received first.
+  // kafkajs does not always commit before it rejoins, so allow a duplicate if kafkajs was the first member to receive
+  // the message.
   group.excuse((repetition) => {
     const receiptOf = (all: readonly Delivered[]): number => {
       const found = all.find((one) => messageOf(one) === messageOf(repetition));

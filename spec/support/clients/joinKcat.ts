@@ -11,7 +11,10 @@ const SETTINGS = [
   'heartbeat.interval.ms=500',
   'log_level=0', // librdkafka's threads would write into the middle of kcat's lines
 ];
-/** Settings for Kafka 0.9. Brokers support the ApiVersions request only since 0.10, so librdkafka must be told. */
+/**
+ * Settings that tell librdkafka that the broker is Kafka 0.9. librdkafka cannot detect this, because brokers support
+ * the ApiVersions request only since 0.10.
+ */
 const SETTINGS_OF_09 = ['api.version.request=false', 'broker.version.fallback=0.9.0'];
 
 /**
@@ -26,7 +29,10 @@ const EAGER_CHANGE = /^% Group .*: (assigned|revoked): (.*)$/;
 const COOPERATIVE_CHANGE = /^% Group .*: incremental (assignment|revoke) of .*\): (.*)$/;
 
 export interface Kcat extends Member {
-  /** The partitions that were revoked or lost so far, as "topic/partition", with one entry for each time. */
+  /**
+   * The partitions that were revoked or lost so far, as "topic/partition". A partition that was revoked twice is listed
+   * twice.
+   */
   readonly revoked: readonly string[];
 }
 
@@ -77,8 +83,8 @@ export function joinKcat(
     get log() {
       return `kcat owns ${owned.join(' ')}, has ${messages.length} messages. ${kcat.logTail()}`;
     },
-    // Pause the load first. If a message arrives just after SIGTERM, kcat commits it without printing it, so the
-    // message would count as lost.
+    // Pause the producer while kcat stops. If a message arrives just after SIGTERM, kcat commits it without printing
+    // it, so the message would count as lost.
     stop: () => group.whileQuiet(end),
     [Symbol.asyncDispose]: end,
   };

@@ -1,6 +1,6 @@
 /**
- * A kafka-node consumer that prints what it does as lines of JSON. It has its own process because it leaves timers
- * behind when it is closed.
+ * This script runs a kafka-node consumer and prints its events as lines of JSON. The consumer needs its own process,
+ * because kafka-node leaves timers running after it is closed.
  */
 import type { EventEmitter } from 'node:events';
 
@@ -21,7 +21,10 @@ export type KafkaNodeLine =
   | { readonly line: 'rebalanced'; readonly owned: readonly string[] }
   | { readonly line: 'error'; readonly error: string };
 
-/** What `ConsumerGroup` and `HighLevelConsumer` have in common. The types of `ConsumerGroup` lack `topicPayloads`. */
+/**
+ * The members that this script uses of both `ConsumerGroup` and `HighLevelConsumer`. They are declared here because
+ * kafka-node's own type for `ConsumerGroup` lacks `topicPayloads`.
+ */
 interface Consumer extends EventEmitter {
   readonly topicPayloads: readonly { readonly topic: string; readonly partition: number | string }[];
   close(commit: boolean, callback: (error?: Error | null) => void): void;

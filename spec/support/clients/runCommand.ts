@@ -6,8 +6,8 @@ export interface CommandOptions {
   /** The program is killed after this time. Default: 30,000. */
   readonly timeoutMs?: number;
   /**
-   * The classpath of a Java program. It is passed as CLASSPATH, to keep it out of error messages, which list the
-   * arguments.
+   * The classpath of a Java program. It is passed in the environment variable CLASSPATH, because error messages list
+   * all arguments, and a classpath would make them very long.
    */
   readonly classpath?: string;
 }

@@ -30,7 +30,7 @@ export class CorruptionLog {
   deliveredCount = 0;
   readonly #seed: number;
   readonly #entries: Entry[] = [];
-  /** The connections by client port, oldest first. A port can have several, because the OS reuses ports. */
+  /** The connections by client port, oldest first. A port can have several connections, because the OS reuses ports. */
   readonly #links = new Map<number, LoggedLink[]>();
   #linkCount = 0;
 

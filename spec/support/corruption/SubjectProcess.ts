@@ -77,8 +77,8 @@ export class SubjectProcess implements AsyncDisposable {
   }
 
   /**
-   * Waits until `count` reaches `wanted`, and fails if it stops growing. The total time has no limit of its own, because
-   * it depends on how busy the machine is.
+   * Waits until `count` reaches `wanted`, and fails if the count stops growing. There is no overall timeout, because
+   * the total time depends on how busy the machine is.
    */
   async untilCount(count: () => number, wanted: number, description: string): Promise<void> {
     while (count() < wanted) {
@@ -92,7 +92,10 @@ export class SubjectProcess implements AsyncDisposable {
     if (this.#trouble !== null) throw new Error(`${this.#trouble}\n${this.#describe()}`);
   }
 
-  /** Tells the process to stop reading commands, and waits for it to exit by itself. A leaked handle prevents that. */
+  /**
+   * Tells the process to stop reading commands, and waits for it to exit by itself. Fails if a leaked socket or timer
+   * keeps the process alive.
+   */
   async end(): Promise<void> {
     this.check();
     this.#process.writeLine('end');

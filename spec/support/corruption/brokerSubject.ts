@@ -15,8 +15,8 @@ import { BUSY_MS } from '../waitFor';
 import { reportFailure, runSubject, settled, type Outcomes } from './subject';
 
 /**
- * The limit for decompression. Some corruptions are valid message sets that would otherwise inflate beyond the largest
- * buffer that the spec allows.
+ * The maximum decompressed size of a message set. Some corrupted responses contain a valid set that is huge when
+ * decompressed. Without this limit, such a set would exceed the spec's limit on the size of a buffer.
  */
 const MAX_INFLATED_BYTES = 1024 * 1024;
 
@@ -39,7 +39,7 @@ const WAIT_MS = 30;
 const MAX_BYTES = 100_000;
 const ROUNDS = 5;
 const GROUP = 'subject';
-/** No response of the requested size holds this many messages, so a cursor that returns more is in an endless loop. */
+/** A response of `MAX_BYTES` cannot hold this many messages, so a cursor that returns more is in an endless loop. */
 const MAX_MESSAGES = 100_000;
 
 /** The error codes that `MessageCursor` may throw for a damaged message. */
@@ -136,12 +136,14 @@ async function round(connection: BrokerConnection): Promise<void> {
 async function live(): Promise<void> {
   while (!isStopping) {
     const startedMs = performance.now();
-    // Up to three timeouts apply: to connect, to get ApiVersions, and to reconnect if the broker is too old for that.
+    // Allow three timeouts: one to connect, one for the ApiVersions request, and one to reconnect if the broker is too
+    // old to support ApiVersions.
     const connection = await settled('connect', 3 * TIMEOUT_MS + BUSY_MS, open, { outcomes });
     for (let n = 0; n < ROUNDS && connection?.closed === false; n += 1) await round(connection);
     connection?.close();
     if (performance.now() - startedMs < TIMEOUT_MS) keptUpAtMs = performance.now();
-    // Without backing off, a slow proxy never catches up with the connections that have timed out in its queue.
+    // Back off while the proxy is slow. Otherwise, new connections would queue up behind those that have already timed
+    // out, and the proxy would never catch up.
     await delay((performance.now() - keptUpAtMs) / 2);
   }
 }

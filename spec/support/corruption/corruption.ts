@@ -14,8 +14,8 @@ export interface Response {
 export interface Corrupted {
   readonly bytes: Buffer;
   /**
-   * What the proxy does with the connection after sending the bytes. With `hold`, it holds the bytes back, and sends
-   * them after the next response.
+   * What the proxy does with the connection after sending `bytes`. `hold` is the exception: the proxy delays `bytes`
+   * until it has sent the next response.
    */
   readonly then: 'go-on' | 'end' | 'silence' | 'hold';
 }
@@ -23,9 +23,9 @@ export interface Corrupted {
 /** One way to damage a response. */
 export interface Corruption {
   readonly kind: string;
-  /** How many times the corruption is used in each round of a `Deck`. Default: 1. */
+  /** How often this corruption is used relative to the others: the number of its copies in a `Deck`. Default: 1. */
   readonly weight?: number;
-  /** Whether the changed value may look valid, so that no client can detect it. */
+  /** Whether the corrupted response may still look valid, in which case no client could detect the corruption. */
   readonly isPlausible?: boolean;
   /** Returns the corrupted response, or null if this corruption does not apply to the response. */
   apply(response: Response, chance: Chance): Corrupted | null;
@@ -70,7 +70,7 @@ export class Chance {
   }
 }
 
-/** Deals the corruptions like cards, so that each is used as often as its weight says. */
+/** Picks corruptions in random order, like cards from a shuffled deck that has `weight` copies of each corruption. */
 export class Deck {
   readonly #round: readonly Corruption[];
   readonly #chance: Chance;
@@ -81,7 +81,10 @@ export class Deck {
     this.#chance = chance;
   }
 
-  /** Applies the first corruption in the deck that fits this response. Skipped ones stay for later responses. */
+  /**
+   * Applies the first corruption in the deck that fits this response. Corruptions that do not fit stay in the deck for
+   * later responses.
+   */
   deal(response: Response): { readonly kind: string; readonly corrupted: Corrupted } | null {
     for (let round = 0; round < 2; round += 1) {
       for (const [index, card] of this.#cards.entries()) {

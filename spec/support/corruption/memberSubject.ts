@@ -20,7 +20,7 @@ const RETRY_MS = 100;
 interface Reader {
   readonly member: LocalMember;
   readonly read: ReadOn;
-  /** The values of the delivered messages by "partition@offset". `deliveredTo` moves them here from `read`. */
+  /** The values of the delivered messages by "partition@offset". `deliveredTo` fills this map from `read.messages`. */
   readonly delivered: Map<string, string>;
   /** The partitions that have failed. They deliver nothing until a seek. */
   readonly failed: Set<number>;
@@ -70,7 +70,7 @@ async function heal(reader: Reader): Promise<void> {
         .seek({ topic: options.topic, partition, nextOffset })
         .catch((error: unknown) => {
           if (!ConnectorError.is(error)) reportFailure('seek rejected, but not with a ConnectorError', error);
-          // The partition is not owned at the moment.
+          // The member does not own the partition at the moment, so retry the seek later.
           reader.failed.add(partition);
         });
     }

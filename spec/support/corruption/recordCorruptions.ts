@@ -26,7 +26,7 @@ function ofEntry(kind: string, change: (copy: Buffer, chance: Chance) => void): 
 
 /** Corruptions of the messages in a response to Fetch. */
 export const recordCorruptions: readonly Corruption[] = [
-  // In all formats, the checksum covers what follows the magic number.
+  // Flip a bit after the magic byte, where the checksum detects the change in every message format.
   ofEntry('a flipped bit under the checksum', (copy, chance) =>
     flipBit(copy, chance.between(MAGIC_AT + 1, copy.length), chance),
   ),

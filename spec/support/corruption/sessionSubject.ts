@@ -23,8 +23,8 @@ const ABANDON_MS = 500;
 /** The total time that `close` may take. */
 const CLOSE_MS = 2000;
 /**
- * The longest session timeout that the client may accept: sixty times the requested one, which no real server grants.
- * With a longer timeout, the client would not notice a silent server.
+ * The longest session timeout that the client may accept from a server. It is sixty times the requested timeout, which
+ * is more than any real server grants. With a longer timeout, the client would not notice a silent server.
  */
 const MAX_GRANTED_MS = 60_000;
 

@@ -71,13 +71,14 @@ export async function settled<T>(
   }
 }
 
-/** Reports how many bytes each socket has read when it is closed. */
+/** Whenever a client socket is closed, reports to the parent process how many bytes were read from that socket. */
 function watchSockets(): void {
   diagnostics.subscribe('net.client.socket', (message) => {
     const { socket } = message as { readonly socket: Socket };
     let port = 0;
     socket.once('connect', () => (port = socket.localPort ?? 0));
-    // Wrap `_destroy` instead of listening for 'close', because an abandoned connection loses its listeners.
+    // Wrap `_destroy` instead of listening for 'close', because a socket's listeners are removed when the client
+    // abandons the connection.
     const destroy = socket._destroy.bind(socket);
     socket._destroy = (error, callback) => {
       const done = (failure: Error | null): void => {
@@ -129,9 +130,10 @@ function watchTime(): void {
 }
 
 /**
- * Makes this the process under test of a `SubjectProcess`. The process reports its measurements, and runs the commands
- * that are named on stdin one after the other. After `end`, it exits as soon as nothing keeps it alive. If stdin ends
- * before that, it exits immediately. Uncaught errors are not handled, so they end the process.
+ * Sets up the current process to be controlled by a `SubjectProcess` in its parent. The process reports its
+ * measurements, and runs the commands that are named on stdin one after the other. After the command `end`, it exits as
+ * soon as nothing keeps it alive. If stdin closes before `end`, it exits immediately. Uncaught errors are not handled,
+ * so they end the process.
  */
 export function runSubject(commands: Readonly<Record<string, () => Promise<unknown>>>): void {
   watchSockets();

@@ -44,7 +44,10 @@ function ofConnect(kind: string, at: number, values: readonly number[], isPlausi
   };
 }
 
-/** Creates a corruption that turns the response to a request of these types into a successful one with this body. */
+/**
+ * Creates a corruption for responses to the request types in `types`. It sets the error code to 0 (success) and
+ * replaces the body with the result of `body`.
+ */
 function ofBody(
   kind: string,
   types: readonly number[],
@@ -85,7 +88,7 @@ function errorCodes(kind: string, weight: number, codes: readonly number[], isPl
       const code = codes[turn % codes.length] ?? 0;
       turn += 1;
       const bytes = changed(response.frame, (copy) => copy.writeInt32BE(code, ERROR_AT));
-      // Servers send no body with an error.
+      // Drop the body in most cases, because real servers send no body with an error.
       return goOn(chance.isTrue(0.8) ? framed(bytes.subarray(4, BODY_AT)) : bytes);
     },
   };

@@ -6,8 +6,8 @@ import kafka.javaapi.consumer.ConsumerConnector;
 
 /**
  * Prints an "assigned" event before a member starts to fetch. The event lists the partitions of each thread in the
- * group, as this member has computed them. Connectors from 0.9 on pass that assignment to a rebalance listener. Older
- * ones have no such listener, so this class uses reflection.
+ * group, as this member has computed them. Connectors from 0.9 on pass that assignment to a rebalance listener. This
+ * class registers the listener by reflection, so that it also compiles with older connectors, which have no listener.
  */
 final class AssignmentReport {
   private AssignmentReport() {}

@@ -78,8 +78,8 @@ public final class AssignorOracle {
   }
 
   /**
-   * Adds the partitions of an assignment and their threads to owners. Up to 0.10.1, an assignment contains only the
-   * member's own partitions. In later releases, it contains one such map for each consumer id.
+   * Adds the partitions of an assignment and their threads to `owners`. Up to 0.10.1, an assignment is a map from the
+   * member's own partitions to threads. In later releases, it contains one such map for each consumer id.
    */
   private static void addOwners(Map<String, String> owners, Iterable<?> assignment) {
     for (Iterator<?> entries = assignment.iterator(); entries.hasNext(); ) {

@@ -21,8 +21,8 @@ export class AssignorOracle implements AsyncDisposable {
   }
 
   /**
-   * Computes the group's assignment with both strategies. `members` must be the consumer ids of the whole group. If
-   * they disagree about a partition, the result of that strategy is `refused`.
+   * Computes the group's assignment with both strategies. `members` must be the consumer ids of the whole group. If two
+   * members compute different owners for a partition, the result for that strategy is `refused`.
    */
   async assign(
     group: string,

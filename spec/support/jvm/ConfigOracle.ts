@@ -3,7 +3,7 @@ import { startOracle } from './startOracle';
 
 const LIMIT_MS = 90_000;
 
-/** The values that the JVM has read, by name, or its exception if it has rejected the properties. */
+/** The values that the JVM has read, by name. If the JVM rejects the properties, `refused` holds the exception. */
 export type JvmResponse = ReadonlyMap<string, string> | { readonly refused: string };
 
 /** Reads properties files with java.util.Properties and the ConsumerConfig of a release. */

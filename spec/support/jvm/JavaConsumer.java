@@ -29,8 +29,8 @@ public final class JavaConsumer {
 
   private static volatile boolean stopping = false;
   /**
-   * True during close(), which commits by itself, so the listener need not. The flag `stopping` is set too early for
-   * that, because the last poll may still revoke partitions.
+   * True during close(). The rebalance listener then skips its commit, because close() commits by itself. The flag
+   * `stopping` cannot serve this purpose: it is already set during the last poll, which may still revoke partitions.
    */
   private static boolean closing = false;
 
@@ -75,7 +75,7 @@ public final class JavaConsumer {
     }
   }
 
-  /** poll(Duration) exists since 2.0, and poll(long) until 3.9. */
+  /** Calls poll by reflection, because poll(Duration) exists only since Kafka 2.0, and poll(long) only until 3.9. */
   @SuppressWarnings("unchecked")
   private static ConsumerRecords<byte[], byte[]> poll(KafkaConsumer<byte[], byte[]> consumer) throws Exception {
     Method method;
@@ -118,13 +118,16 @@ public final class JavaConsumer {
       isCooperative = properties.getProperty("partition.assignment.strategy", "").endsWith(".CooperativeStickyAssignor");
     }
 
-    /** Commits for a cooperative consumer, which keeps reading after its auto-commit at the start of a rebalance. */
+    /**
+     * Commits if the consumer is cooperative. Such a consumer keeps reading during a rebalance, so the auto-commit at
+     * the start of the rebalance does not cover its last messages.
+     */
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
       if (isCooperative && !closing) consumer.commitSync();
       print("revoked", partitions);
     }
 
-    /** Consumers call this method since Kafka 2.4. */
+    /** KafkaConsumer calls this method since Kafka 2.4. The listener interface of older releases does not have it. */
     public void onPartitionsLost(Collection<TopicPartition> partitions) {
       print("revoked", partitions);
     }

@@ -39,7 +39,10 @@ export class JavaConsumer implements AsyncDisposable {
   readonly errors: string[] = [];
   /** The partitions that the consumer owns, as "topic/partition". */
   owned: readonly string[] = [];
-  /** The partitions that were revoked or lost so far, as "topic/partition", with one entry for each time. */
+  /**
+   * The partitions that were revoked or lost so far, as "topic/partition". A partition that was revoked twice is listed
+   * twice.
+   */
   readonly revoked: string[] = [];
   readonly #jvm: JavaProcess;
 

@@ -11,7 +11,7 @@ const SOURCES = ['JvmMember', 'AssignmentReport', 'JsonLines', 'OwnerNodes', 'St
 const START_LIMIT_MS = 90_000;
 const STOP_LIMIT_MS = 90_000;
 
-/** Short intervals for checks and commits, so that specs need not wait for the defaults. */
+/** Default settings of a member, with short backoff and commit intervals so that the specs run faster. */
 const DEFAULTS = {
   'zookeeper.sync.time.ms': '500',
   'auto.offset.reset': 'smallest',
@@ -19,7 +19,7 @@ const DEFAULTS = {
   'rebalance.max.retries': '10',
 };
 
-/** The Kafka release of the connector. It can read from brokers of that release and later ones. */
+/** The Kafka release of the Scala connector. A connector can read from brokers of its own release and later ones. */
 export type JvmRelease = '0.8.2.2' | '0.10.2.2' | '1.1.1';
 
 export type JvmMemberOptions = MemberSubscription & {
@@ -56,7 +56,9 @@ export class JvmMember implements AsyncDisposable {
   /** The delivered messages, in the order of delivery. */
   readonly messages: JvmMessage[] = [];
   readonly errors: string[] = [];
-  /** The delivered messages by thread, topic and the number of their chunk. */
+  /**
+   * The delivered messages, grouped by the fetched chunk that they came in. The key is "threadId topic chunkNumber".
+   */
   readonly #chunks = new Map<string, JvmMessage[]>();
   readonly #jvm: JavaProcess;
   #owned: ReadonlyMap<string, string> = new Map();
@@ -118,9 +120,9 @@ export class JvmMember implements AsyncDisposable {
   }
 
   /**
-   * The group's assignment as this member has computed it ("topic/partition" to thread id), for the topics that it
-   * reads. With `range`, it contains only the member's own partitions. Null before the first successful rebalance, and
-   * with 0.8, which does not report assignments.
+   * The group's assignment as this member has computed it ("topic/partition" to thread id), for the topics that the
+   * member reads. With `range`, the map contains only the member's own partitions. It is null before the first
+   * successful rebalance, and always null with Kafka 0.8, which does not report assignments.
    */
   get assigned(): ReadonlyMap<string, string> | null {
     return this.#assigned;

@@ -32,7 +32,8 @@ public final class JvmProducer {
     JvmProducer producer = new JvmProducer(sender);
     for (String line; (line = IN.readLine()) != null; ) {
       String[] words = line.split(" ");
-      // Reads all lines of the command before anything can fail, so that the next line is a command again.
+      // Read all lines of the command before running it. Otherwise, a failure would leave message lines on stdin, and
+      // they would be mistaken for commands.
       List<Sender.Outgoing> messages = words[0].equals("send") ? producer.readMessages(words) : null;
       Responses.respond(() -> producer.run(words, messages));
     }

@@ -8,7 +8,10 @@ import { Producer } from '../produce/Producer';
 export type Codec = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
 
 export interface JvmProducerOptions {
-  /** The Kafka release of the producer, which names a folder in cluster/jars. A cluster has the same `kafka` field. */
+  /**
+   * The Kafka release of the producer, which names a folder in cluster/jars. A test cluster also has the fields `kafka`
+   * and `brokers`, so it can be passed as these options.
+   */
   readonly kafka: string;
   readonly brokers: readonly ServerAddress[];
   /** The compression codec. Default: none. lz4 needs Kafka 0.8.2 or later, and zstd needs 2.1. */
@@ -58,9 +61,9 @@ const FILL_LIMIT_MS = 600_000;
 const FIRST_NEW = '0.8.2.2';
 
 /**
- * The default settings of KafkaProducer. It lingers until it is flushed, so the messages of one send() become one
- * batch, unless they exceed "batch.size". 0.8.2 has no flush(), so `newProperties` gives it a short "linger.ms" that is
- * just long enough to add the messages of one send().
+ * The default settings of KafkaProducer. "linger.ms" is so long that the producer sends only when it is flushed, so the
+ * messages of one send() become one batch, unless they exceed "batch.size". Kafka 0.8.2 has no flush(), so for that
+ * release `newProperties` sets a short "linger.ms", just long enough to collect the messages of one send().
  */
 const NEW_DEFAULTS = {
   acks: 'all',
@@ -79,7 +82,10 @@ const OLD_DEFAULTS = {
   'key.serializer.class': 'kafka.serializer.DefaultEncoder',
 };
 
-/** A release's own Java producer, in a JVM that ends with this process. Calls are processed one after the other. */
+/**
+ * Runs the Java producer of a given Kafka release in a JVM that exits when this process does. Calls are processed one
+ * after the other.
+ */
 export class JvmProducer implements AsyncDisposable {
   readonly #jvm: JvmCommands;
   readonly #options: JvmProducerOptions;
@@ -162,7 +168,10 @@ export class JvmProducer implements AsyncDisposable {
     return this.close();
   }
 
-  /** The old producer does not report offsets, so the end of the log is requested before and after. */
+  /**
+   * Sends with the old Scala producer. That producer does not report offsets, so they are derived from the partition's
+   * end offset before and after the send.
+   */
   async #sendByOld(topic: string, partition: number, count: number, command: string): Promise<JvmSent[]> {
     await using asking = new Producer({ brokers: this.#options.brokers });
     const first = await asking.offset(topic, partition);

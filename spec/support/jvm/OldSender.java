@@ -16,7 +16,7 @@ final class OldSender implements Sender {
 
   private Producer<byte[], byte[]> producer;
 
-  /** A partitioner that takes the partition key as the number of the partition. */
+  /** A partitioner that expects the partition key to be a partition number, and sends the message to that partition. */
   public static final class AsGiven implements Partitioner {
     public AsGiven(VerifiableProperties properties) {}
 

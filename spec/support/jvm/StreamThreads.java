@@ -16,7 +16,7 @@ final class StreamThreads {
     this.connector = connector;
   }
 
-  /** The thread id of the stream for this topic, which the stream must read. */
+  /** Returns the thread id under which the stream reads `topic`. Throws if the stream does not read that topic. */
   String threadId(KafkaStream<?, ?> stream, String topic) throws Exception {
     Object queue = fieldOf(stream, BlockingQueue.class);
     Object scala = fieldOf(connector, Class.forName("kafka.consumer.ZookeeperConsumerConnector"));

@@ -6,7 +6,7 @@ import kafka.consumer.ConsumerIterator;
 
 /** Reports when an iterator takes a chunk. The API does not expose chunks, so this class wraps the iterator's queue. */
 final class TakenChunks {
-  /** Calls the listener whenever the iterator has taken a chunk, before it makes that chunk its current one. */
+  /** Calls the listener whenever the iterator has taken a chunk from its queue, before it starts to read that chunk. */
   static void listenTo(ConsumerIterator<?, ?> iterator, Callable<?> listener) throws ReflectiveOperationException {
     Field channel = ConsumerIterator.class.getDeclaredField("channel");
     channel.setAccessible(true);

@@ -15,7 +15,10 @@ export interface OracleOptions {
   readonly args?: readonly string[];
 }
 
-/** Starts a Java program that shows what JVM classes do with given input. */
+/**
+ * Starts a Java program that runs inputs through Kafka's or the JDK's own classes, so that specs can compare our
+ * results with theirs.
+ */
 export async function startOracle({
   what,
   mainClass,

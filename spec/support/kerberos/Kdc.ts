@@ -21,8 +21,8 @@ const SERVE = `
   read line`;
 
 /**
- * An MIT Kerberos KDC on loopback. While it runs, this process's environment variables point connectors to this KDC, to
- * the npm package `kerberos`, and to a ticket cache other than the user's own.
+ * An MIT Kerberos KDC on the loopback interface. While it runs, environment variables of this process are set so that
+ * connectors use this KDC, find the npm package `kerberos`, and do not touch the user's own ticket cache.
  */
 export class Kdc {
   readonly #folder: string;

@@ -29,7 +29,10 @@ export async function installKerberos(): Promise<string> {
   return path.join(installed, 'node_modules');
 }
 
-/** Returns the argument that points node-gyp to Node's local headers, if they exist. Otherwise it downloads them. */
+/**
+ * Returns the argument that points node-gyp to Node's local headers, if they exist. Without this argument, node-gyp
+ * downloads the headers.
+ */
 function localHeaders(): string[] {
   const prefix = path.resolve(process.execPath, '../..');
   return existsSync(path.join(prefix, 'include/node/node_api.h')) ? [`--nodedir=${prefix}`] : [];

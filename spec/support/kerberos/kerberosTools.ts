@@ -11,7 +11,10 @@ export function pathWithKdc(env: NodeJS.ProcessEnv = process.env): string {
   return [env['PATH'], '/usr/sbin'].join(path.delimiter);
 }
 
-/** Returns a message that names a missing program for the Kerberos specs and how to install it, or null. */
+/**
+ * If a program that the Kerberos specs need is missing, returns a message that names it and says how to install it.
+ * Otherwise returns null.
+ */
 export function whatKerberosLacks(env: NodeJS.ProcessEnv = process.env): string | null {
   const missing = TOOLS.find((tool) => !isInPath(tool, { PATH: pathWithKdc(env) }));
   if (missing === undefined) return null;

@@ -9,7 +9,7 @@ export type Behaviour = 'forwards' | 'hangs up' | 'is silent';
 
 export const ADDRESSES = ['127.0.0.2', '127.0.0.3', '127.0.0.1'] as const;
 
-/** A proxy to one server at each of `ADDRESSES`, all on the same port. */
+/** Runs a TCP proxy on each of `ADDRESSES`. All proxies listen on the same port and forward to the same server. */
 export class AddressProxies implements AsyncDisposable {
   port = 0;
   /** How many connections each address has accepted. */
@@ -37,7 +37,10 @@ export class AddressProxies implements AsyncDisposable {
     }
   }
 
-  /** Sets how the proxies treat new connections, in the order of `ADDRESSES`. Those left out forward them. */
+  /**
+   * Sets how each proxy treats new connections, in the order of `ADDRESSES`. A proxy for which no behaviour is given
+   * forwards its connections.
+   */
   treatNewConnections(...behaviours: readonly Behaviour[]): void {
     this.#behaviours = behaviours;
   }

@@ -21,7 +21,7 @@ export interface ProducerOptions {
    * retry.
    */
   readonly attemptMs?: number;
-  /** The message format, unless a send names another. Default: 0. Kafka 4 needs 2. */
+  /** The message format for sends that do not specify one. Default: 0. Kafka 4 needs format 2. */
   readonly magic?: MessageSetOptions['magic'];
 }
 

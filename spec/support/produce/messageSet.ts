@@ -22,9 +22,9 @@ export interface MessageSetOptions {
 const GZIP = 1;
 
 /**
- * Encodes a message set. The broker assigns the offsets. As in older Kafka producers, the inner offsets of a compressed
- * message start at 0, and the outer message has the offset of the last one. The broker keeps these relative offsets in
- * format 1, and replaces them with absolute ones in format 0.
+ * Encodes a message set. The broker assigns the offsets. As in older Kafka producers, the messages inside a compressed
+ * wrapper are numbered from 0, and the wrapper has the offset of the last inner message. In format 1, the broker keeps
+ * these relative offsets. In format 0, it replaces them with absolute offsets.
  */
 export function encodeMessageSet(
   messages: readonly ProducedMessage[],

@@ -1,8 +1,8 @@
 import { ByteReader, ByteWriter } from './bytes';
 
 /**
- * An encoded Kafka request, and the function that decodes its response. This file has the few requests that specs send,
- * in versions for brokers from 0.8.2 to 3.9, or in newer ones for Kafka 4.
+ * An encoded Kafka request, and the function that decodes its response. This file has the few requests that specs send.
+ * Their oldest versions work with brokers from 0.8.2 to 3.9. Some also have a newer version for Kafka 4.
  */
 export interface Request<T> {
   readonly apiKey: number;
@@ -97,8 +97,8 @@ export interface PartitionOffsets {
 }
 
 /**
- * Requests the first (-2) or next (-1) offsets of a topic's partitions. A broker responds only for partitions that it
- * leads. Kafka 4 requires version 1, which exists since 0.10.1.
+ * Builds a ListOffsets request for the start offsets (`time` is -2) or end offsets (`time` is -1) of partitions. A
+ * broker responds only for partitions that it leads. Kafka 4 requires version 1, which exists since 0.10.1.
  */
 export function listOffsetsRequest(
   topic: string,

@@ -1,8 +1,8 @@
 import type { AbortedTransaction } from './fetchResponse';
 
 /**
- * Finds aborted transactional batches like Kafka's own consumer: all batches of a producer from the first offset of
- * its aborted transaction to its next abort marker.
+ * Decides which batches belong to aborted transactions, by the same rule as Kafka's own consumer. A producer's batches
+ * count as aborted from the first offset of an aborted transaction until that producer's next abort marker.
  */
 export class ReferenceTransactions {
   /** Aborted transactions whose first offset has not been reached yet. */

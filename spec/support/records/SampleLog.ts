@@ -19,7 +19,7 @@ const WORDS = [
 const APPEND_TIME = 8;
 const FIRST_TIME = 1_480_000_000_000;
 
-/** Writes the log of a partition entry by entry. Its offsets increase and have gaps. */
+/** Builds sample contents of a partition's log, entry by entry. The offsets increase, with random gaps. */
 export class SampleLog {
   readonly #chance: Chance;
   readonly #entries: Buffer[] = [];
@@ -91,7 +91,10 @@ export class SampleLog {
     this.#offset += 3;
   }
 
-  /** Appends overlapping transactions of two producers, with other batches in between. Each ends with its marker. */
+  /**
+   * Appends overlapping transactions of two producers, with non-transactional batches in between. Each transaction ends
+   * with a commit or abort marker.
+   */
   transactions(codec: number): void {
     const producers = [7, 8].map((producerId) => ({
       producerId,

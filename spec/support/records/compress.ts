@@ -20,7 +20,7 @@ const STYLES: Readonly<Record<number, readonly ((bytes: Buffer) => Buffer)[]>> =
   [SNAPPY]: [
     snappyBlock,
     (bytes) => snappyXerial(bytes, 32_768),
-    // Several blocks, as in sets that are larger than one block.
+    // Use tiny blocks, so that even a small message set is split into several blocks.
     (bytes) => snappyXerial(bytes, 70),
   ],
   [LZ4]: [

@@ -20,7 +20,7 @@ export interface SpecBatch {
   readonly baseOffset: number | bigint;
   readonly records: readonly SpecRecord[];
   readonly codec?: number;
-  /** The style of the codec, see `compress`. */
+  /** Which variant of the codec's encoding to use. See `STYLES` in compress.ts. */
   readonly style?: number;
   /**
    * Default: the `offsetDelta` of the last record. A larger value imitates a batch whose end was removed by compaction.

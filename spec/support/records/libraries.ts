@@ -25,8 +25,8 @@ export function withoutLibraries<Result>(work: () => Result): Result {
 }
 
 /**
- * Loads all compression and checksum libraries in advance, so that loading them is not measured as the memory used to
- * read a message set. Throws if one is missing.
+ * Loads all compression and checksum libraries in advance. Otherwise, a spec that measures the memory needed to read a
+ * message set would also count the libraries. Throws if a library is missing.
  */
 export function loadLibraries(): void {
   builtInCodecs.snappy(Buffer.from('010061', 'hex'), 1);

@@ -16,8 +16,8 @@ interface FrameHeader {
 }
 
 /**
- * Decompresses frames whose blocks are raw or repeat one byte. Returns null for everything else (entropy coding,
- * checksums, several frames), since a decoder for that would be as long as all other reference code together.
+ * Decompresses a zstd frame whose blocks are raw or repeat one byte (RLE). Returns null if the input has entropy
+ * coding, a checksum or several frames. A full decoder would be as long as all the other reference decoders together.
  */
 export function readPlainZstd(bytes: Buffer, maxBytes: number): Buffer | null {
   const reader = new SlowReader(bytes);
@@ -42,7 +42,10 @@ export function readPlainZstd(bytes: Buffer, maxBytes: number): Buffer | null {
   return Buffer.concat(out);
 }
 
-/** Reads a frame header. Returns null if it has a dictionary, a checksum or reserved bits, or another magic number. */
+/**
+ * Reads a frame header. Returns null if the magic number is wrong, if reserved bits are set, or if the frame uses a
+ * dictionary or a checksum.
+ */
 function frameHeader(reader: SlowReader): FrameHeader | null {
   if (reader.take(4).readUInt32LE() !== MAGIC) return null;
   const [flags = 0] = reader.take(1);

@@ -16,7 +16,7 @@ const TRANSACTIONAL_BIT = 0x10n;
 const CONTROL_BIT = 0x20n;
 const ABORT = 0;
 
-/** A record whose offset is known. `content` decodes the rest. */
+/** A record that has been decoded only as far as its offset. `content` decodes the remaining fields. */
 export interface PlacedRecord {
   readonly offset: bigint;
   content(): ReferenceMessage;
@@ -73,7 +73,7 @@ export function* readBatch(entry: Buffer, context: BatchContext): Generator<Plac
   checkEntry(entry, context);
   const { transactions, inflate } = context;
   const header = readHeader(entry);
-  // Compaction keeps the header of a batch whose records were all removed, even if that batch was a marker.
+  // Skip an empty batch. Compaction can remove all records of a batch and keep its header, even for a control batch.
   if (header.count === 0n && header.payload.length === 0) return;
   const codec = Number(header.attributes & CODEC_BITS);
   const opened = (): Buffer => (codec === 0 ? header.payload : inflate(codec, header.payload));
@@ -90,8 +90,8 @@ export function* readBatch(entry: Buffer, context: BatchContext): Generator<Plac
 }
 
 /**
- * Whether a damaged batch is entirely below the requested offset. Only the next entry can confirm this, because the
- * batch's own numbers may be damaged.
+ * Whether a batch is damaged but lies entirely below the requested offset, so that it can be skipped. This is judged by
+ * the offset of the next entry, because the batch's own offsets may be damaged.
  */
 export function isOldDamage(entry: Buffer, { nextEntryOffset, from }: BatchContext): boolean {
   const isWhole = lastOffsetOf(entry) !== null && hasValidChecksum(entry);
@@ -114,9 +114,9 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
 }
 
 /**
- * Returns the last offset of a batch with a wrong checksum. The stated offset may itself be damaged, so it is capped by
- * the next entry's offset and by the record count. The count is ignored if it would end the batch below the requested
- * offset, since compaction leaves fewer records than offsets.
+ * Returns the last offset of a batch with a wrong checksum. The last offset in the header (`stated`) may itself be
+ * damaged, so it is capped by the next entry's offset and by the record count. The record count is ignored if the batch
+ * would then end below the requested offset, because a compacted batch spans more offsets than it has records.
  */
 function trustedLastOffset(entry: Buffer, stated: bigint, { nextEntryOffset, from }: BatchContext): bigint {
   const firstOffset = entry.readBigInt64BE(0);
@@ -155,7 +155,7 @@ function* readRecords(header: BatchHeader, payload: Buffer): Generator<PlacedRec
     }
     if (left === 1n && reader.left > 0) throw lost('bytes after the records');
     if (record.offset <= before || record.offset > lastOffset) throw lost(`offset ${record.offset}`);
-    // No offsets are left for the records that follow, so this record's offset cannot be trusted.
+    // This record claims the batch's last offset although more records follow, so its offset cannot be trusted.
     if (record.offset === lastOffset && left > 1n) throw lost('more records than offsets');
     before = record.offset;
     yield record;

@@ -5,7 +5,7 @@ import { isOldDamage, lastOffsetOf, readBatch } from './referenceBatch';
 import { readEntry, readInnerSet, type TimeOfWrapper } from './referenceMessage';
 import { ReferenceTransactions } from './ReferenceTransactions';
 
-/** The largest valid offset. The offset after it is the last that a JavaScript number holds safely. */
+/** The largest valid offset. It is one below MAX_SAFE_INTEGER, so that the next offset is still a safe integer. */
 export const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
 const ENTRY_HEADER_BYTES = 12;
 const MIN_ENTRY_BYTES = 14;
@@ -35,7 +35,7 @@ export interface ReferenceMessage {
 export interface ReferenceFailure {
   readonly code: string;
   readonly why: string;
-  /** The first lost offset. */
+  /** The first offset that could not be read because of the failure. */
   readonly offset: bigint;
   /** The offset after the failure, where reading continues. */
   readonly nextOffset: bigint;
@@ -99,7 +99,7 @@ export class ReferenceDecoder {
     } catch (error) {
       if (!(error instanceof DecodingError)) throw error;
       const { code, message: why, isChecksum } = error;
-      // Offsets that were already delivered are not lost.
+      // The unreadable range starts no earlier than the next expected offset, since earlier messages were delivered.
       const offset = max(error.firstOffset ?? this.#nextOffset, this.#nextOffset);
       const nextOffset = max(error.lastOffset ?? offset, offset) + 1n;
       return { code, why, offset, nextOffset, isChecksum };
@@ -130,7 +130,7 @@ export class ReferenceDecoder {
 
   #batch(entry: Buffer, firstOffset: bigint, nextEntryOffset: bigint | null): void {
     const lastOffset = lastOffsetOf(entry);
-    // The checksum of a batch does not cover its offset.
+    // Check that offsets increase, because a batch's checksum does not cover its base offset.
     if (firstOffset <= this.#largest)
       throw new DecodingError('MESSAGE_CORRUPT', `offset ${firstOffset} again`);
     const inflate = (codec: number, payload: Buffer): Buffer =>

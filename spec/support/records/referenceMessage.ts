@@ -7,7 +7,10 @@ const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
 const MAX_EXACT = BigInt(Number.MAX_SAFE_INTEGER);
 const MIN_MESSAGE_BYTES = 14n;
 
-/** The timestamp of a wrapper of format 1, which may apply to the messages inside. */
+/**
+ * The timestamp fields of a compressed wrapper message of format 1. With LogAppendTime, they also apply to the messages
+ * inside the wrapper.
+ */
 export type TimeOfWrapper = Pick<ReferenceMessage, 'timestamp' | 'isTimeExact' | 'timestampType'>;
 
 export interface Entry {

@@ -25,7 +25,7 @@ export function scanByReference(bytes: Buffer): ReferenceScan {
     if (offset < 0n || offset > MAX_OFFSET || lastHere === null || isOutOfOrder) {
       return { validBytes: at, nextOffset: offsetAfter(last), damaged: true };
     }
-    // Brokers send some entries of the old formats twice.
+    // Keep the largest offset so far, because brokers sometimes send an entry of format 0 or 1 twice.
     if (last === null || lastHere > last) last = lastHere;
     at += entry.length;
   }
@@ -33,8 +33,8 @@ export function scanByReference(bytes: Buffer): ReferenceScan {
 }
 
 /**
- * Returns the last offset of a batch. If the stated one is invalid or not below the next entry's offset, it is trusted
- * only if the checksum is right. With a wrong checksum, the batch ends just before the next entry.
+ * Returns the last offset of a batch, normally as stated in its header. If the stated offset is invalid or overlaps the
+ * next entry, and the batch's checksum is also wrong, the batch is assumed to end just before the next entry.
  */
 function trustedLast(batch: Buffer, rest: Buffer): bigint | null {
   const stated = lastOffsetOf(batch);

@@ -8,7 +8,7 @@ import {
 } from './fetchResponse';
 import { SampleLog } from './SampleLog';
 
-/** A valid response that can be damaged. */
+/** A valid Fetch response, which the fuzzer uses as a starting point for its corruptions. */
 export interface Sample {
   readonly name: string;
   readonly response: FetchResponse;
@@ -86,8 +86,8 @@ const mixedRecipes: readonly Recipe[] = [
 ];
 
 /**
- * Returns the recipes for the entries that a broker may send in this Fetch version. They include formats that are newer
- * than the version, because the protocol does not forbid them.
+ * Returns the recipes for the entries that a broker may send in this Fetch version. Some recipes use a message format
+ * that is newer than the Fetch version, because the protocol does not forbid that.
  */
 function recipesOf(version: SpecFetchVersion): readonly Recipe[] {
   if (version < 2) return [...oldRecipes(0), ...mixedRecipes];

@@ -2,7 +2,10 @@ import { copySteps } from './copySteps';
 
 const XERIAL_MAGIC = Buffer.from([0x82, ...Buffer.from('SNAPPY'), 0]);
 const MAX_COPY_BYTES = 64;
-/** The value in a literal's tag from which the length no longer fits in the tag, and follows in extra bytes. */
+/**
+ * If a literal's length minus 1 is below this value, it is stored in the tag byte. Otherwise, it follows the tag in
+ * extra bytes.
+ */
 const MIN_LONG_LITERAL = 60;
 
 /** Encodes an unsigned varint. Each byte carries seven bits, the lowest first. */
@@ -27,8 +30,8 @@ function literal(bytes: Buffer): Buffer {
 }
 
 /**
- * Encodes a copy. If the short form does not fit, an even distance gets two bytes and an odd one gets four, so that all
- * three of snappy's forms occur.
+ * Encodes a copy element. Snappy has three forms, with one, two or four bytes for the distance. If the shortest form
+ * does not fit, even distances use two bytes and odd distances use four, so that the specs cover all three forms.
  */
 function copy(distance: number, length: number): number[] {
   if (length >= 4 && length <= 11 && distance < 2048) {

@@ -36,7 +36,7 @@ public class KafkaSchemas {
     ApiMessageType.OFFSET_DELETE,
   };
 
-  /** Counts the values of a sample, so that all of them differ. */
+  /** A counter from which the values in a sample are derived, so that each field gets a different value. */
   private static int count;
 
   public static void main(String[] args) {
@@ -128,7 +128,7 @@ public class KafkaSchemas {
       fieldsOf((TaggedFields) type).forEach((tag, field) -> values.put(tag, value(field.type)));
       return values;
     }
-    // Some of the nullable values are null.
+    // Make about every fifth nullable value null, so that the samples cover nulls too.
     if (type.isNullable() && count % 5 == 0) return null;
     if (type.isArray()) {
       Type element = type.arrayElementType().get();

@@ -24,7 +24,10 @@ export interface TwoWayApi extends Api<unknown, never> {
   readonly response: Type<unknown, never>;
 }
 
-/** The APIs of embedded brokers that specs compare with the schemas of Kafka 3.9.1. The brokers support a few more. */
+/**
+ * The APIs whose definitions the specs compare with the schemas of Kafka 3.9.1. The embedded brokers support these and
+ * a few more.
+ */
 export const ALL_APIS: readonly TwoWayApi[] = [
   produce,
   fetch,

@@ -9,7 +9,7 @@ export interface KafkaLayout {
   readonly last: number;
   /** Fields with their types. Tagged fields are in angle brackets. */
   readonly fields: string;
-  /** A body in base64, encoded by Kafka in the first of these versions. */
+  /** A sample body in base64, encoded by Kafka in version `first`. */
   readonly sample: string;
 }
 

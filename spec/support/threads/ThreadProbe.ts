@@ -75,8 +75,8 @@ export class ThreadProbe implements Disposable {
   }
 
   /**
-   * Makes scriptedWork.mjs fail to load in the next `count` threads. With `isLate`, it loads, and the thread crashes
-   * right afterwards.
+   * Makes scriptedWork.mjs fail to load in the next `count` threads. With `isLate`, the module loads successfully, but
+   * the thread crashes right afterwards.
    */
   failLoads(count: number, isLate = false): void {
     Atomics.store(this.#loading.failsLate, 0, Number(isLate));
@@ -99,8 +99,8 @@ export class ThreadProbe implements Disposable {
   }
 
   /**
-   * Returns all reports from the threads. It also drains those that the event loop has not delivered yet, so that a
-   * spec can be sure that a call has not started.
+   * Returns all reports from the threads, including reports that the event loop has not delivered yet. A spec can
+   * therefore be sure that a call without a report has not started.
    */
   #received(): Report[] {
     const port = this.#channel as unknown as MessagePort;

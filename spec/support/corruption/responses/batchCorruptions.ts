@@ -29,7 +29,7 @@ interface FoundRecord {
   readonly numbers: readonly Varint[];
 }
 
-/** The records of a payload, up to the first damage. */
+/** Finds the records in a batch's uncompressed payload. Stops at the first record that cannot be parsed. */
 function recordsIn(payload: Buffer): FoundRecord[] {
   const reader = new SlowReader(payload);
   const records: FoundRecord[] = [];
@@ -117,7 +117,7 @@ function stretched({ from, to }: Varint, payloadBytes: number): number {
   return Math.max(to - from, payloadBytes);
 }
 
-/** Encodes a varint, and pads it to `byteCount` bytes with redundant ones. */
+/** Encodes a varint, and pads it to `byteCount` bytes without changing its value. */
 function longer(value: bigint, byteCount: number): Buffer {
   const bytes = [...varint(value)];
   while (bytes.length < byteCount) {
@@ -132,7 +132,7 @@ const ofBatch = (kind: string, change: (copy: Buffer, chance: Chance) => void): 
     isBatch(entry) ? changed(entry, (copy) => change(copy, chance)) : null,
   );
 
-/** Corruptions of headers and records of format 2. */
+/** Corruptions of record batches (message format 2), both of the batch header and of the records. */
 export const batchCorruptions: readonly RecordCorruption[] = [
   ofBatch('the number of records', (copy, chance) => putWrongInt32(copy, BATCH_COUNT_AT, chance)),
   ofBatch('the last offset of a batch', (copy, chance) => putWrongInt32(copy, BATCH_LAST_DELTA_AT, chance)),

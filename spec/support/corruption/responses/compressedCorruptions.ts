@@ -10,11 +10,15 @@ import { flipBit, wrongInt32 } from './wrongNumbers';
 const XERIAL_HEADER_BYTES = 16;
 const XERIAL_FIRST = 0x82;
 /**
- * The decompressed size of a compression bomb. It exceeds every sample set, and the fuzzer's limit for decompression.
+ * The decompressed size of a compression bomb. It is larger than any message set in the sample responses, and larger
+ * than the fuzzer allows a set to be after decompression.
  */
 const BOMB_BYTES = 3_000_000;
 
-/** Caches a compression bomb for each codec and style. A bomb exceeds the size limit when it is decompressed. */
+/**
+ * Caches a compression bomb for each codec and variant of that codec (`style`). A bomb is a small payload that
+ * decompresses to `BOMB_BYTES`.
+ */
 const BOMBS = new Map<string, Buffer>();
 
 function bomb(codec: number, style: number): Buffer {
@@ -47,7 +51,7 @@ function ofCompressed(
   );
 }
 
-/** Changes a byte of an lz4 header, and usually updates its checksum. */
+/** Flips a bit in the header of an lz4 frame. In most cases, the header checksum is then recomputed to match. */
 function damagedLz4Header(bytes: Buffer, { chance }: CorruptionContext): Buffer {
   return changed(bytes, (copy) => {
     const headerBytes = (copy.readUInt8(4) & 0x08) === 0 ? 6 : 14;
@@ -58,7 +62,7 @@ function damagedLz4Header(bytes: Buffer, { chance }: CorruptionContext): Buffer 
   });
 }
 
-/** Damages a length field in compressed data, such as the size of a block or the total size, or the header around it. */
+/** Damages a length field in compressed data, such as a block size or the total size, or a nearby header byte. */
 function damagedLength({ codec, bytes }: Payload, context: CorruptionContext): Buffer | null {
   const { chance } = context;
   if (codec === SNAPPY && bytes.length > 4) {
@@ -137,7 +141,10 @@ export function insideCorruption(inner: readonly RecordCorruption[]): RecordCorr
   );
 }
 
-/** Wraps a compressed set of format 0 or 1 in one to five more sets with the same format and codec. */
+/**
+ * Wraps a compressed message set of format 0 or 1 in one to five further layers of compression, each with the same
+ * format and codec.
+ */
 export const nestedCorruption: RecordCorruption = ofEntry('nested sets', (entry, { chance }) => {
   const payload = isBatch(entry) ? null : payloadOf(entry);
   if (payload === null || !isCompressed(payload)) return null;

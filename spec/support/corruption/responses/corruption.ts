@@ -4,7 +4,7 @@ import type { EncodedResponse, FetchResponse, SpecFetchVersion } from '../../rec
 /** What a corruption may use besides the data that it damages. */
 export interface CorruptionContext {
   readonly chance: Chance;
-  /** The records of a partition of another response. */
+  /** Records taken from a different response, which a corruption can mix into the data that it damages. */
   readonly otherRecords: Buffer;
 }
 
@@ -23,7 +23,7 @@ export interface RecordCorruption {
   readonly ofRecords: ChangeRecords;
 }
 
-/** Damages fields of a response, which is then encoded in a valid layout. */
+/** A corruption that changes field values before the response is encoded, so that the response can still be parsed. */
 export interface FieldCorruption {
   readonly kind: string;
   readonly weight?: number;

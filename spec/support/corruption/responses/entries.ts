@@ -8,7 +8,10 @@ import { replaced } from './corruption';
 export const SIZE_AT = 8;
 export const HEADER_BYTES = 12;
 export const MAGIC_AT = 16;
-/** The position of the attributes byte that holds the codec. In a batch, that is the second of two attributes bytes. */
+/**
+ * The position of the attributes byte that holds the codec, in a message of format 0 or 1. A batch has two attributes
+ * bytes, and `BATCH_ATTRIBUTES_AT` is the position of the second, which holds the codec.
+ */
 const OLD_ATTRIBUTES_AT = 17;
 const BATCH_ATTRIBUTES_AT = 22;
 export const MIN_SIZE_BYTES = 14;
@@ -69,7 +72,7 @@ export interface Payload {
   with(bytes: Buffer, codec?: number): Buffer;
 }
 
-/** Returns the payload of an entry. Null if there is none, as in a message without a value or with wrong lengths. */
+/** Returns the payload of an entry. Returns null for a message whose value is null or whose length fields are wrong. */
 export function payloadOf(entry: Buffer): Payload | null {
   const codec = codecOf(entry);
   const from = payloadAt(entry);
@@ -106,8 +109,8 @@ export function openedPayload({ codec, magic, bytes }: Payload): Buffer | null {
 }
 
 /**
- * Changes one entry of a message set, and keeps the others. Starting at a random entry, it takes the first that
- * `change` applies to. Returns null if there is none.
+ * Changes one entry of a message set, and keeps the others. The entries are tried in turn from a random start, until
+ * `change` returns a result. Returns null if `change` returns null for every entry.
  */
 export function changeOne(
   records: Buffer,

@@ -35,7 +35,7 @@ function damagedList(list: readonly AbortedTransaction[], chance: Chance): Abort
   ])();
 }
 
-/** Corruptions of the fields around the records. */
+/** Corruptions of a Fetch response outside the records, such as in its lists of partitions and aborted transactions. */
 export const fieldCorruptions: readonly FieldCorruption[] = [
   {
     kind: 'other aborted transactions',
