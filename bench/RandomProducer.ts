@@ -24,7 +24,10 @@ export class RandomProducer implements Disposable {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** Writes one message to each partition as a warm-up, because the first one costs the broker more than later ones. */
+  /**
+   * Writes one message to each partition as a warm-up, because a partition's first message costs the broker more than
+   * later messages.
+   */
   async writeToAll(): Promise<void> {
     await inParallel(Array(this.#partitions).keys(), (partition) => this.#send(partition));
   }

@@ -5,7 +5,10 @@ import { COMPARISONS, UsageError, type Part } from './options';
 import { figuresSectionOf, verdictsSectionOf, withoutFailuresSection, withSection } from './page';
 import type { Report, RunFacts } from './results';
 
-/** The page in results/ that has each part's figures. Null for parts that only compare with an earlier commit. */
+/**
+ * For each benchmark, the name of the Markdown report in results/ that shows its figures. Null for benchmarks that only
+ * compare with an earlier commit.
+ */
 const PAGES: Readonly<Record<Part, string | null>> = {
   peers: 'latest',
   throughput: 'latest',
@@ -24,7 +27,7 @@ const PAGES: Readonly<Record<Part, string | null>> = {
   startup: null,
 };
 
-/** The sections that a saved run writes, by the name of their page. */
+/** Returns the Markdown sections to save for one run of a benchmark, keyed by the name of the report in results/. */
 export function savedSectionsOf(
   part: Part,
   isCompared: boolean,
@@ -32,7 +35,7 @@ export function savedSectionsOf(
   report: Report,
 ): Map<string, string> {
   const sections = new Map<string, string>();
-  // A run without the other clients must not replace their figures.
+  // If the other Kafka clients were not measured in this run, keep the saved report, which includes their figures.
   const page = COMPARISONS.includes(part) && !isCompared ? null : PAGES[part];
   if (page !== null) sections.set(page, figuresSectionOf(part, facts, report));
   const { checks, failures = [] } = report;
@@ -40,7 +43,7 @@ export function savedSectionsOf(
   return sections;
 }
 
-/** Writes one run of one part to the pages in a folder. */
+/** Saves the results of one run of a benchmark, such as `throughput`, in the Markdown reports in `folder`. */
 export class SavedPages {
   readonly #folder: string;
   readonly #part: Part;
@@ -57,12 +60,15 @@ export class SavedPages {
     this.#lastReport = report;
     const sections = savedSectionsOf(this.#part, this.#isCompared, facts, report);
     for (const [page, section] of sections) await this.#update(page, (text) => withSection(text, section));
-    // A run without limits or failures has no section in gate.md, so an earlier failure would stay there for good.
+    // A run with no checks and no failures writes no section to gate.md. Remove any failure that an earlier run
+    // recorded in that file, because nothing would overwrite it.
     if (isFinal && !sections.has('gate'))
       await this.#update('gate', (text) => withoutFailuresSection(text, this.#part));
   }
 
-  /** Records the error that has ended the run. If the run has saved no figures yet, the earlier ones stay. */
+  /**
+   * Records the error that ended the run. If this run has saved no figures yet, the previous run's figures are kept.
+   */
   async saveError(facts: RunFacts, error: unknown): Promise<void> {
     if (error instanceof UsageError) return;
     const last = this.#lastReport;

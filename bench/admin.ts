@@ -88,7 +88,7 @@ export async function measureAdmin({ against, rounds }: BenchOptions): Promise<A
   const commands: CommandFigures[] = [];
   const measure = async (store: CommandFigures['store'], address: readonly string[]): Promise<void> => {
     for (const command of COMMANDS) {
-      // Warm up the servers first. Otherwise they would slow down the build that is measured first.
+      // Warm up ZooKeeper and the broker, because cold servers would slow down the build that is measured first.
       for (const side of SIDES) await runCommand(builds[side], command, address);
       let mb = 0;
       const ms = await alternateTimes(rounds, async (side) => {

@@ -12,8 +12,9 @@ export const CLIENTS_FOLDER = path.join(BUILD, 'bench', 'clients');
 
 const JAVA_FOLDER = path.join(__dirname, 'java');
 /**
- * The Java files that do not compile against each Kafka release. `poll(Duration)` exists since Kafka 2.0, and
- * `poll(long)` until 3.9. Only 1.1.1 has both the Scala connector and Jackson.
+ * For each Kafka release, the Java files that do not compile against it. `poll(Duration)` was added in Kafka 2.0, and
+ * `poll(long)` was removed after 3.9. Only 1.1.1 has both the Scala connector and Jackson, which ScalaClient.java
+ * needs.
  */
 const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   '0.10.2.2': ['Group.java', 'HeaderLoader.java', 'ScalaClient.java'],
@@ -33,7 +34,7 @@ export async function buildClients(): Promise<void> {
   await compile(ROOT, 'bench/tsconfig.build.json', 'bench/build/lib');
 }
 
-/** Compiles a TypeScript project in `root`, and then bundles the package that it has written to `libFolder`. */
+/** Compiles a TypeScript project in `root`, and then bundles the compiler's output in `libFolder`. */
 export async function compile(root: string, project: string, libFolder: string): Promise<void> {
   const bundler = path.join(root, 'etc', 'bundleEntry.js');
   try {

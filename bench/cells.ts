@@ -31,8 +31,8 @@ export interface Cell {
 }
 
 /**
- * The base cell, of which the others are variations. Its Kafka release is the last one that supports both ZooKeeper
- * groups and coordinator groups.
+ * The default workload settings, which each cell overrides as needed. Kafka 3.9.1 is the last release that supports
+ * both ZooKeeper groups and coordinator groups.
  */
 export const TOPIC_KIND = {
   name: 'backlog-100-none',
@@ -49,8 +49,8 @@ function cell(kind: Cell['kind'], messages: number, changes: Partial<Cell> = {})
 }
 
 /**
- * Returns one cell per codec. `thousands` has their message counts in thousands, in the order of CODECS. A codec
- * without a count is left out, because Kafka 0.10 lacks zstd.
+ * Returns one cell per codec. `thousands` lists each cell's message count in thousands, in the order of CODECS. A codec
+ * without a count gets no cell, which is how the cells for Kafka 0.10 leave out zstd.
  */
 function byCodec(name: string, changes: Partial<Cell>, thousands: readonly number[]): Cell[] {
   return CODECS.flatMap((codec, at) =>
@@ -70,8 +70,8 @@ function live(partitions: number, perSecond: number, seconds: number): Cell {
 
 /** All cells. Each backlog is so large that the fastest client needs about a second to read it. */
 export const CELLS: readonly Cell[] = [
-  // The live cells run first, before the OS has gigabytes of backlogs to flush to disk. Their durations are multiples
-  // of the commit interval of 5 s, so that each run includes the same number of commits.
+  // The cells with live traffic run first, before the OS has gigabytes of backlogs to flush to disk. Each of these
+  // cells lasts a multiple of the commit interval of 5 s, so that each run includes the same number of commits.
   ...[12, 500].flatMap((partitions) => [live(partitions, 2000, 5), live(partitions, 100, 10)]),
   cell('require', 1),
   ...byCodec('tiny', { kind: 'tiny' }, [2000, 400, 800, 800, 500]),

@@ -25,7 +25,9 @@ interface Traits extends Manner {
   readonly hasHotKey?: true;
   /** The kinds of cell that the client can read. Default: BACKLOGS. */
   readonly kinds?: readonly Cell['kind'][];
-  /** Tells which cells of those kinds the client can read. Default: all of them. */
+  /**
+   * Returns whether the client can read a cell whose kind is in `kinds`. Default: the client can read all such cells.
+   */
   readonly supports?: (cell: Cell) => boolean;
 }
 
@@ -33,7 +35,7 @@ export interface Client extends Traits {
   readonly name: ClientName;
   /** The folder with the client's compiled program. Default: CLIENTS_FOLDER, which uses the working tree's build. */
   readonly folder?: string;
-  /** The client skips all rounds after this many. Default: no limit. */
+  /** The maximum number of rounds in which this client runs. Default: no limit. */
   readonly maxRounds?: number;
 }
 
@@ -54,7 +56,10 @@ const BY_KEY = {
 } as const;
 const SEEKS = { program: 'connector', kinds: ['seeks'] } as const;
 const REQUIRE = { program: 'require', delivery: 'batches', kinds: ['require'] } as const;
-/** kafkajs-snappy is plain JavaScript. The other codecs of kafkajs and kafka-node need native packages. */
+/**
+ * kafkajs and kafka-node are measured only with codecs that need no native package. For kafkajs that includes snappy,
+ * because kafkajs-snappy is plain JavaScript.
+ */
 const KAFKAJS = { program: 'kafkajs', supports: only('none', 'gzip', 'snappy') } as const;
 
 const CLIENTS = {
@@ -110,7 +115,7 @@ const CLIENTS = {
 
 const WORK = { delivery: 'forEach', kinds: ['work'], membership: 'zookeeper', streams: 2 } as const;
 
-/** The clients of the part "threads", which --clients does not select. */
+/** The clients of the "threads" benchmark. They cannot be selected with --clients. */
 const WORK_CLIENTS = {
   'work-foreach': { ...WORK, title: 'connector, forEach() on the event loop', program: 'connectorWork' },
   'work-threads': {
@@ -123,7 +128,7 @@ const WORK_CLIENTS = {
   'work-scala-2': { ...WORK, title: 'Scala connector, two threads', program: 'scala' },
 } satisfies Record<string, Traits>;
 
-/** The Node clients with tuned settings. The part "peers" finds those settings when it runs. */
+/** The other Node clients with tuned settings. The "peers" benchmark finds the fastest settings each time it runs. */
 const TUNED_CLIENTS = {
   'confluent-tuned': { ...CLIENTS.confluent, title: `${CLIENTS.confluent.title}, tuned` },
   'platformatic-tuned': { ...CLIENTS.platformatic, title: `${CLIENTS.platformatic.title}, tuned` },

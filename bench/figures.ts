@@ -49,8 +49,9 @@ export function spreadOf(values: readonly number[]): Spread {
 }
 
 /**
- * Compares two clients: the median over the rounds of the ratio in each round. Other load on the machine affects this
- * ratio less than each client's figures. Returns null if a run of one of them failed or is missing.
+ * Compares two clients: divides our figure by theirs in each round, and returns the median of these ratios. Other load
+ * on the machine affects a ratio less than the figures themselves. Returns null if either client has a failed run or no
+ * runs.
  */
 export function ratioOf(
   ours: readonly Run[] | undefined,
@@ -68,7 +69,7 @@ export function ratioOf(
   return ratios.length === 0 ? null : medianOf(ratios);
 }
 
-/** The contents of a topic, or what a client has read of it. */
+/** The count and checksum of the messages that were written to a topic, or of the messages that a client has read. */
 export interface Contents {
   readonly messages: number;
   readonly checksum: number;

@@ -11,13 +11,18 @@ import { SavedPages } from './SavedPages';
 
 export const RESULTS = path.join(__dirname, 'results');
 
-/** The functions with which a part of the benchmark stores and publishes its results. */
+/** The functions with which a benchmark, such as `throughput`, stores and publishes its results. */
 export interface Frame {
-  /** Adds the facts of the run to the figures, and writes both to build/, so that a later failure cannot lose them. */
+  /**
+   * Adds the date, commit and machine details to the figures, and writes the result to build/, so that a later failure
+   * cannot lose the measurements.
+   */
   readonly keep: <T extends object>(figures: T) => Promise<T & RunFacts>;
-  /** Saves the part's sections if the run is saved, and prints the report unless more will follow. */
+  /**
+   * Updates the Markdown reports in results/ if `isSaved` is set. Also prints the report, unless `isFinal` is false.
+   */
   readonly publish: (facts: RunFacts, report: Report, isFinal?: boolean) => Promise<void>;
-  /** Saves the error that has ended the part, if the run is saved. */
+  /** Records the error that ended the benchmark in the Markdown reports in results/, if `isSaved` is set. */
   readonly publishError: (error: unknown) => Promise<void>;
 }
 

@@ -1,4 +1,7 @@
-/** How every part judges its figures. docs/internals/benchmarks.md explains the rule. */
+/**
+ * The types and functions with which every benchmark checks its figures against pass/fail limits.
+ * docs/internals/benchmarks.md explains the rule.
+ */
 
 export interface Target {
   readonly bound: 'at least' | 'at most';
@@ -10,13 +13,13 @@ export interface Target {
 export interface Check {
   readonly title: string;
   readonly target: Target;
-  /** The measured value, or NaN if a run of any client that it depends on has failed. */
+  /** The measured value. NaN if one of the client runs that are needed to compute the value has failed. */
   readonly value: number;
   /** How many decimal places the pages show. */
   readonly digits: number;
   /** Shown next to the value, for example the two sides of a ratio. */
   readonly detail?: string | undefined;
-  /** Whether the run had too few rounds, messages or cells for a verdict. */
+  /** Whether the run had too few rounds, messages or workloads to decide if the check passes. */
   readonly isTooShort?: boolean;
 }
 

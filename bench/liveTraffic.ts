@@ -9,8 +9,8 @@ import { workingCpuMs } from './machine';
 import { RandomProducer } from './RandomProducer';
 
 /**
- * The traffic that warms a client up, so that it behaves like a long-running service. At a low rate, its code would
- * take minutes to be compiled.
+ * The traffic that warms a client up, so that the client behaves like a long-running service. The rate is high because
+ * at a low rate, the JIT compiler would take minutes to optimize the client's code.
  */
 export const WARM_UP = { messages: 15_000, perSecond: 2000 } as const;
 /** The pause after the warm-up, in which the client catches up. */

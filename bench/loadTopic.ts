@@ -9,7 +9,10 @@ import type { Contents } from './figures';
 const LIMIT_MS = 600_000;
 /** Partitions are added in steps of this size. With more at once, the wait for the topic could time out. */
 const PARTITION_STEP = 3_000;
-/** A `batch.size` with room for two messages. Flushing after every few messages instead would load much more slowly. */
+/**
+ * A producer `batch.size` with room for two messages. Getting such small batches by flushing the producer would fill
+ * the topic much more slowly.
+ */
 const TINY_BATCH_BYTES = 310;
 const run = promisify(execFile);
 

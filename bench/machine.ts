@@ -53,8 +53,8 @@ export async function processCpuMs(pid: number): Promise<number> {
 }
 
 /**
- * Processor time of a process's running threads. It leaves out a JVM's compiler threads, whose work depends on what has
- * run before.
+ * Returns the CPU time of a process's live threads. A JVM's JIT compiler threads are left out, because their work
+ * depends on what the JVM has run before.
  */
 export async function workingCpuMs(pid: number): Promise<number> {
   const threads = await readdir(`/proc/${pid}/task`).catch(() => []);
@@ -70,8 +70,8 @@ export async function workingCpuMs(pid: number): Promise<number> {
 }
 
 function cpuMsIn(text: string): number {
-  // The program name is in parentheses and may contain spaces. User and system time are the 12th and 13th fields after
-  // it.
+  // The program name is in parentheses and may contain spaces, so count from the closing parenthesis. User and system
+  // time are the 12th and 13th fields after the name.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) * TICK_MS;
 }

@@ -224,7 +224,7 @@ async function runPart(part: Part, options: BenchOptions): Promise<boolean> {
   try {
     return await MEASURE[part]({ ...options, cells }, frame);
   } catch (error) {
-    // A page that cannot be written must not hide the original error.
+    // A failure to write the report must not hide the original error.
     await frame.publishError(error).catch((writeError: unknown) => log(String(writeError)));
     throw error;
   }

@@ -6,7 +6,7 @@ import type { CellResult, ClientResult, RunFacts } from './results';
 /** If other processes keep more cores busy than this, two cores are not enough for the client and the broker. */
 const QUIET_CORES = 0.25;
 
-/** The lines that say with which command, when and on which machine a part was measured. */
+/** Returns the report lines that state the command, date, commit and machine of a benchmark run. */
 export function factLines({ command, date, commit, tookMinutes, machine }: RunFacts): string[] {
   const minutes = Math.max(1, Math.round(tookMinutes));
   return [
@@ -104,7 +104,7 @@ export function spreadText({ median, min, max }: Spread): string {
   return min === max ? String(median) : `${Math.round(median)} (${min} to ${max})`;
 }
 
-/** The lowest and the highest value, or one value if they look the same. */
+/** Formats values as "MIN to MAX", or as a single number if both ends are equal after rounding. */
 export function rangeText(values: readonly number[], digits = 0): string {
   const ends = [Math.min(...values), Math.max(...values)].map((value) => value.toFixed(digits));
   return [...new Set(ends)].join(' to ');

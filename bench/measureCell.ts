@@ -36,7 +36,8 @@ function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic }: Loa
 }
 
 /**
- * Runs the clients in one cell. If that throws, each client gets a failed run, so that other cells keep their results.
+ * Measures the clients on one workload (a cell). If the measurement throws, a failed run is recorded for each client
+ * instead of rethrowing, so that the results of other cells are not lost.
  */
 export async function measureCell(
   surroundings: Surroundings,
@@ -108,7 +109,7 @@ export async function warmUpBroker(
   await measure(surroundings, { ...cell, ...BROKER_WARM_UP }, client, loaded);
 }
 
-/** Runs a client once. The proxy adds the cell's latency only during the run, because it would slow down loading. */
+/** Runs a client once. The proxy adds the cell's latency only during the run, so that filling the topic stays fast. */
 export async function measure(
   { cluster, proxy, javaClasspath }: Surroundings,
   cell: Cell,

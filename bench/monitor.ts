@@ -14,7 +14,10 @@ import type { Report } from './results';
 
 const LOADS = 7;
 const UPDATES = 20;
-/** Lets the browser's other threads finish the last update, as the monitor's interval does. */
+/**
+ * The pause between updates, which lets the browser's other threads finish the previous update. In real use, the
+ * monitor's refresh interval provides this pause.
+ */
 const PAUSE_MS = 500;
 const VIEWPORT = { width: 1920, height: 1080 };
 

@@ -21,7 +21,9 @@ export const PARTS = [
 ] as const;
 /** The parts that --compare runs. */
 export const COMPARISONS: readonly Part[] = ['peers', ...CELL_PARTS, 'threads', 'load'];
-/** The options that apply only to CELL_PARTS. The other parts have fixed clients and topics. */
+/**
+ * The command-line options that apply only to the benchmarks in CELL_PARTS. The others have fixed clients and topics.
+ */
 const THROUGHPUT_OPTIONS = ['cells', 'clients'] as const;
 const NOT_WITH_AGAINST = ['part', 'compare', 'quick', 'save', 'profile'] as const;
 
@@ -35,11 +37,14 @@ export function partOf(cell: Cell): Part {
 export interface BenchOptions {
   readonly parts: readonly Part[];
   readonly cells: readonly Cell[];
-  /** The cells of the part "regression". */
+  /** The workloads of the "regression" benchmark. */
   readonly pairedCells: readonly Cell[];
   /** The percentage of the usual number of messages. It is already applied to `cells` and `pairedCells`. */
   readonly percent: number;
-  /** Whether the run compares clients (--compare or --clients), instead of running only those that the gate needs. */
+  /**
+   * Whether the run compares clients (--compare or --clients). Otherwise it runs only the clients that are needed for
+   * the pass/fail checks.
+   */
   readonly isCompared: boolean;
   /** The clients chosen with --clients, or null for each part's default. */
   readonly clients: readonly ClientName[] | null;

@@ -1,10 +1,10 @@
-/** The layout of what a run prints, and of the smaller part that the pages in results/ keep. */
+/** Formats benchmark reports: the full text that a run prints, and the shorter sections that are saved in results/. */
 import { cellFailuresOf } from './failures';
 import { failsRun, verdictOf, type Check } from './limits';
 import { cellSections, factLines, othersText, table } from './markdown';
 import type { CellResult, Report, RunFacts } from './results';
 
-/** The text that a part prints: all that it has measured, with the limits last. */
+/** Returns the text that a benchmark prints: all its measurements, followed by a table of the pass/fail checks. */
 export function printoutOf(part: string, facts: RunFacts, report: Report): string {
   const { raw = [], checks } = report;
   const rows = checks.map((check) => [check.title, measuredText(check), limitText(check), resultText(check)]);
@@ -23,7 +23,8 @@ export function figuresSectionOf(part: string, facts: RunFacts, report: Report):
 }
 
 /**
- * The part's section in gate.md. It omits the measured values, because another run may have published the same figures.
+ * Returns a benchmark's section of gate.md, the report of pass/fail results. The section omits the measured values,
+ * because another report may already show these figures, measured in a different run.
  */
 export function verdictsSectionOf(
   part: string,
@@ -36,8 +37,8 @@ export function verdictsSectionOf(
 }
 
 /**
- * The report of a part that has run without --compare, and so without the other clients. It prints all figures only if
- * the part has failed.
+ * Returns the short pass/fail report for a benchmark that ran without --compare, and so without the other Kafka
+ * clients. The report includes the full figures only if the benchmark failed.
  */
 export function gateReport(checks: readonly Check[], cells: readonly CellResult[]): Report {
   const failures = cellFailuresOf(cells);
@@ -83,7 +84,10 @@ export function withSection(page: string, section: string): string {
   return joined(blocks);
 }
 
-/** Removes the part's section from gate.md if it only lists failures. A section with a table of verdicts stays. */
+/**
+ * Removes a benchmark's section from gate.md if the section only lists failures. A section with a table of pass/fail
+ * results is kept.
+ */
 export function withoutFailuresSection(page: string, part: string): string {
   const isStale = (block: string): boolean => block.startsWith(`## ${part}\n`) && !/^\|/m.test(block);
   return joined(blocksOf(page).filter((block) => !isStale(block)));

@@ -14,14 +14,14 @@ export const GO_CLIENT = path.join(__dirname, 'build', 'franz-go');
 
 const CONFLUENT = '@confluentinc/kafka-javascript';
 /**
- * The version of Confluent's client, or null unless it was installed by hand. It is not in package.json, because
- * without access to GitHub, `npm ci` would compile all of librdkafka for it.
+ * The installed version of Confluent's client, or null if it is missing. The client must be installed by hand and is
+ * not in package.json, because without access to GitHub, `npm ci` would compile all of librdkafka.
  */
 export const CONFLUENT_VERSION = installedVersion(CONFLUENT);
 
 const run = promisify(execFile);
 
-/** Installs the packages of package.json, unless they are there in these versions. */
+/** Installs the packages in bench/package.json, unless the listed versions are already installed. */
 export async function installPeers(): Promise<void> {
   if (Object.entries(devDependencies).every(([name, version]) => installedVersion(name) === version)) return;
   // On Windows, npm is a batch file, which needs a shell.
@@ -43,7 +43,7 @@ export async function buildGoClient(): Promise<void> {
   }
 }
 
-/** The librdkafka version in use. Confluent's client can be linked with another one than it ships with. */
+/** Returns the librdkafka version that Confluent's client is linked with, which can differ from the bundled version. */
 function librdkafkaVersion(): string {
   return (createRequire(__filename)(CONFLUENT) as { librdkafkaVersion: string }).librdkafkaVersion;
 }

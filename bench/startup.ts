@@ -13,7 +13,7 @@ import { timeCheckOf } from './paired/checks';
 import type { Sides } from './paired/results';
 import type { Report } from './results';
 
-/** These short runs vary more than others but cost little, so they get many rounds. */
+/** The default number of rounds. It is high because load times vary a lot, and each measurement is cheap. */
 const ROUNDS = 60;
 
 interface StartupFigures {

@@ -11,18 +11,26 @@ export const BROKER_FLAGS = ['-Xmx4g', '-XX:TieredStopAtLevel=4'];
 /** The cluster and the tools that a run of a client needs. */
 export interface Surroundings {
   readonly cluster: RealCluster;
-  /** The proxy that adds latency, or null without latency. The broker advertises it, so no client can bypass it. */
+  /**
+   * The proxy that adds network latency, or null if none is added. The broker advertises the proxy's address, so no
+   * client can bypass the proxy.
+   */
   readonly proxy: FaultProxy | null;
   readonly javaClasspath: string;
   readonly log: (line: string) => void;
 }
 
 interface ClusterKind extends Pick<Cell, 'kafka' | 'latencyMs'> {
-  /** Whether the broker keeps its default `group.initial.rebalance.delay.ms`, which would only cost most runs 3 s. */
+  /**
+   * Whether the broker keeps its default `group.initial.rebalance.delay.ms` of 3 s. Otherwise the delay is set to 0,
+   * because most benchmarks would only waste that time.
+   */
   readonly hasInitialDelay?: boolean;
 }
 
-/** Runs the work with a cluster for cells of this release and latency. */
+/**
+ * Starts a cluster with the given Kafka release and added network latency, calls `work`, and then stops the cluster.
+ */
 export async function withCluster<T>(
   { kafka, latencyMs, hasInitialDelay = false }: ClusterKind,
   log: Surroundings['log'],
@@ -44,7 +52,9 @@ export async function withCluster<T>(
   return await work({ log, cluster, proxy, javaClasspath: classpath });
 }
 
-/** Runs the work for each set of cells that can share a cluster, because they have the same release and latency. */
+/**
+ * Groups the workloads (cells) by Kafka release and latency, and calls `work` for each group with a matching cluster.
+ */
 export async function forEachCluster(
   cells: readonly Cell[],
   log: Surroundings['log'],

@@ -1,7 +1,7 @@
 import { percentilesOf, type ClientReport, type Job } from './job';
 import { Measure } from './Measure';
 
-/** The byte offset in a live message's value of its send time, a double. The time is 0 in warm-up messages. */
+/** The byte offset at which a live message's value holds the send time, as a double. Warm-up messages hold 0. */
 export const SENT_AT = 24;
 
 /** The wall clock time, exact to a few microseconds and comparable between processes. */
@@ -13,7 +13,10 @@ export function measureFor(job: Job): Measure {
   return job.isLive ? new LiveMeasure(job) : new Measure(job);
 }
 
-/** A `Measure` that also records latency. The producer waits for the line that it prints on the first message. */
+/**
+ * A `Measure` that also records latency. On the first message it prints "reading", which tells the producer that the
+ * client is ready.
+ */
 class LiveMeasure extends Measure {
   readonly #latenciesMs: number[] = [];
   #isReading = false;

@@ -9,26 +9,28 @@ import { startProfile } from './steadyProfile';
 type MeasuredJob = Pick<Job, 'messages' | 'profileFile' | 'isLive'>;
 
 /**
- * Each value starts with an id, as in {"id":"0000001234". The checksum reads its last eight digits as two int32s at
- * these byte offsets.
+ * Each message value starts with an id, as in {"id":"0000001234". The checksum reads the id's last eight digits as two
+ * int32s at these byte offsets.
  */
 const HIGH_AT = 9;
 const LOW_AT = 13;
 
 /**
- * Counts a client's messages and computes a checksum that does not depend on their order, like java/Checksum.java. It
- * reads only the id and four more bytes, whose position depends on the id, so it adds little to each client.
+ * Counts a client's messages and computes an order-independent checksum, like java/Checksum.java. To keep the overhead
+ * low, the checksum covers only each value's id and four more bytes, whose position depends on the id.
  */
 export class Measure {
   messages = 0;
   /** Number of messages in the topic. */
   readonly #target: number;
   readonly #profileFile: string | null;
-  /** Null with live traffic, where the watch's timers would cost more processor time than the messages. */
+  /**
+   * Watches for event loop delays. Null with live traffic, where its timers would use more CPU than the messages do.
+   */
   readonly #eventLoop: EventLoopWatch | null;
   /** The checksum so far, as an int32. */
   #sum = 0;
-  /** When the clock started, and the processor time used before it. */
+  /** The time at which the measurement started, and the CPU time that the process had used by then. */
   #firstMs = 0;
   #firstCpuMs = 0;
   /** Ends the profile, if there is one. */
@@ -85,7 +87,9 @@ export function checksumOf(value: Buffer): number {
   return ((mixed ^ int32At(value, at)) + value.length) | 0;
 }
 
-/** Replaces `readInt32LE`, whose argument check would make the checksum a tenth of the work for a small message. */
+/**
+ * A faster `readInt32LE`. With Node's argument check, the checksum would be a tenth of the work for a small message.
+ */
 function int32At(bytes: Buffer, at: number): number {
   return (
     (bytes[at] ?? 0) |
@@ -96,8 +100,8 @@ function int32At(bytes: Buffer, at: number): number {
 }
 
 /**
- * The peak resident size. It comes from /proc if possible, because on Linux `maxRSS` is at least the size that the
- * parent had when it started this process.
+ * Returns the peak resident memory. Prefers /proc, because on Linux `maxRSS` is never less than the size that the
+ * parent process had when it spawned this process.
  */
 export function maxRssBytes(): number {
   const status = existsSync('/proc/self/status') ? readFileSync('/proc/self/status', 'utf8') : '';

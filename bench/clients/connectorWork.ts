@@ -1,4 +1,7 @@
-/** Works on the messages of several streams, on the event loop or in a thread for each, like java/ScalaClient.java. */
+/**
+ * Processes the messages of several streams, either on the event loop or with one worker thread per stream. This is the
+ * counterpart of java/ScalaClient.java.
+ */
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 

@@ -1,7 +1,10 @@
 import { subscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 
-/** A socket that has read this many bytes is receiving messages: all responses before the first fetch add up to less. */
+/**
+ * Once a socket has read this many bytes, it must be receiving messages, because all the responses that precede the
+ * first fetch add up to fewer bytes.
+ */
 const FETCHED_BYTES = 256 * 1024;
 
 /** Calls the listener for each socket of this process on which messages begin to arrive. */

@@ -2,9 +2,11 @@ import type { ForEachOptions } from '../../lib';
 
 export type Settings = Readonly<Record<string, number>>;
 
-/** The options that distinguish clients that run the same program. */
+/**
+ * Several benchmark clients can share one program, such as connector.ts. These options select how the program reads.
+ */
 export interface Manner {
-  /** The API through which the client reads. Only the connector has others than 'batches' and 'messages'. */
+  /** The API through which the client reads. Clients other than the connector support only 'batches' and 'messages'. */
   readonly delivery:
     | 'batches'
     | 'messages'
@@ -25,7 +27,7 @@ export interface Manner {
   readonly isInThreads?: true | undefined;
 }
 
-/** Describes one run of a client, which gets it as JSON in its first argument. */
+/** Describes one run of a benchmark client. The client process receives the job as JSON in its first argument. */
 export interface Job extends Manner {
   /** The value for `zookeeper.connect`, including the chroot. */
   readonly zookeeper: string;
@@ -38,7 +40,10 @@ export interface Job extends Manner {
   readonly messages: number;
   /** Whether to start at the end of the topic, and wait for the messages. */
   readonly isLive: boolean;
-  /** Xorshift steps to compute for each message, in the part "threads". With 0, the client parses the JSON instead. */
+  /**
+   * The simulated work in the "threads" benchmark: the number of xorshift steps to compute for each message. With 0,
+   * the client parses the message's JSON instead.
+   */
   readonly steps: number;
   /** The kind of group, for the connector. */
   readonly membership: 'zookeeper' | 'coordinator';

@@ -1,4 +1,6 @@
-/** The group, topic and settings of a member process, which gets them as JSON in its first argument. */
+/**
+ * The group, topic and settings of a group member. The member's process receives them as JSON in its first argument.
+ */
 export interface MemberJob {
   /** The bootstrap broker, as "host:port". */
   readonly broker: string;

@@ -1,10 +1,12 @@
 /**
- * Reads a topic again and again, with the code for metrics switched on and off in turns, and prints the CPU times. Both
- * cases use the same connector, because V8 compiles two equal copies so differently that this would hide the overhead.
+ * Reads a topic repeatedly, with metrics collection alternately on and off, and prints the CPU times. Both cases use
+ * the same connector. V8 would optimize two copies of the code so differently that the difference would hide the
+ * overhead.
  */
 import { Registry } from 'prom-client';
 
-// Import the classes from their own modules. The bundled entry point has copies, which `addSwitches` would not patch.
+// Import the classes from their own modules. The bundled entry point contains separate copies of the classes, which
+// `addSwitches` would not patch.
 import type { KafkaStream } from '../../lib';
 import { Events } from '../../lib/common/events';
 import { HealthCheck } from '../../lib/monitoring/HealthCheck';

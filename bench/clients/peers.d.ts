@@ -1,4 +1,4 @@
-/* The parts of these packages that the bench uses. They are not installed at the root. */
+/* Minimal types for the packages that the benchmark uses but that are not installed in the repository's root. */
 
 declare module 'kafkajs-snappy' {
   const codec: () => unknown;

@@ -11,7 +11,7 @@ export interface WorkSettings {
 
 /** The indexes of the counters in a tally. `result` is stored so that the compiler cannot optimize the work away. */
 export const TALLY = { messages: 0, checksum: 1, result: 2 } as const;
-/** Keeps the tallies of two threads in different cache lines. */
+/** The size of a tally's buffer. It is padded so that the counters of two threads never share a CPU cache line. */
 const TALLY_BYTES = 256;
 
 export const newTally = (): Int32Array => new Int32Array(new SharedArrayBuffer(TALLY_BYTES));

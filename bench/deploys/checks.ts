@@ -36,13 +36,14 @@ const RULES: readonly Rule[] = [
     title: 'Single messages of 50 ms: the longest wait of a live message, ms',
     target: { bound: 'at most', limit: 2_000 },
     digits: 0,
-    // Batch loops are exempt: the first batch of a process has the full size, and a live message has to wait for it.
+    // Batch loops are exempt. A new process always starts with a full-size batch, and a newly produced message has to
+    // wait until that batch is processed.
     covers: (cell) => cell.handler === '50 ms' && !readsBatches(cell),
     figure: ({ liveWaitMs }) => liveWaitMs ?? NaN,
   },
 ];
 
-/** Judges each rule by the worst of the cells that it covers. */
+/** Returns one check per rule, with the worst value among the workloads (cells) to which the rule applies. */
 export function deployChecksOf(cells: readonly MeasuredCell[]): Check[] {
   return RULES.flatMap(({ covers, figure, ...check }) => {
     const covered = cells.filter(covers);

@@ -39,8 +39,8 @@ func (r *report) add(value []byte) {
 
 const fetchKey = 1
 
-// The moment when the first fetch response has arrived. franz-go decodes all of it before it delivers a message, so a
-// clock that started with the first message would miss that work.
+// The time at which the first fetch response arrived. franz-go decodes the whole response before it delivers a message,
+// so a clock that started with the first message would miss the decoding.
 type start struct {
 	once  sync.Once
 	at    time.Time

@@ -16,8 +16,8 @@ func cpuMs() float64 {
 	return float64(usage.Utime.Nano()+usage.Stime.Nano()) / 1e6
 }
 
-// The peak resident size, or 0 without /proc. Getrusage would count the memory that the parent had when it started this
-// process.
+// Returns the peak resident memory, or 0 without /proc. Getrusage is not used, because it would count the memory that
+// the parent process had when it spawned this process.
 func maxRssBytes() int64 {
 	status, _ := os.ReadFile("/proc/self/status")
 	_, rest, _ := strings.Cut(string(status), "VmHWM:")

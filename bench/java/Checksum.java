@@ -1,6 +1,6 @@
 /**
- * Counts values and computes a checksum that does not depend on their order, like clients/Measure.ts. It reads only the
- * id at the start of each value and four more bytes, whose position depends on the id, so it costs next to nothing.
+ * Counts values and computes an order-independent checksum, like clients/Measure.ts. To keep the overhead low, the
+ * checksum covers only the id at the start of each value and four more bytes, whose position depends on the id.
  */
 final class Checksum {
     static final int ID_DIGITS = 10;

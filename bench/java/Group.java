@@ -14,7 +14,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * Runs members of one group, each in a thread. Takes the commands and prints the lines of clients/connectorGroup.ts.
+ * Runs members of one group, each in a thread. The commands on stdin and the output lines have the same format as in
+ * clients/connectorGroup.ts.
  * Arguments: [SETTING VALUE]...
  */
 public class Group {

@@ -49,7 +49,9 @@ public class Loader {
         System.out.println("{\"messages\":" + checksum.messages() + ",\"checksum\":" + checksum.sum() + "}");
     }
 
-    /** A typical JSON value: its fields differ between messages, and a text fills it up to the size. */
+    /**
+     * Builds a typical JSON value, whose fields differ between messages. A text field pads the value to `size` bytes.
+     */
     private static byte[] value(int id, int size) {
         long mixed = (id + 1) * 0x9E3779B97F4A7C15L;
         StringBuilder text = new StringBuilder(size);

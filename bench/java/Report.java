@@ -14,7 +14,7 @@ final class Report {
     private long lastNs;
     private long lastCpuNs;
 
-    /** Starts the clock, once. */
+    /** Starts the clock. Later calls have no effect. */
     void begin() {
         if (firstNs != 0) return;
         firstNs = System.nanoTime();

@@ -21,7 +21,10 @@ export class BrokerTraffic implements AsyncDisposable {
   readonly #proxies: FaultProxy[] = [];
   readonly #connections: ConnectionTraffic[] = [];
 
-  /** For `brokerProperties` of a cluster: starts the broker's proxy, and returns the settings that advertise it. */
+  /**
+   * Starts a proxy for the broker, and returns the settings that make the broker advertise the proxy's address. Meant
+   * for a cluster's `brokerProperties` option.
+   */
   readonly advertise = async (broker: BrokerAddress): Promise<Record<string, string>> => {
     const proxy = await FaultProxy.to(broker, (link) => this.#carry(link, broker.id));
     this.#proxies[broker.id - 1] = proxy;

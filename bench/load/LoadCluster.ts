@@ -15,7 +15,9 @@ export interface LoadSurroundings {
   readonly log: (line: string) => void;
 }
 
-/** Real brokers behind proxies that count connections and fetches. Also starts the members that read from them. */
+/**
+ * Real brokers behind proxies that count connections and fetches. This class also starts the consumers to be measured.
+ */
 export class LoadCluster implements AsyncDisposable {
   readonly servers: RealCluster;
   readonly traffic: BrokerTraffic;
@@ -48,7 +50,7 @@ export class LoadCluster implements AsyncDisposable {
     }
   }
 
-  /** Starts the only member of a new group. The group id is also its client id. */
+  /** Starts the only member of a new group. The member uses the group id as its client id. */
   startMember(client: LoadClient, group: string, settings: Readonly<Record<string, string>>): MemberProcess {
     const { javaClasspath } = this.#surroundings;
     const job = {

@@ -10,7 +10,10 @@ import { LoadCluster, TOPIC, type LoadSurroundings } from './LoadCluster';
 import { LOAD, type LoadClient } from './plan';
 import type { FetchRun, WindowFigures } from './results';
 
-/** Lets the clients take turns reading all partitions of one broker: idle, and then with a few messages. */
+/**
+ * Measures each client in turn while it reads all partitions of one broker, first with no traffic and then with light
+ * traffic.
+ */
 export async function measureFetches(surroundings: LoadSurroundings): Promise<FetchRun[]> {
   const { plan, log } = surroundings;
   await using cluster = await LoadCluster.start(surroundings, 1);

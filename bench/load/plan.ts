@@ -16,7 +16,10 @@ export interface LoadPlan {
 }
 
 export const LOAD = {
-  /** The default fetch wait of ZooKeeper groups. Coordinator groups and Java use 500 ms, which makes idling cheaper. */
+  /**
+   * The `fetch.max.wait.ms` for all clients, which is the default of ZooKeeper groups. Coordinator groups and the Java
+   * client default to 500 ms, which would make idling cheaper.
+   */
   fetchWaitMs: 100,
   /** `metadata.max.age.ms` is shorter than any default, so that a measurement includes several metadata refreshes. */
   metadataAgeMs: 3_000,

@@ -13,7 +13,7 @@ export function migrationChecksOf(groups: MigrationRuns): Check[] {
   return [...silences, ...deliveryChecksOf(groups)];
 }
 
-/** The checks that do not depend on the speed of the machine. They also fail if a run has lost a message. */
+/** Checks that no message was repeated or lost. Unlike the other checks, these do not depend on the machine's speed. */
 export function deliveryChecksOf(groups: MigrationRuns): Check[] {
   return STORES.map((store) => ({
     title: `Offsets in ${STORE_TITLES[store]}: repeated messages, in both directions`,

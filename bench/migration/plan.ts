@@ -1,6 +1,9 @@
 import type { Target } from '../limits';
 
-/** Where the group stores its offsets while it is in ZooKeeper. One group runs for each, in this order. */
+/**
+ * Where a group stores its offsets before it migrates from ZooKeeper to the coordinator. One group is measured for each
+ * store, in this order.
+ */
 export const STORES = ['zookeeper', 'kafka'] as const;
 
 export type Store = (typeof STORES)[number];
@@ -20,7 +23,7 @@ export const MIGRATION = {
   /** The producer writes to one slice of the partitions in each interval. */
   loadIntervalMs: 25,
   slices: 2,
-  /** How long the group is watched after a change. */
+  /** How long delivery delays are measured after a switch has finished, as a baseline for comparison. */
   calmMs: 1_000,
 } as const;
 

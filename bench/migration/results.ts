@@ -8,7 +8,7 @@ export interface SwitchFigures extends GroupSilences {
   readonly direction: Direction;
   /** The time from the start of the command until it has returned and all partitions deliver again. */
   readonly tookMs: number;
-  /** The time that one member has spent in each phase on the way. */
+  /** The time that one sample member spent in each migration phase during this switch. */
   readonly phasesMs: Readonly<Record<string, number>>;
 }
 

@@ -10,7 +10,9 @@ export const CHART_FILE = 'latest.svg';
 const SIZE = { margin: 20, top: 62, line: 17, label: 175, bar: 170, figure: 115 } as const;
 const COLUMN = SIZE.label + SIZE.bar + SIZE.figure;
 
-/** The chart has its own background, because a page's theme need not be the one that the browser prefers. */
+/**
+ * The chart draws its own background, because the page that embeds it may not follow the browser's light or dark theme.
+ */
 const STYLE = `
 text { font: 12px system-ui, sans-serif; fill: #1f2328 }
 .title { font-size: 16px }

@@ -17,8 +17,8 @@ export interface PeerFigures extends Pick<BenchResults, 'peers' | 'cells'> {
 }
 
 /**
- * In each cell, tries the candidate settings of each Node client, and then measures the client with the fastest of them
- * and with its defaults.
+ * For each workload (a cell), tries the candidate settings of each of the other Node clients. Then measures each client
+ * both with its fastest settings and with its defaults.
  */
 export async function measurePeers(
   { percent, rounds }: BenchOptions,

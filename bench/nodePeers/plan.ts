@@ -5,7 +5,7 @@ import type { ClientName } from '../clientTable';
 /** The comparison uses only the uncompressed backlogs, because some clients need minutes for each backlog. */
 export const PEER_CELLS = CELLS.filter((cell) => isMainCell(cell) && cell.codec === 'none');
 
-/** The percentage of a cell's messages with which each candidate for the tuned settings is tried. */
+/** The size of the trial runs that find each client's fastest settings, as a percentage of the full message count. */
 export const SWEEP_PERCENT = 20;
 
 export interface NodePeer {

@@ -6,9 +6,9 @@ import { ROUNDS } from './plan';
 import { byTraffic, redRunOf, SIDES, type Pair, type Side, type Sides } from './results';
 
 /**
- * Runs the earlier commit and the working tree in each cell, round after round, and swaps their order each time. Unless
- * `rounds` is given, the rounds go on until the verdict is clear, first for live traffic and then for backlogs. A
- * failed run ends all rounds at once.
+ * Measures the earlier commit and the working tree on each workload (a cell), and swaps their order in each round.
+ * Unless `rounds` is given, rounds are added until it is statistically clear whether the checks pass. Live traffic is
+ * measured first, then backlogs. A failed run ends all rounds at once.
  */
 export async function alternate(
   client: ClientName,

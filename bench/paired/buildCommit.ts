@@ -10,8 +10,8 @@ import { UsageError } from '../options';
 const run = promisify(execFile);
 
 /**
- * Builds a commit's package in the folder `build`, unless an earlier run has done so. `folder` gets a copy of the
- * working tree's client programs, which load that package.
+ * Builds the package as of an earlier commit, unless that build exists already. Returns the commit's hash, the `build`
+ * directory, and a `folder` with copies of the current benchmark clients, which load the earlier build.
  */
 export async function buildCommit(
   revision: string,

@@ -40,7 +40,10 @@ export function timeCheckOf(subject: string, ms: Sides<number>): PairedCheck {
   };
 }
 
-/** Whether one mean is clearly past its limit, or all are clearly within theirs. */
+/**
+ * Whether the result is statistically clear: either one check fails, or all checks pass, by a margin of more than
+ * CLEAR_ERRORS standard errors.
+ */
 export function isClear(checks: readonly PairedCheck[]): boolean {
   const clear = checks.filter(
     ({ value, error, target }) => Math.abs(Math.log(value / target.limit)) > CLEAR_ERRORS * error,

@@ -9,7 +9,7 @@ import { buildCommit } from './buildCommit';
 import { LOOPS } from './plan';
 import type { Pair, PairedResults } from './results';
 
-/** Measures the clients on the builds of the commit and of the working tree. */
+/** Measures each client with two builds of the package: the commit `options.against`, and the working tree. */
 export async function measurePairs(options: BenchOptions, log: Surroundings['log']): Promise<PairedResults> {
   const clients = (options.clients ?? LOOPS).map(clientNamed);
   const cells = options.pairedCells.filter((cell) => clients.some((client) => canRead(client, cell)));
@@ -40,7 +40,7 @@ export async function measurePairs(options: BenchOptions, log: Surroundings['log
   return { against: commit, pairs };
 }
 
-/** Loads the cell's topic, and warms up the broker, which would otherwise slow down the side that goes first. */
+/** Fills the cell's topic and warms up the broker. A cold broker would slow down the build that is measured first. */
 async function warmTopic(surroundings: Surroundings, cell: Cell, client: Client): Promise<LoadedTopic> {
   const { cluster, javaClasspath } = surroundings;
   const loaded = await loadTopic(cluster, javaClasspath, cell, cell.messages, client.hasHotKey);

@@ -1,9 +1,9 @@
 import { CELLS, type Cell } from '../cells';
 import { CLIENT_NAMES, clientNamed, type ClientName } from '../clientTable';
 
-/** The fraction by which a mean of the working tree may be worse than that of the earlier commit. */
+/** The fraction by which the working tree's mean speed, CPU time or memory may be worse than the earlier commit's. */
 export const TOLERANCE = 0.1;
-/** A mean that is this many standard errors away from its limit needs no more rounds. */
+/** A measured ratio needs no more rounds once it is this many standard errors away from its pass/fail limit. */
 export const CLEAR_ERRORS = 2.5;
 /** The range for the number of rounds. Fewer than the minimum give too poor an estimate of the standard error. */
 export const ROUNDS = { min: 6, max: 30 } as const;
@@ -19,7 +19,10 @@ export const LOOPS: readonly ClientName[] = [
   'connector-pipeline',
 ];
 
-/** Shorter versions of three cells. A machine's speed drifts, so many short pairs of runs beat a few long ones. */
+/**
+ * Shorter versions of three workloads. A machine's speed drifts over time, so many short before/after runs give a more
+ * accurate comparison than a few long runs.
+ */
 const SHORTENED: Readonly<Record<string, Partial<Cell>>> = {
   'live-12-2000': { messages: 5000, warmUpMessages: 6000 },
   'backlog-100-none': { messages: 1_000_000 },

@@ -2,7 +2,7 @@ import { isRed, type Run } from '../figures';
 import { speed, type Figure } from '../throughput/medians';
 import type { Pair, Sides } from './results';
 
-/** A figure of the working tree, divided by that of the commit. */
+/** A figure measured on the working tree, divided by the same figure measured on the earlier commit. */
 export interface Ratio {
   /** The ratio, or NaN if a run has failed. */
   readonly value: number;
@@ -26,8 +26,8 @@ export function meanRatioOf(pairs: readonly Pair[], figure: Figure): Ratio | nul
 }
 
 /**
- * The geometric mean over the cells, each of which is the geometric mean of its rounds' ratios. Unlike a ratio of medians,
- * it only compares runs that followed each other.
+ * Computes the ratio now / before for each round, then the geometric mean of these ratios for each workload (a cell),
+ * and then the geometric mean over all cells. Unlike a ratio of medians, this only compares back-to-back runs.
  */
 export function pairedRatioOf(cells: readonly Sides<number>[]): Ratio {
   const logs = cells.map(({ before, now }) =>

@@ -7,7 +7,7 @@ export const SIDES = ['before', 'now'] as const;
 export type Side = (typeof SIDES)[number];
 export type Sides<T> = Readonly<Record<Side, readonly T[]>>;
 
-/** The runs of one client in one cell: one on each side for each round. */
+/** The runs of one client on one workload. Each round adds one run to `before` and one run to `now`. */
 export interface Pair extends Sides<Run> {
   readonly cell: Cell;
   readonly client: ClientName;

@@ -21,7 +21,7 @@ const MAX_PERIODS = 5;
 /** The names sort in the order in which the members start, so `range` moves the same partitions in every round. */
 const memberName = (number: number): string => `member-${String(number).padStart(3, '0')}`;
 
-/** Lets members join and leave a group, and watches what that does to its partitions. */
+/** Makes members join and leave a group, and measures how long each rebalance pauses delivery from the partitions. */
 export class ChangingGroup {
   readonly #members: GroupProcess;
   readonly #name: GroupName;
@@ -95,7 +95,8 @@ export class ChangingGroup {
     await change();
     await delay(Math.max(0, fromMs + TIMING.watchMs - Date.now()));
     for (let period = 0; period < MAX_PERIODS; period++) {
-      // The calm period is as long as the change, because a longer period would tend to have a longer maximum wait.
+      // Measure a baseline ("calm") period after the join or leave. It lasts as long as the join or leave was measured,
+      // because a longer period would tend to have a longer maximum delay.
       const calmMs = Date.now();
       const toMs = calmMs + (calmMs - fromMs);
       await delay(toMs - calmMs);
@@ -111,8 +112,8 @@ export class ChangingGroup {
   }
 
   /**
-   * Waits for this point (0 to 1) of the heartbeat interval. The connector and Java both start the interval at the last
-   * rebalance.
+   * Waits until the fraction `phase` (0 to 1) of the current heartbeat interval has passed. Both the connector and the
+   * Java client count their heartbeat intervals from the last rebalance.
    */
   async #untilPhase(phase: number): Promise<void> {
     const heartbeatMs = usesConsumerProtocol(this.#name) ? TIMING.consumerHeartbeatMs : TIMING.heartbeatMs;

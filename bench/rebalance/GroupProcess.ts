@@ -3,13 +3,13 @@ import { waitFor } from '../../spec/support/waitFor';
 import type { Command } from '../commands';
 import type { Reading } from './silences';
 
-/** A member has learned of a new phase of its group's migration. */
+/** Records when a member learned that its group's migration had entered a new phase. */
 export interface PhaseChange {
   readonly phase: string;
   readonly timeMs: number;
 }
 
-/** The members of a group in a separate process, and what they have delivered. */
+/** Runs the members of a group in a child process, and records the messages that they deliver. */
 export class GroupProcess implements AsyncDisposable {
   readonly #process: LineProcess;
   #readings: Reading[] = [];

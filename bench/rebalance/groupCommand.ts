@@ -18,7 +18,7 @@ export function groupCommand(name: GroupName, { cluster, javaClasspath }: Stage)
       ...common,
       'zookeeper.connect': zookeeperOf(cluster)?.zookeeperConnect,
       'rebalance.protocol': name === 'zookeeper-eager' ? 'eager' : 'cooperative',
-      // Periodic commits would count as writes of a rebalance.
+      // Turn off periodic commits, which would be counted among the ZooKeeper writes that a rebalance causes.
       'auto.commit.interval.ms': NEVER_MS,
     });
   }

@@ -22,8 +22,8 @@ export interface AssignorFigures {
 type Subscription = (topics: readonly string[], index: number, draw: Draw) => readonly string[];
 
 /**
- * Overlapping subscriptions. The topics are divided evenly among all members, and each member subscribes to `members`
- * consecutive shares, starting with its own.
+ * Creates overlapping subscriptions. The topic list is cut into one slice per member. Each member subscribes to its own
+ * slice and the following slices, `members` slices in total.
  */
 const chain =
   (members: number): Subscription =>

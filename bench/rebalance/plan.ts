@@ -1,11 +1,12 @@
 /**
- * The groups that run on the cluster with ZooKeeper, in their order. The first has no limit, and warms up the broker.
- * Java comes last, so that the coordinator's code is already compiled.
+ * The groups that are measured on the cluster with ZooKeeper, in this order. The eager group has no pass/fail limit, so
+ * it goes first and warms up the broker. Java goes last, when the broker's coordinator code is already JIT-compiled.
  */
 export const CLASSIC_GROUPS = ['zookeeper-eager', 'zookeeper-cooperative', 'coordinator', 'java'] as const;
 /**
- * The groups with `group.protocol=consumer`, which run on their own broker. Java goes first and warms the broker up,
- * because the only Java figure that a limit uses depends on the heartbeat interval, not on the broker's speed.
+ * The groups with `group.protocol=consumer`, which run on their own broker. Java goes first and warms the broker up. A
+ * cold broker does not distort the checks, because the only Java figure that they use depends on the heartbeat
+ * interval.
  */
 export const CONSUMER_GROUPS = ['java-consumer', 'consumer'] as const;
 export const GROUP_NAMES = [...CLASSIC_GROUPS, ...CONSUMER_GROUPS] as const;
@@ -32,8 +33,8 @@ export const CHANGES = ['join', 'leave'] as const;
 export type Change = (typeof CHANGES)[number];
 
 /**
- * The changes that are measured. With the protocol `consumer`, heartbeats of 5 s make each change slow, so only joins
- * are measured, which have a limit.
+ * Returns the membership changes that are measured for a group. With `group.protocol=consumer`, the heartbeat interval
+ * of 5 s makes each change slow. Leaves have no pass/fail limit with that protocol, so only joins are measured.
  */
 export const changesOf = (name: GroupName): readonly Change[] =>
   usesConsumerProtocol(name) ? ['join'] : CHANGES;
@@ -43,14 +44,14 @@ export type Subscription = 'all topics' | 'one topic';
 
 export const TIMING = {
   /**
-   * The producer writes to one slice of the partitions in each interval. With more load, two cores are busy all the time,
-   * and silences vary by more than the target even without a change.
+   * The partitions are divided into `slices`, and the producer writes to one slice in each interval. More load would
+   * saturate two cores, and delivery delays would then vary by more than the limits allow, even without a rebalance.
    */
   loadIntervalMs: 25,
   slices: 20,
   /**
-   * The heartbeat interval of classic groups. It is far shorter than the default, so that a few rounds cover the
-   * interval in small steps.
+   * The heartbeat interval of classic groups. Each round starts its join or leave at a different point of this
+   * interval. The interval is far shorter than the default, so that a few rounds sample it in small steps.
    */
   heartbeatMs: 250,
   /**
@@ -59,7 +60,7 @@ export const TIMING = {
   consumerHeartbeatMs: 5_000,
   sessionMs: 10_000,
   fetchWaitMs: 500,
-  /** A change is watched for at least this long. */
+  /** The minimum time for which pauses in delivery are measured, from the moment a member starts to join or leave. */
   watchMs: 1_000,
 } as const;
 
@@ -82,8 +83,9 @@ export const REBALANCE_TARGETS = {
     consumer: { bound: 'at most', limit: 1 },
   },
   /**
-   * The limit for ZooKeeper writes per moved partition if the new member reads one topic, divided by the same figure if
-   * it reads all topics. If writes grew with the total number of partitions, the ratio would be 10.
+   * The limit for a ratio of ZooKeeper writes per moved partition: the figure when the new member reads one topic,
+   * divided by the figure when it reads all topics. If writes grew with the total partition count, the ratio would be
+   * 10.
    */
   writes: { bound: 'at most', limit: 2 },
   assignorMs: { bound: 'at most', limit: 2_900 },
@@ -114,8 +116,9 @@ export function warmUpsOf(name: GroupName, { warmUps }: RebalancePlan): number {
 }
 
 /**
- * The number of rounds for each subscription. ZooKeeper groups do not depend on heartbeats, so they need fewer rounds.
- * 'one topic' only counts writes, which hardly vary, so one round is enough.
+ * Returns the number of rounds for each subscription. Rebalances of ZooKeeper groups do not depend on heartbeat timing,
+ * so these groups need fewer rounds. 'one topic' is only used to count ZooKeeper writes, which hardly vary, so one
+ * round is enough.
  */
 export function roundsOf(name: GroupName, { rounds }: RebalancePlan): Record<Subscription, number> {
   if (usesConsumerProtocol(name)) return { 'all topics': Math.ceil(rounds / 2.5), 'one topic': 0 };

@@ -10,7 +10,10 @@ export interface Reading {
   readonly readMs: number;
 }
 
-/** The group changes from `fromMs` to `calmMs`. The calm period, without a change, lasts from `calmMs` to `toMs`. */
+/**
+ * The two periods of a measurement. The membership change lasts from `fromMs` to `calmMs`. The calm period, which is
+ * the baseline without any change, lasts from `calmMs` to `toMs`.
+ */
 export interface Periods {
   readonly fromMs: number;
   readonly calmMs: number;
@@ -27,7 +30,7 @@ export interface Silences {
   readonly moveMs: number;
   /** The number of partitions that more than one member has read. */
   readonly moved: number;
-  /** The number of deliveries that were not the first of their message. */
+  /** The number of duplicate deliveries. */
   readonly repeated: number;
 }
 
@@ -75,7 +78,10 @@ export function hasMovesSince(readings: readonly Reading[], timeMs: number): boo
   });
 }
 
-/** Matches the messages whose wait for delivery overlaps the period. Their whole wait counts for that period. */
+/**
+ * Returns a filter for the messages that were waiting for delivery at any time during the period. A message's whole
+ * delay counts for the period, even if the delay began earlier or ended later.
+ */
 function overlaps(fromMs: number, toMs: number): (reading: Reading) => boolean {
   return ({ sentMs, readMs }) => readMs >= fromMs && sentMs < toMs;
 }

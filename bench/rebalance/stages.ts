@@ -6,8 +6,8 @@ import { BROKER_FLAGS } from '../surroundings';
 import { CONSUMER_KAFKA } from './plan';
 
 /**
- * The brokers use ZGC. The serial collector, which the specs use, pauses a broker every few seconds, for as long as the
- * limits allow or longer.
+ * The brokers use the ZGC garbage collector. The serial collector, which the specs use, pauses a broker every few
+ * seconds, and such a pause alone can reach this benchmark's limits for delivery delays.
  */
 const jvmFlags = [...BROKER_FLAGS, '-Xms1g', '-Xmx1g', '-XX:-UseSerialGC', '-XX:+UseZGC'];
 

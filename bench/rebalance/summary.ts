@@ -7,8 +7,8 @@ type Summary = Readonly<
   Record<'stayMs' | 'calmMs' | 'longerMs' | 'moveMs' | 'moved' | 'repeated' | 'writes', Spread>
 > & {
   /**
-   * The mean of `moveMs`. The rounds cover the heartbeat interval evenly, so this is the expected pause for a change at
-   * a random time.
+   * The mean pause of the partitions that move. The rounds start at evenly spread points of the heartbeat interval, so
+   * this is the expected pause for a join or leave at a random time.
    */
   readonly meanMoveMs: number;
   readonly writesPerMove: number;

@@ -4,7 +4,7 @@ import { javaCommand, nodeCommand } from '../commands';
 import type { MemberName } from './plan';
 import { parseDelivery, type Delivery } from './silence';
 
-/** A member of a group in a separate process, and what it has delivered. */
+/** Runs one member of a group in a child process, and records the messages that the member delivers. */
 export class MemberProcess implements AsyncDisposable {
   readonly deliveries: Delivery[] = [];
   readonly process: LineProcess;

@@ -27,7 +27,7 @@ export function silenceOf(runs: readonly JoinRun[], figure: keyof JoinFigures): 
   return values.length === runs.length ? spreadOf(values) : null;
 }
 
-/** The median of the longest silence. NaN if one of the runs failed. */
+/** The median over all runs of the longest pause in delivery during a join. NaN if one of the runs failed. */
 function joinMsOf({ runs }: JoinResult, member: MemberName): number {
   return silenceOf(runs[member], 'joinMs')?.median ?? NaN;
 }

@@ -6,7 +6,10 @@ import { measureJoins } from './measureJoins';
 import { JOIN, SPEED } from './plan';
 import type { Comparisons, JoinResult } from './results';
 
-/** Runs all comparisons that have a target. */
+/**
+ * Runs the "targets" benchmark: compares the throughput of coordinator groups and ZooKeeper groups, and then the pauses
+ * of different clients when a member joins.
+ */
 export async function compare(
   surroundings: Surroundings,
   rounds: number,

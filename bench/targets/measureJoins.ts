@@ -15,7 +15,10 @@ import { maxSilenceMs } from './silence';
 /** The timeout of each wait for deliveries. On a busy machine, a JVM can take over 30 s to deliver its first message. */
 const LIMIT_MS = 90_000;
 
-/** Puts a new topic under steady load, and lets a second member join a new group of each client in each round. */
+/**
+ * Puts a new topic under steady load. In each round and for each client, starts a new group with one member, and
+ * measures the pause in delivery when a second member joins.
+ */
 export async function measureJoins(
   { cluster, javaClasspath, log }: Surroundings,
   partitions: PartitionCount,

@@ -4,12 +4,17 @@ export const DEFAULT_ROUNDS = 5;
 
 export const JOIN = {
   partitionCounts: [12, 100],
-  /** Each partition gets a message this often, so no silence is shorter. */
+  /** Each partition gets a message this often, so this is also the shortest pause in delivery that can be measured. */
   loadIntervalMs: 10,
-  /** Heartbeats are more frequent than by default, to keep runs short: the first member learns of a join from one. */
+  /**
+   * The first member learns of a join from its next heartbeat, so an interval below the default keeps the runs short.
+   */
   heartbeatMs: 500,
   sessionMs: 10_000,
-  /** How long the group is watched before the second member starts, and after it has taken over. */
+  /**
+   * How long pauses in delivery are measured before the second member starts, and after it has taken over its
+   * partitions.
+   */
   watchMs: 500,
 } as const;
 
@@ -26,7 +31,7 @@ export const MEMBER_TITLES: Readonly<Record<MemberName, string>> = {
   java: 'KafkaConsumer (Java)',
 };
 
-/** Limits for the connector's longest silence divided by the other client's, by the number of partitions. */
+/** Limits for the connector's longest pause in delivery divided by the other client's, keyed by partition count. */
 export const JOIN_TARGETS: Readonly<Record<PartitionCount, Record<Peer, Target>>> = {
   12: {
     kafkajs: { bound: 'at most', limit: 2.4 },

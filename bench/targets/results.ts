@@ -2,7 +2,7 @@ import type { RedRun } from '../figures';
 import type { CellResult, RunFacts } from '../results';
 import type { MemberName, PartitionCount } from './plan';
 
-/** The longest silence of any partition in one run. */
+/** The longest silence of any partition in one run. A silence is the gap between two new messages of a partition. */
 export interface JoinFigures {
   /** The longest silence while the first member was alone. */
   readonly aloneMs: number;

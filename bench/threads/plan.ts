@@ -1,14 +1,17 @@
 import { TOPIC_KIND, type Cell } from '../cells';
 import type { Target } from '../limits';
 
-/** The last release with the Scala connector. It includes Jackson. */
+/**
+ * The last Kafka release with the Scala connector. Its jars include Jackson, which ScalaClient.java needs to parse
+ * JSON.
+ */
 export const SCALA_KAFKA = '1.1.1';
 /**
- * The broker is old because a newer one would convert each message to the old format for the Scala connector, on the
- * cores that the client needs.
+ * The broker runs Kafka 0.10. A newer broker would convert each message to the old format for the Scala connector, and
+ * that conversion would take CPU time away from the client.
  */
 export const CLUSTER_KIND = { kafka: '0.10.2.2', latencyMs: 0 } as const;
-/** Xorshift steps for each message. They take about 100 µs on a 2 GHz Xeon. */
+/** The simulated work for each message, as a number of xorshift steps. This takes about 100 µs on a 2 GHz Xeon. */
 export const COMPUTING_STEPS = 30_000;
 
 export interface WorkCell extends Cell {
@@ -18,7 +21,10 @@ export interface WorkCell extends Cell {
 
 const TOPIC = { ...TOPIC_KIND, ...CLUSTER_KIND, kind: 'work' } as const;
 
-/** Each cell takes about five seconds on the event loop. In a shorter run, JIT compilation would hide the difference. */
+/**
+ * The workloads, each of which takes about five seconds on the event loop. In a shorter run, JIT compilation would hide
+ * the speedup from worker threads.
+ */
 export const WORK_CELLS: readonly WorkCell[] = [
   {
     ...TOPIC,

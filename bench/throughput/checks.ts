@@ -4,11 +4,11 @@ import type { Check } from '../limits';
 import type { CellResult } from '../results';
 import { processorTime, ratioIn, type Figure } from './medians';
 
-/** The number of rounds that both clients of a ratio need for a verdict. */
+/** The minimum number of rounds that each of two clients must run before their ratio is checked against a limit. */
 export const MIN_ROUNDS = 3;
 /**
- * The number of rounds for a published ratio to franz-go. The two clients are so close that fewer rounds cannot tell
- * which is ahead.
+ * The number of rounds for a published comparison of the connector with franz-go. Their speeds are so close that fewer
+ * rounds cannot tell which is faster.
  */
 export const FRANZ_GO_ROUNDS = 9;
 
@@ -40,8 +40,8 @@ const LIMITS: readonly (Comparison & { readonly limit: number })[] = [
 ];
 
 /**
- * The ratios to other clients that are published besides those of `batches()` in each cell. They depend too much on the
- * machine to have a limit.
+ * Additional comparisons with other clients, which the report shows besides the main comparison of `batches()`. These
+ * ratios depend too much on the machine to have a pass/fail limit.
  */
 const PEER_RATIOS: readonly Comparison[] = [
   ...CELLS.filter(({ kind }) => kind === 'live').flatMap(({ name }) =>

@@ -38,7 +38,8 @@ const CELL_TEXTS = {
 
 export function throughputReport(results: ThroughputFigures): Report {
   const { cells } = results;
-  // "throughput", "workloads" and "brokers" share a page, so only the first of them writes the legend and the method.
+  // The benchmarks "throughput", "workloads" and "brokers" share one Markdown report, so only "throughput" writes the
+  // sections that describe the workloads and the method.
   const isFirstPart = cells.some((cell) => partOf(cell) === 'throughput');
   const backlogs = cells.filter(({ kind }) => kind !== 'live');
   const ratios = peerRatiosOf(cells).map(({ title, value }) => [

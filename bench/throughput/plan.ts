@@ -40,8 +40,8 @@ export function clientsIn(
 }
 
 /**
- * Limits the other Node clients and Java to MIN_ROUNDS, unless `rounds` is set. Only a ratio to franz-go needs more
- * rounds, and some of those clients take minutes for one.
+ * Limits every client except the connector and franz-go to MIN_ROUNDS, unless `rounds` is set. Only the comparison of
+ * these two needs more rounds, and some other clients take minutes per round.
  */
 export function withMaxRounds(client: Client, rounds: BenchOptions['rounds']): Client {
   const needsAll = rounds !== null || client.program === 'connector' || client.program === 'go';
