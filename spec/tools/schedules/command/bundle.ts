@@ -17,7 +17,9 @@ interface Changes {
   readonly commit: string | undefined;
 }
 
-/** Compiles a program with the package into one file, which starts fast and does not change during a long run. */
+/**
+ * Bundles `program` and the library into one file, which starts fast and is not affected by edits during a long run.
+ */
 export async function bundle(program: string, outfile: string, { edits, commit }: Changes): Promise<void> {
   const defect: Plugin = {
     name: 'defect',
@@ -43,8 +45,8 @@ export async function bundle(program: string, outfile: string, { edits, commit }
 }
 
 /**
- * Unpacks the commit into the folder, and takes the connector, `GroupAdmin` and the classes in `processWide.ts` from
- * there. The embedded servers stay those of the working tree.
+ * Returns an esbuild plugin that takes the connector, `GroupAdmin` and the classes in `processWide.ts` from a Git
+ * commit, which is unpacked into `folder`. The embedded servers still come from the working tree.
  */
 function packageAt(commit: string, folder: string): Plugin {
   const archive = path.join(folder, 'lib.tar');
@@ -61,7 +63,7 @@ function packageAt(commit: string, folder: string): Plugin {
           kind: 'import-statement',
           resolveDir: path.join(folder, 'lib'),
         });
-        // An older commit may not have such a class yet.
+        // An older commit may lack a class that `processWide.ts` exports. Use the working tree's class then.
         return isProcessWide && found.errors.length > 0 ? null : found;
       });
     },

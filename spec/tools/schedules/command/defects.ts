@@ -8,8 +8,8 @@ export interface Defect {
   /** The rule that the checker must report as violated. */
   readonly rule: Rule;
   /**
-   * The seed that last found the defect (default 1). CI plays it, and the search starts there. If the seed is in the
-   * series `MIGRATIONS` or `CONSUMER_PROTOCOL`, only that series is searched.
+   * The seed that last found the defect (default 1). CI plays this seed, and a search for the defect starts from it. If
+   * the seed is in the series `MIGRATIONS` or `CONSUMER_PROTOCOL`, only the seeds of that series are searched.
    */
   readonly searchFrom?: number;
   readonly edits: readonly Edit[];

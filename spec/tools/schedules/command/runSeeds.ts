@@ -21,12 +21,15 @@ export interface Run {
   readonly parallel: number;
   /** A deliberate defect to compile into the package. */
   readonly defect?: { readonly name: string; readonly edits: readonly Edit[] } | undefined;
-  /** The commit whose package the members run. Default: the working tree. */
+  /** The Git commit whose version of the library the members run. Default: the working tree. */
   readonly commit?: string | undefined;
   readonly keepsTraces?: boolean;
-  /** Whether to count how often the checker needs each exception, which takes longer than the check itself. */
+  /**
+   * Whether to count how often each of the checker's exceptions (cases in which a rule is relaxed) was needed. Counting
+   * takes longer than the check itself.
+   */
   readonly countsExceptions?: boolean;
-  /** Called after each seed. No more seeds start once it has returned 'stop'. */
+  /** Called after each seed. Return 'stop' to prevent more seeds from starting. */
   readonly onResult?: (result: Result) => 'continue' | 'stop';
 }
 
@@ -54,7 +57,8 @@ export async function runSeeds({
   const cleanUp = (): void => rmSync(folder, { recursive: true, force: true });
   const program = path.join(folder, 'main.js');
   const source = (file: string): string => path.join(__dirname, '..', file);
-  // Faults cause many errors, and capturing their stack traces is slow. So only a run of a single seed has them.
+  // Faults cause many errors, and capturing their stack traces is slow. So stack traces are captured only when a single
+  // seed is played.
   const stacks = `--stack-trace-limit=${seeds.length === 1 ? 10 : 0}`;
   // A function that is queued for V8's background compiler keeps its objects alive, which would look like a leak.
   const compiler = '--no-concurrent-recompilation';
@@ -89,7 +93,7 @@ export async function runSeeds({
       results.push(result);
       if (onResult?.(result) === 'stop') next = Infinity;
       if (result.error === null) continue;
-      // After an error, replace the worker, because parts of the schedule may still be running in it.
+      // After an error, replace the worker process, because it may still be running parts of the failed schedule.
       await end(worker);
       worker = undefined;
     }

@@ -23,9 +23,9 @@ import { Tasks } from './Tasks';
 
 /**
  * What a schedule can tell an application to do. The less obvious commands are:
- * - `hold`: the next work that starts does not finish before `continue`.
- * - `hold at`: the work on the given message does not finish before `continue`.
- * - `hurry`: from now on, work takes no time, and the application stops its habits.
+ * - `hold`: the next handler call that starts does not finish until the command `continue`.
+ * - `hold at`: the handler call for the given message does not finish until the command `continue`.
+ * - `hurry`: from now on, work takes no time, and the application stops its random seeks, pauses and failures.
  * - `rewind`: seek to offset 0.
  */
 export type Command =
@@ -37,12 +37,12 @@ export type Command =
   | StreamChange
   | (TopicPartition & ({ readonly kind: 'rewind' } | { readonly kind: 'hold at'; readonly offset: number }));
 
-/** The streams of a topic filter have the key null. */
+/** Streams by topic name. The streams of a whitelist or blacklist are stored under the key `null`. */
 type StreamsByTopic = ReadonlyMap<string | null, readonly Stream[]>;
 
 const JOIN_RETRY_MS = 500;
 
-/** The program of a member. It uses the public API like any application, and records what it sees. */
+/** The test application that each group member runs. It uses only the public API, and records what it observes. */
 export class Application {
   readonly #plan: MemberPlan;
   readonly #record: Recorder;
@@ -63,7 +63,10 @@ export class Application {
   /** Resolves when the first streams exist, and all requested additions and removals of streams are done. */
   #changes = Promise.resolve();
   readonly #loops: Promise<void>[] = [];
-  /** The loops that must not end, by topic. */
+  /**
+   * The loops of the topics that are still subscribed, by topic. If such a loop ends before shutdown, a crash is
+   * recorded.
+   */
   readonly #wanted = new Map<string | null, Promise<void>[]>();
   readonly #remains: WeakRef<object>[] = [];
 
@@ -78,8 +81,8 @@ export class Application {
   }
 
   /**
-   * Runs the application until it has been told to `leave` and all work has ended. Resolves with the objects that must
-   * then be garbage-collected.
+   * Runs the application until it has been told to `leave` and all work has ended. Resolves with weak references to the
+   * connector and its streams, so that the caller can check that they are garbage-collected.
    */
   async run(): Promise<WeakRef<object>[]> {
     const record = this.#record;
@@ -193,7 +196,7 @@ export class Application {
     await Promise.race([call, ...loops]);
     this.#record({ type: 'streams ending', topic });
     await call;
-    // Do not wait for the loops. Slow work can keep one running while the next change adds the topic again.
+    // Do not wait for the loops to end. Slow work can keep a loop running while the next change adds the topic again.
     void Promise.all(loops).then(() => this.#record({ type: 'removed', topic }));
   }
 

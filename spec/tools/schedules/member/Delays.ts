@@ -6,19 +6,23 @@ import { LATE_KEY, LONG_DELAY_MS } from '../plan/Schedule';
 import type { Recorder } from './recordEvents';
 
 /**
- * The upper limits for a random delay. The larger one exceeds every drain timeout that is used with random faults, but
- * not the time that a group has to settle.
+ * The upper limits for a random delay. The larger limit exceeds every drain timeout that is used with random faults,
+ * but is shorter than the time in which a group must settle after the faults.
  */
 const LONGEST_DELAYS_MS = [300, 3_000];
 
-/** A member's `notBefore`, which delays a share of the messages until the application stops its habits. */
+/**
+ * Provides the `notBefore` option for a member's loops. It delays a random share of the messages until `calm` is
+ * aborted.
+ */
 export class Delays {
   readonly #share: number;
   readonly #draw: Draw;
   readonly #record: Recorder;
   readonly #calm: AbortSignal;
   /**
-   * The due time of each message, by partition and offset. A message keeps it after a seek, a rebalance or a new loop.
+   * The due time of each message, by partition and offset, so that a message gets the same due time after a seek, a
+   * rebalance or the start of a new loop.
    */
   readonly #dueTimes = new Map<string, number>();
 

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 
-/** What an application has started and must wait for before it ends. */
+/** Tracks the test application's background tasks, so that the application can wait for them before it exits. */
 export class Tasks {
   readonly #running = new Set<Promise<unknown>>();
   readonly #calming = new AbortController();
@@ -9,7 +9,10 @@ export class Tasks {
     setMaxListeners(Infinity, this.calm);
   }
 
-  /** Aborted when the application must stop its habits, so that the group can settle or the member can end. */
+  /**
+   * Aborted when the application must stop its random seeks, pauses, delays and failures, so that the group can settle
+   * or the member can shut down.
+   */
   get calm(): AbortSignal {
     return this.#calming.signal;
   }

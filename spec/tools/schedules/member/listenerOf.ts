@@ -16,7 +16,7 @@ interface Surroundings {
   readonly recordOwned: () => void;
 }
 
-/** A rebalance listener that may be slow, make calls, and throw. */
+/** Returns a rebalance listener that randomly waits, seeks, pauses, commits or throws. */
 export function listenerOf(
   { slowMs, throwShare }: NonNullable<Habits['listener']>,
   { calls, tasks, draw, record, recordOwned }: Surroundings,

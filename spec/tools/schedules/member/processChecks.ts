@@ -1,6 +1,9 @@
 import type { Recorder } from './recordEvents';
 
-/** Records what would end an ordinary program, and Node's warnings, such as the one about too many listeners. */
+/**
+ * Records uncaught exceptions as crashes. Node's warnings, such as `MaxListenersExceededWarning`, also count as
+ * crashes.
+ */
 export function recordCrashes(record: Recorder): void {
   const crashed = (error: Error): void => record({ type: 'crash', text: error.stack ?? String(error) });
   // An unhandled rejection arrives as an exception.
@@ -10,7 +13,7 @@ export function recordCrashes(record: Recorder): void {
   });
 }
 
-/** Whether any of these objects survives a garbage collection, and so keeps its buffers. */
+/** Forces a garbage collection, and returns whether any of these objects is still in memory. */
 export function isRetained(objects: readonly WeakRef<object>[]): boolean {
   if (globalThis.gc === undefined) throw new Error('Node must run with --expose-gc');
   globalThis.gc();

@@ -4,7 +4,10 @@ import type { Recorder } from './recordEvents';
 import { runCommand } from './runCommand';
 
 export interface Program {
-  /** Runs the program to its end. Resolves with the objects that must then be garbage-collected. */
+  /**
+   * Runs the program to its end. Resolves with weak references to the objects that would be leaks if they stayed in
+   * memory.
+   */
   run(): Promise<WeakRef<object>[]>;
   obey?(command: Command): void;
 }

@@ -13,7 +13,10 @@ export function recordEvents(connector: ZookeeperConsumerConnector, record: Reco
   connector.on('session:connected', ({ sessionId }) => record({ type: 'session', id: sessionId }));
   connector.on('rebalance:started', ({ trigger }) => record({ type: 'attempt', trigger }));
   connector.on('migration:changed', ({ phase }) => record({ type: 'phase', phase }));
-  /** Whether this rebalance has had the step `claim`. Only a rebalance in ZooKeeper has it, so this shows the side. */
+  /**
+   * Whether the current rebalance has had the step `claim`. Only ZooKeeper rebalances have that step, so this flag
+   * tells whether the assignment came from ZooKeeper or from the coordinator.
+   */
   let hasClaimed = false;
   const recordOwned = (): void => {
     const partitions = connector
@@ -44,7 +47,7 @@ export function recordEvents(connector: ZookeeperConsumerConnector, record: Reco
 }
 
 export function recordingLogger(record: Recorder): Logger {
-  // The connector logs a repeated error at the level `debug`, so failed commits must be recognized there too.
+  // The connector logs a repeated error at the level `debug`, so look for failed commits in debug messages too.
   const debug = (message: string): void => {
     if (message === 'could not commit') record({ type: 'not committed' });
   };

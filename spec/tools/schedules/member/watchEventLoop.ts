@@ -2,12 +2,12 @@ import type * as Inspector from 'node:inspector';
 import { Worker } from 'node:worker_threads';
 
 /**
- * How much processor time one turn of the event loop may use. A busy machine or a stalled process does not add to that
- * time. The longest healthy turn takes a fraction of this limit.
+ * The most CPU time that one turn of the event loop may use. Unlike elapsed time, CPU time does not grow when the
+ * machine is busy or the process is suspended. The longest healthy turn takes a fraction of this limit.
  */
 const SPIN_LIMIT_MS = 5_000;
 const LOOK_MS = 250;
-/** How many stacks are sampled. A single one may show only a helper of the spinning code, or Node's own code. */
+/** How many stack traces are sampled. A single sample may show only a helper of the busy loop, or Node's own code. */
 const SAMPLES = 40;
 const FRAMES = 12;
 
@@ -22,8 +22,8 @@ interface Watch {
 }
 
 /**
- * Calls `onSpin` once if the event loop no longer turns, with the stack of the code that runs instead. The call interrupts that
- * code, so it must do its work synchronously.
+ * Calls `onSpin` once if a busy loop blocks the event loop, and passes it the stack trace of the blocking code.
+ * `onSpin` interrupts the blocking code, and must do all its work synchronously.
  */
 export function watchEventLoop(onSpin: (stack: string) => void): void {
   const turns = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
@@ -43,7 +43,9 @@ export function watchEventLoop(onSpin: (stack: string) => void): void {
   new Worker(program, { eval: true, workerData, execArgv: [] }).unref();
 }
 
-/** Returns the stack frames below `top`, but only those in the bundle, which leaves out Node's own. */
+/**
+ * Returns the stack frames of the callers of `top`. Frames from outside the bundle, such as Node's own, are left out.
+ */
 function framesBelow(top: () => void): string[] {
   const limit = Error.stackTraceLimit;
   const trace = { stack: '' };

@@ -9,8 +9,8 @@ import type { Latency, NetworkFault } from '../plan/Schedule';
 import type { Protocol } from './Protocol';
 
 /**
- * When a silence ends, the frames that it has held back arrive within this time. So a frame of an old connection may
- * arrive after the frames of a new one.
+ * When a `silence` fault ends, the frames that it has held back arrive within this time. So a frame on an old
+ * connection may arrive after the frames on a newer connection.
  */
 export const RESEND_MS = 500;
 /** How long a coordinator tries to replicate a commit: the default of `offsets.commit.timeout.ms`. */
@@ -21,7 +21,10 @@ export interface ConnectionOptions {
   readonly latency: () => Latency;
   /** The faults that affect this connection at the moment. */
   readonly faults: () => readonly NetworkFault[];
-  /** Returns the response of a deposed coordinator, or null if the server should get the request. */
+  /**
+   * If the server plays a coordinator that has been replaced without noticing, returns its response to this request.
+   * Returns null if the request should be forwarded to the server.
+   */
   readonly staleResponseTo: (request: Buffer) => Buffer | null;
   readonly draw: Draw;
   readonly record: (fact: WireFact) => void;
@@ -49,8 +52,8 @@ export class FaultyConnection {
   /** Requests without a response, oldest first. */
   readonly #pending: Pending[] = [];
   /**
-   * When the last request ended. A server handles the requests of a connection one at a time, so the next one cannot
-   * have started earlier.
+   * When the server finished the previous request. A server handles the requests of a connection one at a time, so it
+   * cannot have started on the next request before this time.
    */
   #endedMs = 0;
   #isHandshake: boolean;
@@ -72,7 +75,7 @@ export class FaultyConnection {
     });
     link.onFrames('responses', (response) => this.#serverResponds(response));
     for (const socket of [member, server]) socket.on('end', () => socket.end());
-    // What a member has sent is still on its way when it closes the connection, or dies.
+    // When a member closes the connection or dies, let the requests in flight reach the server before the close does.
     member.on('close', () => this.#send('requests', () => server.end()));
     server.on('close', () => {
       this.#link.lanes.requests.clear();

@@ -14,7 +14,7 @@ import { zookeeperProtocol } from './zookeeperProtocol';
 
 /** The network of one member: a proxy for each server, so that a fault can hit this member alone. */
 export class Gateway {
-  /** An isolated broker that still acts as the coordinator, and its Kafka release. */
+  /** A broker that is cut off from its cluster but still acts as the coordinator, and the broker's Kafka release. */
   deposed: { readonly broker: number; readonly kafka: string } | null = null;
   #latency: Latency;
   readonly #draw: Draw;

@@ -9,12 +9,13 @@ export interface Protocol {
   /** Whether a connection begins with a request and a response that have no id. */
   readonly hasHandshake: boolean;
   /**
-   * Returns the request's correlation id or xid, with which its response starts; null if that may arrive out of order.
+   * Returns the request's correlation id or xid, which is also the first field of the response. Returns null if the
+   * response may arrive out of order.
    */
   idOf(request: Buffer): number | null;
   /** The ZooKeeper session or member id that this response hands out, if any. The request is null for a handshake. */
   sessionIn(request: Buffer | null, response: Buffer): string | null;
-  /** Whether this request sets a watch on the state of a migration. */
+  /** Whether this request sets a ZooKeeper watch on the group's `migration` znode. */
   watchesPhase(request: Buffer): boolean;
   /** Whether a server must write this request to its disk. */
   isWrite(request: Buffer): boolean;

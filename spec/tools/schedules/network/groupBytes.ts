@@ -1,4 +1,6 @@
-/** Reads the partitions from the subscriptions and assignments of a classic group, without the code under test. */
+/**
+ * Parses the partitions in the subscriptions and assignments of a classic group, without using the library under test.
+ */
 import { ByteReader } from '../../../support/produce/bytes';
 
 export function assignedIn(assignment: Buffer): string[] {

@@ -26,8 +26,8 @@ const ERRORS: Partial<Record<ApiName, readonly KafkaErrorName[]>> = {
   OffsetCommit: [...OF_COORDINATORS, 'REQUEST_TIMED_OUT', 'UNKNOWN_SERVER_ERROR'],
   JoinGroup: [...OF_COORDINATORS, 'UNKNOWN_SERVER_ERROR'],
   SyncGroup: [...OF_COORDINATORS, 'REBALANCE_IN_PROGRESS'],
-  // REBALANCE_IN_PROGRESS is left out. It tells the member that its session was renewed, but a request that the proxy
-  // refuses never reaches the coordinator.
+  // Do not inject REBALANCE_IN_PROGRESS here. That error tells the member that its session was renewed, which would be
+  // false, because a request that the proxy refuses never reaches the coordinator.
   Heartbeat: [...OF_COORDINATORS, 'ILLEGAL_GENERATION'],
   LeaveGroup: OF_COORDINATORS,
   ConsumerGroupHeartbeat: [...OF_COORDINATORS, 'UNKNOWN_SERVER_ERROR'],
@@ -73,8 +73,9 @@ export const kafkaProtocol: Protocol = {
     const request = new KafkaRequest(frame);
     const errors = request.api && ERRORS[request.api];
     if (errors === undefined) return null;
-    // A real coordinator sends FENCED_MEMBER_EPOCH after two lost responses, and keeps the member in the group. It
-    // never sends this error to a member that is leaving (negative epoch). Joins (epoch 0) are spared too.
+    // Inject FENCED_MEMBER_EPOCH too, which a real coordinator sends after two lost responses while it keeps the member
+    // in the group. A coordinator never sends this error to a leaving member (negative epoch). Joining members (epoch
+    // 0) do not get it here either.
     const mayBeFenced = (request.as('ConsumerGroupHeartbeat')?.memberEpoch ?? 0) > 0;
     return request.refusal(errorCodeOf(draw.one(mayBeFenced ? [...errors, 'FENCED_MEMBER_EPOCH'] : errors)));
   },

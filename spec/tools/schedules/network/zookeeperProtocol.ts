@@ -5,7 +5,7 @@ import type { Protocol } from './Protocol';
 const [CREATE, DELETE, SET_DATA, MULTI] = [1, 2, 5, 14];
 /** SYSTEM_ERROR, CONNECTION_LOSS, OPERATION_TIMEOUT and SESSION_MOVED. */
 const ERRORS = [-1, -4, -7, -118];
-/** A response starts with the id of its request and a zxid. */
+/** The byte position of the error code in a response, after the request's xid and a zxid. */
 const ERROR_AT = 12;
 
 export const zookeeperProtocol: Protocol = {
@@ -16,12 +16,13 @@ export const zookeeperProtocol: Protocol = {
 
   sessionIn: (request, response) => (request === null ? sessionOf(response).name : null),
 
-  // The path is followed by the flag for a watch.
+  // In a read request, the path is followed by a byte that is 1 if the request sets a watch.
   watchesPhase: (request) => request.toString('latin1').endsWith('/migration\x01'),
 
   isWrite(request) {
     const operation = request.readInt32BE(4);
-    // In a multi request, the first operation decides. A new registration writes, but a heartbeat only checks a node.
+    // Judge a multi request by its first operation. A member's registration starts with a write, whereas its heartbeat
+    // only checks a znode.
     return [CREATE, DELETE, SET_DATA].includes(operation === MULTI ? request.readInt32BE(8) : operation);
   },
 
@@ -56,7 +57,7 @@ export const zookeeperProtocol: Protocol = {
         store: 'zookeeper',
         partition,
         offset: Number(data ?? -1),
-        // The request ends with the expected version.
+        // A setData request ends with the expected znode version, which is -1 for an unconditional write.
         ...(op === 'setData' && request.readInt32BE(request.length - 4) !== -1 && { isConditional: true }),
         ...journey,
         outcome: isDone ? 'stored' : failure,

@@ -69,7 +69,10 @@ export function drawFaults(
   const live = new Map(start.members.map((plan) => [plan.name, plan]));
   const topics = new Set(Object.keys(start.topics));
   const rewritten = new Set<string>();
-  /** The members that have ended and have no successor yet. Only static members and members without a group get one. */
+  /**
+   * The members that have left or were killed, and that no new member has replaced yet. Only static members and members
+   * without a group are replaced.
+   */
   let vacant: MemberPlan[] = [];
   const faults: Fault[] = [];
   const targets: Target[] = ['all', 'all', ...BROKERS];
@@ -109,7 +112,8 @@ export function drawFaults(
 
   /** Draws an action of this kind. Returns null if the kind is not possible at the moment. */
   const actionOf = (kind: Kind): Action | null => {
-    // Faults often hit the same member, so that it leaves while it is cut off, for example.
+    // Often pick the member that the previous fault hit, so that faults combine: a member leaves while it is cut off,
+    // for example.
     const last = faults.at(-1);
     const member =
       last && 'member' in last && live.has(last.member) && draw.chance(0.4)
@@ -170,7 +174,8 @@ export function drawFaults(
         };
       case 'unclean election':
       case 'recreate topic': {
-        // With `auto.offset.reset=none`, the application would have to seek in the rewritten log, which is not played.
+        // With `auto.offset.reset=none`, the application would have to seek in the rewritten log. The test application
+        // does not do that, so skip this fault.
         if (rewritten.has(topic) || reset === 'none') return null;
         rewritten.add(topic);
         const rewrite = {
@@ -223,9 +228,10 @@ export function drawFaults(
     if (isAlone && kind === 'leave') stopAWhile();
     const action = actionOf(kind);
     if (action === null) continue;
-    // After a short gap, a fault hits the rebalance that the previous one has caused.
+    // Some gaps between faults are short, so that a fault hits the rebalance that the previous fault has caused.
     startMs += draw.number(draw.one([30, 300, sessionMs / 3, sessionMs / 3, sessionMs]));
-    // Most stalls must last until another member has taken over.
+    // Stalls get longer durations (in session timeouts), so that most last until another member has taken over the
+    // partitions.
     const sessions = action.kind === 'stall' ? [0.3, 2.5, 4] : [0.3, 1, 2.5];
     const longestMs =
       action.kind === 'slow work' ? sessionMs / 2 + 2 * drainMs : draw.one(sessions) * sessionMs;

@@ -3,8 +3,8 @@ import type { Draw } from '../../../support/Draw';
 import type { GroupPlan, Habits, MemberPlan } from './Schedule';
 
 /**
- * Returns a function that draws the habits of the next member. Most seeds leave out some habits, so that one habit does
- * not always hide the effects of another.
+ * Returns a function that picks the next member's habits: what its application does besides reading, such as seeking or
+ * pausing. Most seeds leave out some habits, so that one habit does not always hide the effects of another.
  */
 export function habitsOf(
   draw: Draw,

@@ -10,11 +10,14 @@ import {
   type Trigger,
 } from './Schedule';
 
-/** The most kills that a migration adds. The ordinary faults leave three members alive, so one member survives. */
+/**
+ * The most members that the extra faults of a migration may kill. The ordinary faults leave three members alive, so at
+ * least one member survives.
+ */
 const MAX_KILLS = 2;
 /**
- * The phases that can trigger a fault. `switching` and `returning` pause the group. They are listed twice, because the
- * most can go wrong in them.
+ * The migration phases that can trigger a fault. `switching` and `returning`, which pause the group, are the riskiest
+ * phases, so they are listed twice to be picked more often.
  */
 const PHASES: readonly MigrationPhase[] = [
   'joining',
@@ -29,7 +32,10 @@ const WITH_KAFKA_OFFSETS: readonly MigrationPhase[] = ['preparing', 'preparing',
 
 type Start = Pick<Schedule, 'group' | 'zookeepers' | 'members' | 'faults' | 'healMs'>;
 
-/** Draws what a migrating group gets in addition to the usual faults: commands, and faults between two steps. */
+/**
+ * Draws the extra events for a migrating group: migration commands, and faults that hit between two steps of the
+ * migration.
+ */
 export function drawMigration(draw: Draw, start: Start): Fault[] {
   return [...drawCommands(draw, start), ...drawAmbushes(draw, start)];
 }
@@ -140,7 +146,8 @@ function silenceOf(member: string, target: Target): Action {
 }
 
 /**
- * Returns the members that are running at that time. If the whole group is stopped, returns the one that ended last.
+ * Returns the members that are running at `atMs`. If the whole group is stopped then, returns the member that ended
+ * last.
  */
 function liveAt({ members, faults }: Start, atMs: number): string[] {
   const live = new Set(members.map(({ name }) => name));

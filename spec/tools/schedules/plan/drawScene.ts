@@ -57,19 +57,22 @@ const CASTS: Readonly<Record<Scene['kind'], readonly [readonly GroupName[], read
   'loop rejects': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
 };
 
-/** The scenes about `forEach` and `forEachBatch` go to the last seeds of each cycle. */
+/**
+ * The scenes that test `forEach` and `forEachBatch`. Of every `LOOP_CYCLE` consecutive seeds, the last two get these
+ * scenes.
+ */
 const LOOP_KINDS: readonly Scene['kind'][] = ['loop rejects', 'long delay'];
 const LOOP_CYCLE = 13;
 
 /**
- * The scenes that the remaining seeds get in turn. Their number has no factor in common with the step of any `Series`,
- * so each series gets every scene.
+ * The scenes that are not in `LOOP_KINDS`, which the other seeds get in turn. The length of this list has no factor in
+ * common with the step of any `Series` of seeds, so each series gets every scene.
  */
 const KINDS = (Object.keys(CASTS) as Scene['kind'][]).filter((kind) => !LOOP_KINDS.includes(kind));
 
 /**
- * The scenes after which the brokers swap addresses. They leave an ordinary group behind, and together they cover all
- * kinds of group and all releases that scenes use.
+ * The scenes after which the brokers swap addresses. These scenes were chosen because they leave the group in a normal
+ * state, and together cover every kind of group and every Kafka release that scenes use.
  */
 const BEFORE_SWAP: readonly Scene['kind'][] = ['offsets reset', 'retention'];
 const BEFORE_DEPOSAL: readonly Scene['kind'][] = [...BEFORE_SWAP, 'offsets deleted in a stop'];
@@ -89,8 +92,8 @@ const WORK_LOOPS = ['forEach', 'forEachBatch'] as const;
 const SLOW_SESSION_MS = 60_000;
 
 /**
- * Returns long intervals and timeouts for a quiet scene. With the defaults, an idle hour would take more processor time
- * than the rest of the seed.
+ * Returns long intervals and timeouts for a scene with a long idle period. With the default settings, an idle hour
+ * would take more CPU time than the rest of the seed.
  */
 function slowTimings({ membership, hasConsumerProtocol = false }: GroupPlan): Settings {
   return {
@@ -153,8 +156,8 @@ export function drawScene(draw: Draw, seed: number): Scene {
     expectsTimestamps: isSince(kafka, '0.10.2'),
     settings,
   };
-  // Some scenes have only one member. A second one could get a partition that has no stored offset, and whose position
-  // only the first member knows.
+  // Some scenes must have only one member. A second member could be assigned a partition that has no stored offset, and
+  // whose position only the first member knows.
   const mayBeTwo =
     !isManual && name !== 'alone' && kind !== 'empty ZooKeeper' && kind !== 'replay' && !isQuiet;
   const size = mayBeTwo ? draw.between(1, 2) : 1;

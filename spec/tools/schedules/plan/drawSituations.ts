@@ -1,9 +1,15 @@
-/** Situations that some seeds have in addition to their faults. */
+/**
+ * Extra conditions that some seeds get besides their faults, such as offset gaps, failing handlers and delayed
+ * messages.
+ */
 import { isSince } from '../../../../lib/testing/kafka/protocol/Generation';
 import type { Draw } from '../../../support/Draw';
 import { HOUR_MS, type GapKind, type MemberPlan, type Schedule } from './Schedule';
 
-/** Gives the logs offsets without messages. Only `read_committed`, which is not the default, hides aborted messages. */
+/**
+ * Adds offset gaps to the logs: compacted ranges, transaction markers and aborted messages. Aborted messages are added
+ * only if the members get `read_committed`, because the default isolation level would deliver them.
+ */
 export function withGaps(draw: Draw, schedule: Schedule): Schedule {
   const hasTransactions = isSince(schedule.kafka, '1.1');
   const readsCommitted = hasTransactions && schedule.group.hasDefaults !== true && draw.chance(0.7);
@@ -24,9 +30,9 @@ export function withFailingWork(draw: Draw, schedule: Schedule): Schedule {
 }
 
 /**
- * Whether this member's work may be made to fail. That is ruled out if its loops end or it uses `markProcessed`. The
- * history could not tell a retry from a repeat if the loop ends in between, or if the retry gets only the rest of a
- * batch.
+ * Whether this member's handler may be made to fail. Members that end their loops or use `markProcessed` are excluded:
+ * the checker could not tell a retry from a duplicate delivery if the loop ends before the retry, or if the retry gets
+ * only the rest of a batch.
  */
 function mayFail({ loop, habits }: MemberPlan): boolean {
   return loop.startsWith('forEach') && !habits.endsLoops && !habits.marks;
@@ -80,7 +86,10 @@ export function withDelays(draw: Draw, schedule: Schedule): Schedule {
   );
 }
 
-/** Makes the first messages older than any clock margin that members allow when they judge a partition's age. */
+/**
+ * Makes the first messages at least 15 minutes old. That exceeds the margin for clock skew that members allow when they
+ * use timestamps to judge a partition's age.
+ */
 export function withOldHistory(draw: Draw, schedule: Schedule): Schedule {
   return { ...schedule, historyMs: draw.between(HOUR_MS / 4, 2 * HOUR_MS) };
 }

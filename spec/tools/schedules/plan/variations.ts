@@ -22,7 +22,10 @@ export function withTimedGrowth(draw: Draw, schedule: Schedule): Schedule {
   return { ...schedule, faults: [...faults, ...added] };
 }
 
-/** Lets offsets expire. Members commit often enough for the short retention, and most migrations end with `back`. */
+/**
+ * Gives offsets in Kafka a short retention, and makes the members commit often enough for that retention. Most
+ * migrating groups also get a final `back` command, which returns them to ZooKeeper.
+ */
 export function withExpiry(draw: Draw, schedule: Schedule): Schedule {
   const { group, members, healMs } = schedule;
   if (group.commits === 'never' || (group.store === 'zookeeper' && group.membership !== 'migrating'))

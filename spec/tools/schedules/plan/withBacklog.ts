@@ -2,8 +2,8 @@ import type { Draw } from '../../../support/Draw';
 import type { MemberPlan, Schedule } from './Schedule';
 
 /**
- * Only the backlog's reader subscribes to these two topics. Each partition of `BACKLOG_TOPIC` gets the same backlog,
- * and `IDLE_TOPIC` stays idle.
+ * Only the member that reads the backlog subscribes to `BACKLOG_TOPIC` and `IDLE_TOPIC`. Each partition of
+ * `BACKLOG_TOPIC` gets an equally large backlog, and `IDLE_TOPIC` stays idle.
  */
 export const BACKLOG_TOPIC = 'backlog';
 const IDLE_TOPIC = 'idle';
@@ -15,13 +15,16 @@ const FETCH_BYTES = 500;
 
 const LOOPS = ['for await', 'batches', 'forEach', 'forEachBatch'] as const;
 
-/** @param turn - selects the kind of loop, so that a few seeds have all of them */
+/**
+ * Adds a final step to the schedule, in which one member reads a backlog. `turn` selects the member's kind of loop, so
+ * that a few seeds cover all kinds.
+ */
 export function withBacklog(draw: Draw, schedule: Schedule, turn: number): Schedule {
   const [model] = schedule.members;
   if (model === undefined) return schedule;
   const name = 'm99';
   const loop = LOOPS[turn % LOOPS.length] ?? 'for await';
-  // The idle topic shares some of the backlog's brokers, but not all.
+  // With these partition counts, some of the backlog's brokers also lead an idle partition, and others do not.
   const topics = { [BACKLOG_TOPIC]: draw.between(3, 4), [IDLE_TOPIC]: draw.between(1, 2) };
   const reader: MemberPlan = {
     ...model,

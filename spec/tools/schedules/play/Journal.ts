@@ -1,6 +1,6 @@
 import { History, nowMs, type Entry, type Fact, type Rules } from '../check/History';
 
-/** Collects the facts of a run. Facts from other processes may arrive out of order. */
+/** Collects the events ("facts") of a run for the checker. Facts from other processes may arrive out of order. */
 export class Journal {
   readonly rules: Rules;
   readonly #entries: Entry[] = [];

@@ -60,8 +60,8 @@ export class Load {
     }));
     const gaps = this.#gapsOf(topic);
     const gap = gaps.length > 0 && this.#draw.chance(GAP_SHARE) ? this.#draw.one(gaps) : null;
-    // A compaction gap goes before the messages, because compaction never removes a log's last message. The other gaps
-    // go after them, because a log can end with a transaction marker.
+    // Put a compaction gap before the messages, because compaction never removes a log's last message. Put the other
+    // kinds of gap after the messages, because a log can end with a transaction marker.
     if (gap === 'compacted') this.leaveGap(gap, topic, partition);
     const first = await this.#servers.produce(topic, partition, messages, this.#draw.chance(0.2));
     const name = `${topic}/${partition}`;

@@ -4,7 +4,7 @@ import { Gateway } from '../network/Gateway';
 import { topicsAfter, type GroupPlan, type MemberPlan, type Side } from '../plan/Schedule';
 import type { Addresses, MemberProcess, World } from './World';
 
-/** A member as the schedule sees it: its process and its network. */
+/** Controls one group member: its process, and the proxies through which it reaches the servers. */
 export class Member {
   readonly plan: MemberPlan;
   readonly gateway: Gateway;
@@ -45,7 +45,8 @@ export class Member {
       const side = membership === 'none' ? 'zookeeper' : membership;
       return this.#sessionId === null ? [] : [{ side, id: this.#sessionId }];
     }
-    // A migrating member reports only the session through which it reads, so ask its proxies for all sessions.
+    // A migrating member has several sessions, but reports only the session that it consumes with. So get the ids from
+    // its proxies.
     const sides = ['zookeeper', 'coordinator'] as const;
     return sides.flatMap((side) => this.gateway.sessions(side).map((id) => ({ side, id })));
   }

@@ -34,12 +34,18 @@ import { playScene } from './playScene';
 import { triggered } from './triggered';
 import { addressesOf, type World } from './World';
 
-/** How long a survey waits for its probe messages to be delivered. */
+/** How long `#survey`, which checks whether the group has settled, waits for its test messages to be delivered. */
 const PROBE_MS = 1_000;
-/** Extra time for a group that has not settled in time, so that the trace shows whether it ever does. */
+/**
+ * How much longer to wait for a group that has missed its deadline to settle, so that the trace shows whether it ever
+ * settles.
+ */
 const OVERTIME_MS = 40_000;
 const POLL_MS = 50;
-/** How many messages a new partition gets at once, so that it matters at which offset a member starts. */
+/**
+ * How many messages are written to a partition right after its creation, so that a member that starts at the wrong
+ * offset misses some.
+ */
 const FIRST_MESSAGES = 2;
 
 /** Plays a schedule and records what happens. */
@@ -63,8 +69,8 @@ export class Player {
     this.#journal = journal;
     this.#rules = journal.rules;
     const { faults, gaps = [] } = schedule;
-    // Backlog topics get no gaps, because their backlogs must be equal. Nor do rewritten topics, in which one offset
-    // could be both a message and a gap.
+    // Backlog topics get no offset gaps, because all their partitions must have equal backlogs. Truncated or recreated
+    // topics get no gaps either, because the same offset could then be both a message and a gap.
     const hasGaps = (topic: string): boolean =>
       TOPICS.includes(topic) && !faults.some((one) => 'refill' in one && one.topic === topic);
     this.#load = new Load(world.servers, new Draw(schedule.seed), journal.record, (topic) =>
@@ -96,7 +102,7 @@ export class Player {
       for (const member of this.#live) await member.tell('hurry');
       this.#journal.record({ type: 'healed' });
 
-      // 3. Look at the group after two session timeouts.
+      // 3. After two session timeouts, check whether the group has settled.
       const lastMs = nowMs() + 2 * group.sessionMs + OVERTIME_MS;
       await sleep(2 * group.sessionMs - PROBE_MS - POLL_MS);
       for (let isSettled = false; !isSettled && nowMs() < lastMs;) {
@@ -154,8 +160,8 @@ export class Player {
   }
 
   /**
-   * Lets one member read a backlog. It starts before the backlog is written, so that `auto.offset.reset` does not
-   * matter.
+   * Lets one member read a backlog. The member starts before the backlog is written, so that `auto.offset.reset` does
+   * not matter.
    */
   async #readBacklog({ reader, topics }: Backlog): Promise<void> {
     const { sessionMs } = this.#rules;
@@ -172,7 +178,8 @@ export class Player {
   async #playFault(planned: Fault, id: number): Promise<void> {
     const fault = await triggered(planned, this.#journal, this.#healing.signal);
     if (fault === null) return;
-    // The member may be gone already, because a trigger can kill it earlier than planned, or delay this fault.
+    // The member may be gone already: a fault that waits for a migration phase may have killed it earlier, or this
+    // fault may itself have waited for a phase.
     if ((fault.kind === 'kill' || fault.kind === 'leave') && !this.#member(fault).isLive) return;
     const play = async (): Promise<void> => {
       this.#journal.record({ type: 'fault', id, fault });
@@ -362,8 +369,8 @@ export class Player {
   }
 
   /**
-   * Waits for the member's process to end. Gives up long after the shutdown limit, and records a leftover for the
-   * checker.
+   * Waits for the member's process to end. If the process still runs long after the time allowed for a shutdown,
+   * records a `leftover`, which the checker reports as a leak.
    */
   async #untilEnded(member: Member): Promise<void> {
     const process = await member.process;

@@ -13,20 +13,27 @@ import { Member } from './Member';
 import { addressesOf, type Addresses, type EmbeddedServers, type World } from './World';
 
 /**
- * The timeout of `until`. It is longer than a metadata refresh, a fetch and a rebalance together, even in a quiet
- * scene.
+ * The timeout of `until`. It is longer than a metadata refresh, a fetch and a rebalance together, even with the long
+ * intervals that idle scenes use.
  */
 const LIMIT_MS = 180_000;
 const POLL_MS = 100;
 
-/** Thrown to end a scene whose group makes no progress. The checker reports the fact `stuck`. */
+/**
+ * Thrown to end a scene whose group makes no progress. The seed then fails, because `until` has also recorded `stuck`.
+ */
 export class Stuck extends Error {}
 
-/** The cluster and the group of a scene, and the steps of which the scenes consist. */
+/**
+ * Holds the cluster and the members of a scene (a short scripted scenario), and provides the steps that the scripts
+ * use.
+ */
 export class Stage {
   readonly scene: Scene;
   readonly draw: Draw;
-  /** A journal with only the scene's facts. `record` writes to both this journal and that of the whole seed. */
+  /**
+   * A journal with only this scene's facts. `record` writes each fact both here and to the journal of the whole seed.
+   */
   readonly journal: Journal;
   readonly record: Journal['record'];
   readonly #world: World;
@@ -35,7 +42,7 @@ export class Stage {
   #servers: EmbeddedServers;
   #addresses: Addresses;
   #load: Load;
-  /** Whether there are facts that `until` has not looked at. */
+  /** Whether facts have been recorded since `until` last checked its condition. */
   #hasNews = false;
 
   constructor(scene: Scene, servers: EmbeddedServers, world: World, whole: Journal) {
@@ -68,7 +75,7 @@ export class Stage {
     return this.#members.filter(({ isLive }) => isLive);
   }
 
-  /** Creates topics, in which each partition has this many messages. */
+  /** Creates the topics, and writes `messages` messages to each partition. */
   async create(topics: readonly string[], messages: number): Promise<void> {
     const { cluster } = this.#servers;
     if (this.scene.group.store !== 'zookeeper') await new GroupOffsets(cluster.brokers, GROUP).coordinator();
@@ -99,7 +106,7 @@ export class Stage {
     this.#members.push(new Member({ ...member, name, settings }, world, this.record));
   }
 
-  /** Starts the group, and waits until it has read all that there is. */
+  /** Starts the members, and waits until they have caught up with all topics. */
   async start(): Promise<void> {
     // Let the existing messages age. With KRaft, only message timestamps show that a partition is older than the group.
     await sleep(1_000);
@@ -161,8 +168,8 @@ export class Stage {
   }
 
   /**
-   * Returns a `GroupAdmin`, as an operator would use it. It is told the offset store of a ZooKeeper group, because it
-   * may be used before the group has stored any offset.
+   * Returns a `GroupAdmin` for running an operator's commands. For a ZooKeeper group, `offsets.storage` is set
+   * explicitly, because the admin cannot detect the store before the group has committed an offset.
    */
   admin(): GroupAdmin {
     const { kafka, group } = this.scene;

@@ -22,8 +22,8 @@ export const OFFSETS_TOPIC_SIZE = {
 };
 
 /**
- * Returns broker properties that give members with Kafka 4's protocol the session timeout and heartbeat interval of
- * classic members. With the default timeout of 45 s, seeds would take more than four times as long.
+ * Returns broker properties that make the session timeout and heartbeat interval for `group.protocol=consumer` the same
+ * as for classic members. With the default timeout of 45 s, seeds would take more than four times as long.
  */
 export function consumerProtocolTimes({ sessionMs }: GroupPlan): Record<string, string> {
   return {
@@ -66,7 +66,7 @@ interface EmbeddedControls {
   readonly embedded: EmbeddedCluster;
   /** Appends an offset gap to the partition's log. Returns the gap's first offset and its size. */
   readonly leaveGap: (kind: GapKind, topic: string, partition: number) => { offset: number; size: number };
-  /** Stores an offset of the group in Kafka at once, as the end of a transaction does. */
+  /** Writes a group offset directly into Kafka's offset store, to imitate a commit by a transactional producer. */
   readonly commitElsewhere: (partition: string, offset: number) => void;
   readonly startAnother: (scene: Scene) => Promise<EmbeddedServers>;
 }

@@ -1,4 +1,4 @@
-/** Asks the servers about the group, without the code under test. */
+/** Reads and changes the group's state directly on the servers, without using the library under test. */
 import { CONSUMER_GROUP_DESCRIBE } from '../../../../lib/kafka/protocol/consumerGroupDescribe';
 import { ByteReader as FlexibleReader } from '../../../../lib/kafka/protocol/encoding/ByteReader';
 import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';
@@ -44,7 +44,7 @@ async function migrationOf({ cluster }: Servers): Promise<Record<'phase' | 'goal
   return state === null || state.phase === 'finished' ? { phase: 'finished', goal: 'finished' } : state;
 }
 
-/** Writes offsets into the store that the group does not use. */
+/** Writes `STALE_OFFSET` for each topic into the offset store (ZooKeeper or Kafka) that the group does not use. */
 export async function storeStaleOffsets(servers: Servers, { group, topics }: Schedule): Promise<void> {
   await using zookeeper = await ZookeeperAdmin.connect(servers.cluster.zookeeperConnect);
   for (const topic of Object.keys(topics)) {

@@ -6,7 +6,7 @@ import type { CommandPlan, Fault, Settings } from '../plan/Schedule';
 import type { Journal } from './Journal';
 import type { World } from './World';
 
-/** How long a command may run before it counts as hanging. This is many times longer than it may wait for servers. */
+/** How long a migration command may run before it counts as hanging. This is many times the command's own timeouts. */
 const LIMIT_MS = 120_000;
 const POLL_MS = 20;
 

@@ -1,7 +1,7 @@
 /**
- * Plays the scenes. Each has a rare event, such as an operator's command, after which the docs promise exactly where
- * each partition continues. Scenes have no random faults, which would make several outcomes valid, and would hardly
- * ever create the conditions in which the event matters.
+ * Plays scenes: short scripted scenarios around one rare event, such as an offset reset by an operator. For each such
+ * event, the docs promise the exact offset at which each partition continues. Scenes have no random faults, because
+ * faults would make several outcomes valid, and would hardly ever create the conditions in which the event matters.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -24,12 +24,15 @@ import type { Journal } from './Journal';
 import { Stage, Stuck } from './Stage';
 import type { World } from './World';
 
-/** If a scene's event affects only one topic, that is `TOPIC`. */
+/** The two topics of a scene. An event that affects only one topic always affects `TOPIC`. */
 const [TOPIC = '', OTHER = ''] = SCENE_TOPICS;
 const OLD_MESSAGES = 5;
 /** How long a fetch can be in flight: the larger default of `fetch.wait.max.ms`, plus network latency. */
 const LONGEST_FETCH_MS = 600;
-/** After this time without a commit, a member renews an offset even if its partition is still delivering messages. */
+/**
+ * After this time without a commit, a member commits an offset again to keep it from expiring, even if the partition is
+ * still delivering messages.
+ */
 const PATIENCE_MS = 15 * 60_000;
 
 const SCRIPTS: Readonly<Record<Scene['kind'], (stage: Stage) => Promise<void>>> = {
@@ -46,7 +49,7 @@ const SCRIPTS: Readonly<Record<Scene['kind'], (stage: Stage) => Promise<void>>> 
   'loop rejects': loopRejects,
 };
 
-/** Each scene ends with a restart, which shows whether the right offsets were stored. */
+/** Plays a scene, and then restarts the group to check that the right offsets were stored. */
 export async function playScene(scene: Scene, world: World, journal: Journal): Promise<void> {
   const { startAnother } = world.servers;
   if (startAnother === undefined) throw new Error('Real servers cannot play scenes');
@@ -83,7 +86,10 @@ async function begin(stage: Stage, oldMessages = stage.draw.one([0, OLD_MESSAGES
   await stage.pass();
 }
 
-/** A member reads a log again that ends with a transaction marker, and another one joins during its last message. */
+/**
+ * A member rewinds and rereads a log that ends with a transaction marker. A second member joins while the first member
+ * is processing the last message.
+ */
 async function replay(stage: Stage): Promise<void> {
   await begin(stage);
   const offset = await stage.load.write(TOPIC, 0, 1);
@@ -100,7 +106,8 @@ async function replay(stage: Stage): Promise<void> {
   const [first] = stage.live;
   const joinedMs = nowMs();
   stage.join();
-  // With Kafka 4's protocol, a member that keeps its partitions does not rebalance.
+  // With Kafka 4's protocol, a member that keeps its partitions does not rebalance. So also stop waiting when the new
+  // member starts to read.
   await stage.until('the rebalance has begun', (history) =>
     history
       .all('attempt', 'reading')
@@ -183,8 +190,8 @@ async function resetOffsets(stage: Stage, topics: readonly string[], to: ResetTa
 }
 
 /**
- * Retention deletes messages while the group is stopped or suspended. Partition 0 loses messages that the group has not
- * read. Partition 1 loses exactly those that it has read.
+ * Retention deletes messages while the group is stopped or suspended. Partition 0 loses some messages that the group
+ * has not read yet. Partition 1 loses only the messages that the group has already read.
  */
 async function retention(stage: Stage): Promise<void> {
   const { embedded } = stage.servers;
@@ -207,7 +214,10 @@ async function retention(stage: Stage): Promise<void> {
   await stage.pass();
 }
 
-/** The work commits through another client, as a transactional producer does, while the member renews quiet offsets. */
+/**
+ * The application commits through another client, as with a transactional producer. Meanwhile, the member periodically
+ * commits the offsets of idle partitions again, to keep them from expiring.
+ */
 async function otherClient(stage: Stage): Promise<void> {
   const { draw, journal, scene } = stage;
   journal.onFact((fact) => {
@@ -223,7 +233,8 @@ async function otherClient(stage: Stage): Promise<void> {
   const extraMs = scene.isQuiet && scene.group.membership === 'zookeeper' ? PATIENCE_MS : 0;
   for (const isLong of [true, false]) {
     const sinceMs = nowMs();
-    // The next renewal begins `RENEWAL_MS` after this one. Write a message at about that time.
+    // Wait for the member to renew an offset. The next renewal begins `RENEWAL_MS` later, so write a message at about
+    // that time.
     await stage.until('an offset has been renewed', (history) =>
       history.all('commit').some(({ atMs }) => atMs > sinceMs),
     );
@@ -252,7 +263,10 @@ async function emptyZookeeper(stage: Stage): Promise<void> {
   await stage.pass([OTHER]);
 }
 
-/** All addresses lead to a new cluster with longer logs, in which the group may have offsets. */
+/**
+ * The cluster is replaced by a new cluster at the same addresses. The new cluster has longer logs, and may already have
+ * offsets for the group.
+ */
 async function clusterReplaced(stage: Stage): Promise<void> {
   await begin(stage);
   await stage.abandon('cluster');
@@ -266,8 +280,8 @@ async function clusterReplaced(stage: Stage): Promise<void> {
 }
 
 /**
- * Breaks all connections to the brokers. For a few seconds, new connections reach the wrong broker, and they stay open
- * afterwards.
+ * Breaks all connections to the brokers. For a few seconds, each broker's address then leads to a different broker.
+ * Connections that are opened in that time stay open afterwards.
  */
 async function addressesSwapped(stage: Stage): Promise<void> {
   await stage.start();
@@ -305,14 +319,17 @@ async function coordinatorDeposed(stage: Stage): Promise<void> {
   for (const { gateway } of stage.live) gateway.deposed = null;
 }
 
-/** One message is due much later. Meanwhile, messages arrive for a partition with the same stream and the same broker. */
+/**
+ * `notBefore` delays one message for a long time. Meanwhile, messages arrive in another partition that shares the
+ * delayed partition's stream and broker.
+ */
 async function longDelay(stage: Stage): Promise<void> {
   const { draw, load } = stage;
   const { embedded } = stage.servers;
   await stage.create(SCENE_TOPICS, 0);
   for (const partition of [0, 1]) embedded.moveLeader(TOPIC, partition, 1);
-  // Usually put the other topic on another broker. On the same one, its stream would keep the fetcher going, which can
-  // hide a bug.
+  // Usually put the other topic on a different broker. If both topics share a broker, the other topic's stream keeps
+  // the fetcher going, which can hide a bug.
   embedded.moveLeader(OTHER, 0, draw.chance(0.2) ? 1 : 2);
   await stage.start();
   await stage.pass();
@@ -331,7 +348,10 @@ async function longDelay(stage: Stage): Promise<void> {
   await stage.catchUp();
 }
 
-/** A message fails for good, and no `onFailure` takes it. The next loop or the next member must get it again. */
+/**
+ * A message fails on every retry, and `onFailure` is either not set or throws, so the loop rejects. The next loop or
+ * the next member must get the message again.
+ */
 async function loopRejects(stage: Stage): Promise<void> {
   await begin(stage);
   await stage.write(SCENE_TOPICS);

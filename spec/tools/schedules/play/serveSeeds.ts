@@ -26,11 +26,17 @@ export interface Result {
   /** Why the schedule could not be played to its end. */
   readonly error: string | null;
   readonly deliveries: number;
-  /** Whether the group had settled after two session timeouts, without the slack for real machines. */
+  /**
+   * Whether the group had settled two session timeouts after the faults, without the extra time that real servers are
+   * allowed.
+   */
   readonly isPunctual: boolean;
-  /** How often the seed has reached each situation. */
+  /** How often each noteworthy situation occurred in this seed, by name. `--situations` prints these counts. */
   readonly situations: Readonly<Record<string, number>>;
-  /** How often each exception of the checker was needed. Empty without `countsExceptions`, or after an error. */
+  /**
+   * How often each of the checker's exceptions (cases in which a rule is relaxed) was needed. Empty if
+   * `countsExceptions` is off, or after an error.
+   */
   readonly exceptions: Readonly<Record<string, number>>;
   readonly traceFile: string | null;
 }
@@ -45,7 +51,8 @@ type Play = (schedule: Schedule, journal: Journal) => Promise<void>;
 
 /**
  * Plays and checks the seeds that the parent process sends, one at a time. Returns a function to call if the event loop
- * is blocked. It reports the current seed at once, because this process will never finish that seed.
+ * is blocked. That function reports the current seed as failed at once, because this process will never finish the
+ * seed.
  */
 export function serveSeeds(cluster: ClusterKind, play: Play): () => void {
   let playing: Seed | null = null;
@@ -57,7 +64,8 @@ export function serveSeeds(cluster: ClusterKind, play: Play): () => void {
     const seed = { job, schedule, journal };
     playing = seed;
     let violations: readonly Violation[] = [];
-    // An exception in the checker is reported like one in the schedule, so that the seed still gets a result.
+    // An error thrown by the checker is reported like an error in playing the schedule, so that the seed still gets a
+    // result.
     const error = await play(schedule, journal)
       .finally(() => (playing = null))
       .then(() => (violations = checkHistory(journal.history)))

@@ -3,8 +3,8 @@ import { isCommand, type Fault } from '../plan/Schedule';
 import type { Journal } from './Journal';
 
 /**
- * The writes that a trigger counts. All of them are recorded by proxies. A member's own facts cannot serve as triggers,
- * because the simulation would then run the fault as part of that member's process.
+ * The kinds of write that count toward a trigger's `afterWrites`. All are recorded by the proxies. Events that a member
+ * records itself cannot trigger a fault, because the simulation would then run the fault inside that member's process.
  */
 const WRITES: readonly Fact['type'][] = ['commit', 'owner node', 'registration', 'state written'];
 

@@ -28,7 +28,7 @@ export class RealMember implements MemberProcess {
     ]);
     this.#child = child;
     running.add(child);
-    child.stdin.on('error', () => undefined); // a command may follow the end of the process
+    child.stdin.on('error', () => undefined); // `tell` may write after the process has ended
     createInterface(child.stdout).on('line', (line) => record(...(JSON.parse(line) as Parameters<Recorder>)));
     createInterface(child.stderr).on('line', (text) => record({ type: 'log', text }));
     this.#ended = once(child, 'close').then(() => {

@@ -57,8 +57,8 @@ export async function kraftServers({ group, zookeepers }: Schedule): Promise<Ser
 }
 
 /**
- * Throws unless every partition has all its replicas in sync. Until then, another fault could make the brokers
- * themselves lose messages.
+ * Throws unless every partition has all its replicas in sync. While a replica lags, another fault could make the
+ * brokers themselves lose messages.
  */
 async function isHealthy(brokers: readonly BrokerAddress[]): Promise<true> {
   for (const { topic, partitions } of (await ask(brokers, metadataRequest([]))).topics) {

@@ -28,7 +28,7 @@ export async function realServers({ kafka, zookeepers }: Schedule): Promise<Serv
     brokers: BROKERS.length,
     brokerProperties: OFFSETS_TOPIC_SIZE,
   });
-  // Seeks to a time and `by_duration` need timestamps.
+  // Use the newest message format that the brokers support, because seeks to a time and `by_duration` need timestamps.
   const magic = isSince(kafka, '1.1') ? 2 : isSince(kafka, '0.10.2') ? 1 : 0;
   const producer = new Producer({ brokers: cluster.brokers, magic });
   return {
@@ -47,8 +47,8 @@ export async function realServers({ kafka, zookeepers }: Schedule): Promise<Serv
 }
 
 /**
- * Throws unless every partition has all its replicas in sync. Until then, another fault could make the brokers
- * themselves lose messages.
+ * Throws unless every partition has all its replicas in sync. While a replica lags, another fault could make the
+ * brokers themselves lose messages.
  */
 async function isHealthy(cluster: RealCluster): Promise<true> {
   await using zookeeper = await cluster.zookeeper();

@@ -2,8 +2,8 @@ import { nowMs, STALL_MS, type Stall } from '../check/History';
 
 const LOOK_MS = 25;
 /**
- * A stall is measured over this many turns of the event loop. A request and its response take that many turns in a
- * proxy, so the delays of those turns add up.
+ * The number of consecutive event loop turns whose delays are added up to detect a stall. A proxy needs this many turns
+ * to pass on a request and its response.
  */
 const TURNS = 4;
 

@@ -9,7 +9,10 @@ import { SimulatedProcess, type Simulation } from './Simulation';
 
 /** A member in a simulated process. A stall holds back the process's events, and a kill drops them. */
 export class SimulatedMember implements MemberProcess {
-  /** The objects that must be garbage-collected. Empty until the program has ended normally. */
+  /**
+   * Weak references to the connector and its streams, for the memory leak check. Empty until the program has ended
+   * normally.
+   */
   remains: WeakRef<object>[] = [];
   readonly #simulation: Simulation;
   readonly #process = new SimulatedProcess();

@@ -12,7 +12,7 @@ import type { Simulation } from './Simulation';
 export const BROKER_NAME = 'broker.test';
 
 const ADDRESSES = ['127.0.0.2', '127.0.0.3', '127.0.0.4'];
-/** How often the bad addresses are chosen again. Open connections are not affected. */
+/** How often to choose again which of `ADDRESSES` work and which fail. Open connections are not affected. */
 const CHANGE_MS = 20_000;
 const BEHAVIOURS = ['works', 'refuses', 'hangs up', 'is silent'] as const;
 
@@ -45,7 +45,8 @@ export function byName(settings: Settings): Settings {
 
 /**
  * Simulates DNS for one process. Each name has three addresses, of which at least one works. The first look-up of a
- * name succeeds quickly, but many later ones are slow or fail. Unlike a fault, this lasts for the whole run.
+ * name succeeds quickly, but many later look-ups are slow or fail. These problems last for the whole run, even after
+ * the faults have ended.
  */
 export class SimulatedNames {
   readonly #simulation: Simulation;

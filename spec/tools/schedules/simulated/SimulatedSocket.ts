@@ -32,7 +32,10 @@ export class SimulatedSocket extends EventEmitter implements Handle {
   readonly #unread: Packet[] = [];
   #isPaused = false;
   #hasPeerEnded = false;
-  /** The buffer that `onread` has provided for the next read. Node asks for it right after each read. */
+  /**
+   * The buffer that `onread` has provided for the next read. As in Node, a new buffer is requested right after each
+   * read.
+   */
   #room: Uint8Array | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
 

@@ -19,14 +19,20 @@ export interface Handle {
   close(): void;
 }
 
-/** The timers, sockets and pending events of one member, or of everything else. */
+/**
+ * The timers, sockets and pending events of one simulated process. Each member has its own process, and the servers and
+ * the test driver share one.
+ */
 export class SimulatedProcess {
   state: 'running' | 'stalled' | 'dead' = 'running';
   routes: Routes = {};
   names: SimulatedNames | undefined;
-  /** Stands in for Node's `process`, so that a killed member takes its exit listener with it. */
+  /** Stands in for Node's `process`, so that a member's exit listener disappears when the member is killed. */
   readonly emitter = new EventEmitter();
-  /** These three objects exist once per process in the package, so each simulated process needs its own. */
+  /**
+   * The library has one `ExitWarnings`, `EventLoopTurn` and `NameLookUps` per process, so each simulated process needs
+   * its own.
+   */
   readonly exitWarnings = new ExitWarnings(this.emitter);
   readonly turn = new EventLoopTurn();
   readonly lookUps = new NameLookUps();
@@ -43,8 +49,8 @@ export interface SimulatedEvent {
 }
 
 /**
- * An event loop whose clock jumps to the next event. Promises settle between two events, as in Node, so all code that
- * follows from an event belongs to its process.
+ * A simulated event loop whose clock jumps to the next event. As in Node, all promise callbacks run before the next
+ * event, so they count as part of the process that the current event belongs to.
  */
 export class Simulation {
   nowMs = 1_000;
@@ -74,7 +80,7 @@ export class Simulation {
     for (const handle of process.handles) handle.close();
   }
 
-  /** Runs events until the program has settled. */
+  /** Runs events until the promise that `program` returns has resolved or rejected. */
   run(program: () => Promise<void>): Promise<void> {
     return new Promise((resolve, reject) => {
       let isOver = false;

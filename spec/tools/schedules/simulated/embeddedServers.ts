@@ -10,8 +10,8 @@ type ClusterPlan = Pick<Schedule, 'seed' | 'kafka' | 'zookeepers' | 'group' | 'h
 };
 
 /**
- * The brokers of the clusters that are starting, captured by the patch below. `EmbeddedCluster` does not expose them,
- * because its users need no access to their logs and offset stores.
+ * The brokers of the clusters that are starting. The patch of `start` below captures them, because this file needs
+ * their logs and offset stores, which `EmbeddedCluster` does not expose.
  */
 const starting: EmbeddedKafka[] = [];
 const startBrokers = Reflect.get(EmbeddedKafka.prototype, 'start');
@@ -53,7 +53,8 @@ async function start({
         'offsets.retention.check.interval.ms': '1000',
       }),
       ...(hasNames && { 'advertised.host.name': BROKER_NAME }),
-      // Old brokers would create a deleted topic for a member that has not noticed the deletion yet.
+      // Turn off automatic topic creation if the run deletes topics. Otherwise old brokers would recreate a deleted
+      // topic for a member that has not noticed the deletion yet.
       'auto.create.topics.enable': String(!deletesTopics),
       ...(hasInitialDelay && { 'group.initial.rebalance.delay.ms': '3000' }),
     },

@@ -1,5 +1,6 @@
 /**
- * Embedded brokers have neither transactions nor compaction. This file writes the offset gaps that those would leave.
+ * Embedded brokers support neither transactions nor compaction. This file imitates the offset gaps that these features
+ * leave in a log.
  */
 import { splitEntries } from '../../../../lib/testing/kafka/log/entryLayout';
 import type { PartitionLog } from '../../../../lib/testing/kafka/log/PartitionLog';
@@ -19,9 +20,12 @@ const [COMMITTING_PRODUCER, ABORTING_PRODUCER] = [1, 2];
 const COMPACTED_MESSAGES = 3;
 const ABORTED: OutgoingMessage = { key: null, value: Buffer.from('aborted') };
 
-/** Appends offsets from which a consumer gets no message. A compacted range must be followed by a message at once. */
+/**
+ * Appends a range of offsets from which a consumer gets no message. After a `compacted` gap, the caller must append a
+ * message at once.
+ */
 export function appendGap(log: PartitionLog, kind: GapKind): void {
-  // With an offset beyond the end, this removes nothing and only moves the end.
+  // Truncating to an offset beyond the end of the log removes nothing, and only advances the end offset.
   if (kind === 'compacted') log.truncate(log.endOffset + COMPACTED_MESSAGES);
   else if (kind === 'marker') append(log, [markerOf(COMMIT)], COMMITTING_PRODUCER, TRANSACTIONAL | CONTROL);
   else {
@@ -35,7 +39,8 @@ function markerOf(type: number): OutgoingMessage {
 }
 
 /**
- * Appends a transactional batch. The log refuses those, so this stores an ordinary batch and then patches its header.
+ * Appends a transactional batch. `PartitionLog` refuses such batches, so this function stores an ordinary batch and
+ * then patches its header.
  */
 function append(log: PartitionLog, messages: OutgoingMessage[], producerId: number, flags: number): void {
   const records = encodeRecords(messages, { format: 2, codec: 'none', timestampMs: Date.now() });

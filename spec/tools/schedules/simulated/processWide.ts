@@ -1,6 +1,7 @@
 /**
- * The package's classes that have one instance per process. The simulation replaces that instance with one for each
- * member. With `--commit`, the bundler takes them from that commit, so that the replacement reaches the members' code.
+ * The library's classes that have one shared instance per process. The simulation gives each member its own instance
+ * instead. With `--commit`, the bundler takes these classes from that Git commit, so that the simulation patches the
+ * same classes that the members use.
  */
 export { ExitWarnings } from '../../../../lib/common/ExitWarnings';
 export { NameLookUps } from '../../../../lib/common/NameLookUps';

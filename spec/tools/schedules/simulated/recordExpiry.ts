@@ -2,8 +2,8 @@ import { OffsetStore } from '../../../../lib/testing/kafka/groups/OffsetStore';
 import type { Fact } from '../check/History';
 
 /**
- * Reports each offset that embedded brokers let expire. From outside, an expiry looks like a deletion, and the next commit
- * hides it.
+ * Patches the embedded brokers to record each offset that expires. A client could not tell an expiry from a deletion,
+ * and would miss the expiry altogether after the next commit.
  */
 export function recordExpiry(record: (fact: Fact) => void): void {
   const removeIf = Reflect.get(OffsetStore.prototype, 'removeIf');

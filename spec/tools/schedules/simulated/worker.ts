@@ -28,8 +28,8 @@ import { Simulation } from './Simulation';
  */
 const SOMEBODY = 'a member';
 /**
- * Only two in this many seeds check for memory leaks. The check forces a garbage collection, which also discards
- * compiled code. Doing that after each seed would triple the time of a run.
+ * Two out of every `SEEDS_PER_COLLECTION` seeds check for memory leaks. The check forces a garbage collection, which
+ * also discards compiled code, so checking after every seed would triple the time of a run.
  */
 const SEEDS_PER_COLLECTION = 500;
 
