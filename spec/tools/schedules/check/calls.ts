@@ -1,4 +1,4 @@
-import type { EntryOf, History } from './History';
+import type { EntryOf, History, Period } from './History';
 
 /** Much longer than the requests of a seek or commit take on a fast network. */
 export const CALL_LIMIT_MS = 350;
@@ -18,6 +18,20 @@ export type CommitCall = Call & { readonly request: { readonly kind: 'commit' } 
 
 export function isCommit(call: Call): call is CommitCall {
   return call.request.kind === 'commit';
+}
+
+/** The member's calls of `commitOffsets` that ask for this offset. */
+export function callsFor(
+  history: History,
+  { member, partition, offset }: Pick<EntryOf<'commit'>, 'member' | 'partition' | 'offset'>,
+): Period[] {
+  return history
+    .of(member, 'call')
+    .filter(({ request }) => request.kind === 'commit' && request.positions[partition] === offset)
+    .map(({ id, atMs }) => ({
+      fromMs: atMs,
+      toMs: history.of(member, 'call ended').find((end) => end.id === id)?.atMs ?? Infinity,
+    }));
 }
 
 export function callsOf(history: History): Call[] {

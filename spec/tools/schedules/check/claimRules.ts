@@ -8,7 +8,7 @@ import {
   transitMs,
 } from './exceptions';
 import type { History } from './History';
-import type { PartitionHistory } from './PartitionHistory';
+import { lastOwnership, type PartitionHistory } from './PartitionHistory';
 import type { Violation } from './Violation';
 
 /**
@@ -49,8 +49,16 @@ export function* heartbeatsTellWhatIsOwned(
   history: History,
   { name, ownerships }: PartitionHistory,
 ): Iterable<Violation> {
-  for (const { member, owned, sentMs } of history.all('heartbeat')) {
-    if (owned.includes(name)) continue;
+  for (const { member, owned, epoch, sentMs } of history.all('heartbeat')) {
+    if (owned.includes(name)) {
+      // Epoch 0 joins the group.
+      const owner = epoch === 0 ? lastOwnership(ownerships, member, sentMs) : undefined;
+      if (owner !== undefined && owner.toMs < earliestSendMs(history, sentMs)) {
+        const text = `${member} joined as the owner of ${name}, which it had ${String(owner.end)}`;
+        yield { rule: 'joins tell what is owned', atMs: sentMs, text };
+      }
+      continue;
+    }
     const isOwner = ownerships.some(
       (one) => one.member === member && one.toMs > sentMs && one.fromMs < earliestSendMs(history, sentMs),
     );

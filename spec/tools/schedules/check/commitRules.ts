@@ -1,5 +1,6 @@
 /** The rules for the commit requests that the proxies have recorded. */
 import {
+  applicationLowersOffsetAfterSeek,
   commitQueuedBeforeSeek,
   commitThroughLostSession,
   commitsOverlap,
@@ -11,6 +12,7 @@ import {
   mayNotKnowOfLoss,
   mayRepeatAfterRelease,
   maySkipLastCommit,
+  messagesWereProcessedBeforeSeek,
   migrationCopiesOffset,
   ownerHasSought,
   realServerSlackMs,
@@ -24,6 +26,7 @@ import {
   firstUnprocessed,
   lastOwnership,
   positionOf,
+  seekOf,
   stoppedMs,
   type Commit,
   type Ownership,
@@ -77,20 +80,27 @@ export function* onlyProcessedIsCommitted(
   history: History,
   partition: PartitionHistory,
 ): Iterable<Violation> {
+  const rule = 'only processed messages are committed';
   let processed = 0;
   for (const commit of partition.commits.toSorted((a, b) => a.sentMs - b.sentMs)) {
-    if (commit.offset <= processed) continue;
-    const lost = lostOwnershipOf(history, partition, commit);
-    const work = lost === undefined ? partition : workBeforeLoss(partition, lost);
-    processed = firstUnprocessed(work, commit.sentMs, processed);
     if (commit.offset > processed) {
-      yield violation(
-        'only processed messages are committed',
-        commit,
-        `before offset ${processed} was processed`,
-      );
+      const lost = lostOwnershipOf(history, partition, commit);
+      const work = lost === undefined ? partition : workBeforeLoss(partition, lost);
+      processed = firstUnprocessed(work, commit.sentMs, processed);
     }
+    if (commit.offset > processed) yield violation(rule, commit, `before offset ${processed} was processed`);
+    else if (
+      !messagesWereProcessedBeforeSeek(history, commit, processed) &&
+      passesPositionAfterSeek(partition, commit)
+    )
+      yield violation(rule, commit, 'beyond its position after a seek');
   }
+}
+
+function passesPositionAfterSeek(partition: PartitionHistory, { member, offset, sentMs }: Commit): boolean {
+  const owner = lastOwnership(partition.ownerships, member, sentMs);
+  const seek = owner && seekOf(partition, owner, sentMs);
+  return owner !== undefined && seek !== undefined && offset > positionOf(partition, owner, sentMs, seek);
 }
 
 /** The partition without the work that ended after this loss. A commit through the lost session must not include that. */
@@ -128,14 +138,15 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
   }
 }
 
-/** Whether `before` has a position from before a seek, and `commit` was sent after that seek was called. */
+/** Whether `before` has a position from before a seek, and `commit` a later one that is not below the seek's goal. */
 function followsSeek(history: History, partition: PartitionHistory, before: Commit, commit: Commit): boolean {
   return partition.seeks.some(
     (seek) =>
       seek.calledMs <= commit.sentMs &&
-      (before.sentMs <= seek.atMs + transitMs(history) ||
+      ((before.sentMs <= seek.atMs + transitMs(history) &&
+        (seek.position <= commit.offset || applicationLowersOffsetAfterSeek(history, commit))) ||
         commitQueuedBeforeSeek(history, partition, seek, before, commit) ||
-        lowerCommitWaitedForSeek(history, seek, commit)),
+        lowerCommitWaitedForSeek(history, seek, before, commit)),
   );
 }
 
@@ -159,9 +170,13 @@ export function missingCommit(
   owner: Ownership,
   byMs: number,
 ): number | null {
-  const offsets = partition.commits
-    .filter((one) => one.arrivedMs <= byMs && one.outcome === 'stored')
-    .map(({ offset }) => offset);
+  const stored = partition.commits.filter((one) => one.arrivedMs <= byMs && one.outcome === 'stored');
+  // Of the commits before this ownership, only the last counts, because a seek may have lowered the offset.
+  const first = Math.max(
+    0,
+    stored.findLastIndex(({ atMs }) => atMs < owner.fromMs),
+  );
+  const offsets = stored.slice(first).map(({ offset }) => offset);
   const start = positionOf(partition, owner, owner.fromMs);
   const committed = Math.max(start, ...offsets);
   const atStop = positionOf(partition, owner, Math.min(stoppedMs(owner), byMs));

@@ -8,7 +8,7 @@ import {
   transitMs,
   untilDeliversRemovedMessages,
 } from './exceptions';
-import type { History } from './History';
+import type { EntryOf, History } from './History';
 import { positionOf, stoppedMs, type PartitionHistory } from './PartitionHistory';
 import { covers } from './timesWithoutDelivery';
 import type { Violation } from './Violation';
@@ -32,11 +32,33 @@ export function* retriesAreCounted(history: History): Iterable<Violation> {
       yield { rule: 'retries are counted', atMs, text };
     }
   }
+  yield* retriesBeyondTheLimit(history);
+}
+
+/** Finds a retry too many even if it succeeds, and so leaves no failure to count. */
+function* retriesBeyondTheLimit(history: History): Iterable<Violation> {
+  const byMessage = groupBy(
+    history.all('work failed', 'work retried'),
+    ({ member, partition, offset }) => `${member} ${partition} ${offset}`,
+  );
+  for (const steps of byMessage.values()) {
+    let failures: EntryOf<'work failed'>[] = [];
+    for (const step of steps) {
+      const { member, partition, offset, atMs } = step;
+      const { retries = Infinity } = history.traitsOf(member) ?? {};
+      if (step.type === 'work failed')
+        failures = [...failures.filter(({ deliveredMs }) => deliveredMs === step.deliveredMs), step];
+      else if (failures.length > retries) {
+        const text = `${member} retried ${partition} at offset ${offset} after ${failures.length} attempts, with retries: ${retries}`;
+        yield { rule: 'retries are counted', atMs, text };
+      }
+    }
+  }
 }
 
 /**
  * A loop with `until` processes what the log had when it began, up to the listed offset, and nothing from that offset
- * on.
+ * on. Only a loop that reaches its end is checked, because the history has the listed offsets of no other.
  */
 export function* untilHolds(history: History, partition: PartitionHistory): Iterable<Violation> {
   const { name, ownerships, deliveries } = partition;

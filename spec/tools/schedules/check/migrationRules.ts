@@ -19,9 +19,11 @@ const GOALS: Readonly<Record<CommandPlan['kind'], MigrationPhase>> = {
 
 /** All members of a schedule can migrate, and no fault lasts. So the group has no reason to cancel a move. */
 export function* nothingIsCalledOff(history: History): Iterable<Violation> {
-  for (const { member, calledOff, atMs } of history.all('state written'))
-    if (calledOff !== null && !mayCancel(history, calledOff))
+  for (const write of history.all('state written')) {
+    const { member, calledOff, atMs } = write;
+    if (calledOff !== null && !mayCancel(history, write))
       yield { rule, atMs, text: `${member} called off, because ${calledOff}` };
+  }
 }
 
 export function* endsAtTheLastGoal(history: History): Iterable<Violation> {
@@ -29,13 +31,17 @@ export function* endsAtTheLastGoal(history: History): Iterable<Violation> {
   if (survey?.migration === undefined) return;
   const { goal } = survey.migration;
   const expected = possibleGoals(history);
-  const calledOff = history.all('state written').at(-1)?.calledOff ?? null;
-  if (!expected.includes(goal) && (calledOff === null || !mayCancel(history, calledOff)))
+  const last = history.all('state written').at(-1);
+  if (!expected.includes(goal) && (last === undefined || !mayCancel(history, last)))
     yield { rule, atMs: survey.atMs, text: `the goal is ${goal} instead of ${expected.join(' or ')}` };
 }
 
-function mayCancel(history: History, reason: string): boolean {
-  return newCoordinatorCancelsSwitch(history, reason) || memberWithoutZookeeperCancelsReturn(history, reason);
+function mayCancel(history: History, write: EntryOf<'state written'>): boolean {
+  if (write.calledOff === null) return false;
+  return (
+    newCoordinatorCancelsSwitch(history, write.calledOff) ||
+    memberWithoutZookeeperCancelsReturn(history, write)
+  );
 }
 
 /** Describes each sign in this survey that the migration has not settled. */

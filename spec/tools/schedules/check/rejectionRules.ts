@@ -83,7 +83,7 @@ function hadToWait(history: History, own: readonly Ownership[], call: Call): boo
     hasRebalanced ||
     listenerCannotWait(history, call) ||
     slowMemberCannotWait(history, earlier) ||
-    waitHasTimedOut(history, call, sinceMs) ||
+    waitHasTimedOut(history, call) ||
     waitEndsWithRefusedJoin(history, call) ||
     waitEndsWithFault(history, call, sinceMs)
   );

@@ -7,6 +7,7 @@ import {
   ageIsInDoubt,
   brokersDidNotListTopic,
   isolatedBrokerReportsOldEnd,
+  emptyPartitionLooksNew,
   endIsLookedUpDuringClaim,
   rewrittenLogStartsEarlier,
   staleOffsetsPutAgeInDoubt,
@@ -22,8 +23,9 @@ export function* nothingIsReplayed(
 ): Iterable<Violation> {
   const { reset } = history.rules;
   if (reset !== 'largest' && reset !== 'by_duration') return;
+  const durationMs = reset === 'by_duration' ? RESET_DURATION_MS : 0;
   const goalAt = (atMs: number): number => {
-    const goalMs = atMs - (reset === 'by_duration' ? RESET_DURATION_MS : 0);
+    const goalMs = atMs - durationMs;
     return endAt(history, name, { fromMs: goalMs, toMs: goalMs }).least;
   };
   for (const start of history.all('reset').filter((one) => one.partition === name)) {
@@ -35,7 +37,7 @@ export function* nothingIsReplayed(
       endIsLookedUpDuringClaim(history, start, least) ||
       (from === null && mayBeNew(history, start)) ||
       isolatedBrokerReportsOldEnd(history, member, { fromMs: claimMs, toMs: atMs }) ||
-      rewrittenLogStartsEarlier(history, start)
+      rewrittenLogStartsEarlier(history, start, claimMs - durationMs)
     )
       continue;
     const text = `${member} started the old partition ${name} at offset ${to}, although ${reset} leads to offset ${least} or later`;
@@ -48,9 +50,10 @@ function mayBeNew(history: History, start: EntryOf<'reset'>): boolean {
   const { partition } = start;
   const firstMessageMs = history.all('produced').find((one) => one.partition === partition)?.atMs ?? Infinity;
   const subscribedMs = firstSubscribedMs(history, topicOf(partition));
-  if (firstMessageMs > subscribedMs) return true;
+  if (Math.min(history.createdMs(partition), firstMessageMs) > subscribedMs) return true;
   const ageMs = subscribedMs - firstMessageMs;
   return (
+    emptyPartitionLooksNew(history, ageMs) ||
     ageIsInDoubt(history, start, ageMs) ||
     brokersDidNotListTopic(history, start) ||
     staleOffsetsPutAgeInDoubt(history, ageMs)

@@ -1,7 +1,6 @@
 /** The rules for the scene that follows the faults. */
 import { delaysHold } from './callRules';
 import { inOrder, oneReaderAtATime } from './deliveryRules';
-import { sceneRecreatesTopic } from './exceptions';
 import type { History } from './History';
 import { concurrencyHolds, retriesAreCounted } from './loopRules';
 import { cleanProcesses, shutdownInTime } from './memberRules';
@@ -23,7 +22,7 @@ export function* checkScene({ scene }: History): Iterable<Violation> {
     yield { rule: 'settles', atMs, text: `the scene has waited in vain until ${goal}` };
   for (const partition of partitionHistories(scene)) {
     yield* oneReaderAtATime(scene, partition);
-    if (!sceneRecreatesTopic(scene)) yield* inOrder(scene, partition);
+    yield* inOrder(scene, partition);
     yield* renewalsWaitForWork(scene, partition);
   }
   yield* delaysHold(scene);

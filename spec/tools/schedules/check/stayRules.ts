@@ -11,6 +11,7 @@ import {
   fetchWaitsForSilentAddress,
   firstMessageWaitsForLeader,
   mayLosePartition,
+  partitionDoesNotComeBack,
   realServerSlackMs,
   registrationMayHaveChangedAssignment,
   releaseAfterFailedListener,
@@ -157,9 +158,9 @@ function isStillAssigned(history: History, owner: Ownership): boolean {
  * between.
  */
 function comesStraightBack(history: History, owner: Ownership, next: Ownership | undefined): boolean {
-  if (next?.thread !== owner.thread || next.side !== owner.side) return false;
+  if (partitionDoesNotComeBack(history, owner, next)) return false;
   const fromMs = history.attemptBefore(owner.member, stoppedMs(owner)) - realServerSlackMs(history);
-  const period = { fromMs, toMs: next.fromMs };
+  const period = { fromMs, toMs: next?.fromMs ?? owner.toMs };
   return (
     !registrationMayHaveChangedAssignment(history, period) && !faultMayHaveChangedAssignment(history, period)
   );

@@ -1,6 +1,6 @@
 /** Exceptions to "only owners commit", "offsets never go back" and "only processed messages are committed". */
 import { isCommand } from '../../plan/Schedule';
-import { callsOf, type Call } from '../calls';
+import { callsFor, type Call } from '../calls';
 import { exception } from '../Exception';
 import type { EntryOf, History } from '../History';
 import {
@@ -148,20 +148,37 @@ export const commitQueuedBeforeSeek = exception(
 
 /**
  * Allows a commit to lower the offset if the application has asked for exactly that offset before a seek, and the call
- * was still waiting when the seek resolved. After a seek, a lower offset is no longer ignored.
+ * was still waiting when the seek resolved. After a seek, a lower offset is no longer ignored. But it must not overwrite
+ * the offset of a call that was made after the seek.
  * See docs/reference/offsets.md#overlapping-commits.
  */
-export const lowerCommitWaitedForSeek = exception((history, seek: Seek, lower: Commit) =>
-  callsOf(history).some(
-    ({ member, request, atMs, endMs }) =>
-      member === lower.member &&
-      member === seek.member &&
-      request.kind === 'commit' &&
-      request.positions[lower.partition] === lower.offset &&
-      atMs <= seek.atMs &&
-      seek.atMs <= lower.sentMs &&
-      lower.sentMs <= endMs,
-  ),
+export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: Commit, lower: Commit) => {
+  if (lower.member !== seek.member || lower.sentMs < seek.atMs) return false;
+  const hasWaited = callsFor(history, lower).some(
+    ({ fromMs, toMs }) => fromMs <= seek.atMs && lower.sentMs <= toMs,
+  );
+  const overwritten = callsFor(history, before).filter(
+    ({ fromMs, toMs }) => fromMs <= before.sentMs && before.sentMs <= toMs,
+  );
+  return hasWaited && (overwritten.length === 0 || overwritten.some(({ fromMs }) => fromMs <= seek.atMs));
+});
+
+/**
+ * After a seek in either direction, allows a commit to lower the offset even below the seek's goal, if the application
+ * has asked for exactly that offset.
+ * See "even with a lower offset" in docs/reference/offsets.md#overlapping-commits.
+ */
+export const applicationLowersOffsetAfterSeek = exception((history, lower: Commit) =>
+  callsFor(history, lower).some(({ fromMs }) => fromMs <= lower.sentMs),
+);
+
+/**
+ * Allows a commit to pass messages that a seek back has made unfinished again, if all of them were processed or skipped
+ * before. "Seeks take effect" checks the offset that the owner leaves behind.
+ * Limit of the measurement: the history does not show whether a member chose the offset of a commit before the seek.
+ */
+export const messagesWereProcessedBeforeSeek = exception(
+  (_history, { offset }: Commit, processed: number) => offset <= processed,
 );
 
 /**

@@ -22,11 +22,24 @@ export const unorderedLoopStartsOutOfOrder = exception((history, member: string)
 });
 
 /**
- * Skips "in order" in a scene that recreates a topic, whose offsets start again at 0. `Progress` still checks each
- * delivered offset.
+ * In a scene, allows a lower offset to follow a higher one once a topic was deleted, because the new topic starts again
+ * at 0. `Progress` still checks each delivered offset.
  * See docs/reference/delivery.md#recreated-topic.
  */
-export const sceneRecreatesTopic = exception((scene) => scene.all('topic deleted').length > 0);
+export const sceneRecreatesTopic = exception((scene, { atMs }: Delivery) =>
+  scene.all('topic deleted').some((one) => one.atMs < atMs),
+);
+
+/**
+ * In a loop over batches, allows messages to overlap if they were delivered at the same moment.
+ * Limit of the measurement: the history does not show batches, so two that start at the same moment look like one.
+ */
+export const sameMomentCountsAsOneBatch = exception(
+  (history, before: Delivery, { member, atMs }: Delivery) => {
+    const loop = history.traitsOf(member)?.loop;
+    return atMs === before.atMs && (loop === 'batches' || loop === 'forEachBatch');
+  },
+);
 
 /**
  * Allows a delivery at the very moment at which a pause begins.

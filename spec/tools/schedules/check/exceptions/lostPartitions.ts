@@ -128,14 +128,18 @@ export const rebalanceOutlastedItsTimeout = exception((history, { member, side, 
 
 /**
  * On old brokers, allows a member to lose its partitions if the group's leader has sent no assignment for a third of a
- * session timeout after the join. These brokers renew no session between JoinGroup and SyncGroup.
- * See "the group leader's crash" in docs/reference/groups.md#in-a-coordinator-group.
+ * session timeout after the join, and some member had a fault in that rebalance or in the session timeout before. (The
+ * history does not show who the leader is.) These brokers renew no session between JoinGroup and SyncGroup.
+ * See "the group leader crashes" in docs/reference/groups.md#in-a-coordinator-group.
  */
 export const leaderDidNotAssign = exception((history, { member, side, end, toMs }: Ownership) => {
   const { kafka, sessionMs } = history.rules;
   if (end !== 'lost' || side !== 'coordinator' || !['0.9', '0.10.2', '1.1'].includes(kafka)) return false;
   const join = history.of(member, 'join request').findLast((one) => one.atMs < toMs);
   if (join === undefined || join.isRefused || join.isAbandoned || toMs - join.atMs < sessionMs / 3)
+    return false;
+  const period = { fromMs: join.sentMs - sessionMs, toMs };
+  if (!history.all('started').some((one) => hadFaultOrStall(history, one.member, period, 'kafka')))
     return false;
   return !history
     .all('assignment')

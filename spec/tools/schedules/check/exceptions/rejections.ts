@@ -125,16 +125,16 @@ export const slowMemberCannotWait = exception((history, former: readonly Ownersh
 );
 
 /**
- * Allows a call to stop waiting for partitions after the drain timeout plus the commit timeout. These count from when
- * its member gave up its last partition, or from the first failure since its last successful rebalance.
+ * Allows a call to stop waiting for partitions after the drain timeout plus the commit timeout. These count from the
+ * member's first failure since its last successful rebalance.
  * See "The rebalance keeps failing" in docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
-export const waitHasTimedOut = exception((history, { member, endMs }: Call, sinceMs: number) => {
+export const waitHasTimedOut = exception((history, { member, endMs }: Call) => {
   const succeededMs = history.of(member, 'rebalanced').findLast(({ atMs }) => atMs < endMs)?.atMs ?? 0;
   const failure = history
     .of(member, 'listener threw', 'claim refused')
     .find(({ atMs }) => atMs > succeededMs);
-  return endMs - Math.min(sinceMs, failure?.atMs ?? Infinity) >= history.rules.drainMs + COMMIT_LIMIT_MS;
+  return failure !== undefined && endMs - failure.atMs >= history.rules.drainMs + COMMIT_LIMIT_MS;
 });
 
 /**

@@ -168,3 +168,13 @@ export const faultMayHaveChangedAssignment = exception((history, { fromMs, toMs 
         !WITHOUT_LATE_EFFECT.includes(fault.kind) && !(fault.kind === 'leave' && fault.toMs < fromMs),
     ),
 );
+
+/**
+ * In a ZooKeeper group, allows a member to release a partition unless the same stream gets it next.
+ * Limit of the measurement: the history does not show the assignments that members compute, so it shows a needless
+ * release only if the partition comes straight back.
+ */
+export const partitionDoesNotComeBack = exception(
+  (_history, owner: Ownership, next: Ownership | undefined) =>
+    next?.thread !== owner.thread || next.side !== owner.side,
+);

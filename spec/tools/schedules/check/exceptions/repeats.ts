@@ -25,7 +25,7 @@ export function mayRepeatAfterRelease(
     releaseCancelsRetry(history, partition, owner) ||
     releaseWithoutLoop(history, owner) ||
     releaseDuringPause(history, owner) ||
-    partlyMarkedBatchIsOvertaken(history, owner);
+    partlyMarkedBatchIsOvertaken(history, partition, owner);
   return (
     (needNotDrain && offset >= positionOf(partition, owner, stoppedMs(owner))) ||
     workOutlastsDrainTimeout(history, partition, owner, offset) ||
@@ -102,17 +102,24 @@ function isDuringRelease(history: History, owner: Ownership, cause: TimeWithoutD
 
 /**
  * With `order: 'none'` and `markProcessed`, allows repeats from the first message that was unfinished when a release
- * began. Later batches may have overtaken the unmarked part of a batch, which a release does not start again.
+ * began, if the owner has left an unfinished message behind a finished one. Later batches may have overtaken the
+ * unmarked part of a batch, which a release does not start again.
  * See docs/reference/streams.md#rebalance-and-shutdown.
  */
-export const partlyMarkedBatchIsOvertaken = exception((history, { member }: Ownership) => {
-  const { order, marks = false } = history.traitsOf(member) ?? {};
-  return order === 'none' && marks;
-});
+export const partlyMarkedBatchIsOvertaken = exception(
+  (history, partition: PartitionHistory, owner: Ownership) => {
+    const { order, marks = false } = history.traitsOf(owner.member) ?? {};
+    if (order !== 'none' || !marks) return false;
+    const position = positionOf(partition, owner, owner.toMs);
+    return partition.deliveries.some(
+      (one) => one.ownership === owner && one.offset > position && one.isProcessedWhileOwned,
+    );
+  },
+);
 
 /**
  * Allows repeats from a message that a loop had finished out of order when it was aborted or rejected, if the next
- * loop has not reached a later one. Only then does the position pass it.
+ * loop has not reached a later one. The position passes such a message only once the next loop has got past it.
  * See "an aborted loop" in docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const earlierLoopFinishedAhead = exception(
@@ -175,13 +182,18 @@ export const sameMemberResumesAfterSeek = exception(
  * Allows a member that gets a partition straight back to repeat messages from the offset of a seek that was refused in
  * between. The application may have wanted to retry that message.
  * See "the refused seek" in docs/reference/offsets.md#start-at-another-position.
+ * Limit of the measurement: a refused seek to `'earliest'` has no effect, but counts here, because it is recorded as a
+ * seek to offset 0.
  */
 export const sameMemberReturnsToRefusedSeek = exception(
   (history, partition: PartitionHistory, next: Ownership, offset: number) =>
     offset >= refusedSeekBefore(history, partition, next),
 );
 
-/** The lowest offset of the seeks that were refused since this member's directly preceding ownership, or Infinity. */
+/**
+ * The lowest offset of the seeks that were refused since this member's directly preceding ownership, or Infinity. A seek
+ * to `'earliest'` counts as offset 0, because the history does not tell them apart.
+ */
 export function refusedSeekBefore(
   history: History,
   { name, ownerships }: PartitionHistory,

@@ -13,6 +13,7 @@ import type { RewrittenLog } from '../RewrittenLog';
 export function mayMisreadLog(history: History, log: RewrittenLog): boolean {
   return (
     mayMissRewrite(history, log) ||
+    fetchPrecedesNewsOfRecreation(history, log) ||
     newOffsetEqualsOldCommit(history, log) ||
     newOwnerNoticesRecreationLate(history, log)
   );
@@ -27,7 +28,6 @@ export function mayMissRewrite(history: History, log: RewrittenLog): boolean {
     truncationWithoutLeaderEpochs,
     truncatedOffsetFromZookeeper,
     recreationWithoutTopicIds,
-    fetchPrecedesNewsOfRecreation,
     commitRacesWithRecreation,
     offsetOutlivesItsTopic,
   ].some((applies) => applies(history, log));
@@ -115,8 +115,9 @@ export const recreationWithoutTopicIds = exception(
 );
 
 /**
- * Allows skips and repeats after a recreation on old brokers, if the owner has read the new topic at its old position.
- * Without topic ids, a fetch can be faster than the watch event from ZooKeeper.
+ * Allows repeats after a recreation on old brokers, if the owner has read the new topic at its old position.
+ * Without topic ids, a fetch can be faster than the watch event from ZooKeeper. See `mayMisreadLog` for the rules that
+ * this turns off.
  * See "A topic is deleted and created again" in docs/reference/delivery.md#what-may-be-repeated-or-lost.
  */
 export const fetchPrecedesNewsOfRecreation = exception(
@@ -171,7 +172,8 @@ export const offsetOutlivesItsTopic = exception(({ rules }, log: RewrittenLog) =
 
 /**
  * Allows repeats after a recreation, if an owner has discarded an offset of the new topic that equals its own last
- * commit in the old one. Offsets have no topic id, so it cannot tell the two apart.
+ * commit in the old one. Offsets have no topic id, so it cannot tell the two apart. See `mayMisreadLog` for the rules
+ * that this turns off.
  * See "equals a member's last commit" in docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrite }: RewrittenLog) => {
@@ -186,21 +188,26 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
 });
 
 /**
- * Allows repeats after a recreation, if a member that knew the old topic gets a partition at an offset of the new one,
- * and notices the recreation only then. Offsets have no topic id, so it must assume that this one is of the old topic.
+ * Allows repeats after a recreation, if a member that had subscribed to the old topic gets a partition at an offset of
+ * the new one, and notices the recreation only then. Offsets have no topic id, so it must assume that this one is of the
+ * old topic. For the whole run, the partition is then checked only for skipped and lost messages: see `mayMisreadLog`.
  * See "before it has noticed" in docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const newOwnerNoticesRecreationLate = exception((history, log: RewrittenLog) => {
   const { partition, rewrite } = log;
+  const topic = topicOf(partition.name);
   return partition.ownerships.some((owner) => {
     const { member, position, fromMs, toMs } = owner;
     if (rewrite.cause !== 'recreation' || position <= 0 || fromMs < rewrite.atMs) return false;
     if (log.isOld(position, log.startChosenMs(owner))) return false;
-    const knewOldTopic = history.of(member, 'started').some(({ atMs }) => atMs < rewrite.atMs);
+    const knewOldTopic = history.of(member, 'started', 'reading').some((one) => {
+      const topics = one.type === 'started' ? one.topics : [one.topic ?? topic];
+      return one.atMs < rewrite.atMs && topics.includes(topic);
+    });
     // The member's first reset in the new topic shows when it has noticed the recreation.
     const reset = history
       .of(member, 'reset')
-      .find((one) => one.atMs >= rewrite.atMs && topicOf(one.partition) === topicOf(partition.name));
+      .find((one) => one.atMs >= rewrite.atMs && topicOf(one.partition) === topic);
     return knewOldTopic && reset?.from === null && reset.atMs >= fromMs && reset.atMs <= toMs;
   });
 });

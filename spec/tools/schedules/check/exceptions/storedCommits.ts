@@ -2,7 +2,13 @@
 import { CALL_LIMIT_MS, callsOf, isCommit } from '../calls';
 import { exception, tolerance } from '../Exception';
 import { topicOf } from '../History';
-import { furthestPosition, seekOf, type Commit, type PartitionHistory } from '../PartitionHistory';
+import {
+  furthestPosition,
+  lastOwnership,
+  seekOf,
+  type Commit,
+  type PartitionHistory,
+} from '../PartitionHistory';
 import type { RequestedCommit } from '../RequestedCommit';
 import { refusedSeekBefore } from './repeats';
 
@@ -82,14 +88,18 @@ export const positionIsBelowStoredOffset = exception((_history, commit: Requeste
 });
 
 /**
- * Allows a call to store nothing, if a refused seek has made the member start below the stored offset, and its position
- * is still below that. A lower offset is ignored, and only an accepted seek lifts that rule.
+ * Allows `commitOffsets()` without arguments to store nothing, if a refused seek has made the member start below the
+ * stored offset, and its position is still below that. A lower offset is ignored, and only an accepted seek lifts that
+ * rule.
  * See docs/reference/offsets.md#commit-offsets-manually and "the refused seek" in
  * docs/reference/offsets.md#start-at-another-position.
  */
 export const refusedSeekLeavesHigherOffset = exception(
-  (history, { partition, call, owner, position, current = -1 }: RequestedCommit) =>
+  (history, { partition, call, owner, position, sent, current = -1 }: RequestedCommit) =>
     owner !== undefined &&
+    !call.request.isExact &&
+    owner.position <
+      (sent.findLast((one) => one.outcome === 'stored' && one.sentMs < owner.fromMs)?.offset ?? -1) &&
     position < current &&
     refusedSeekBefore(history, partition, owner) <= owner.position &&
     seekOf(partition, owner, call.endMs) === undefined,
@@ -154,13 +164,31 @@ export const commitOfUndetectedRecreation = exception((history, { partition, cal
 });
 
 /**
- * Without automatic commits, allows a member to commit, unasked, an offset that was committed before. It renews the
- * stored offset so that Kafka does not expire it, and a migrating member stores it again with its mark.
+ * Without automatic commits, allows a member to commit, unasked, the offset that is stored as far as it can know: one
+ * that was not refused, and that neither the member itself nor an earlier owner has replaced. It renews that offset so
+ * that Kafka does not expire it, and a migrating member stores it again with its mark.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalRepeatsOffset = exception(
-  (_history, { commits }: PartitionHistory, { offset, sentMs }: Commit) =>
-    commits.some((one) => one.offset === offset && one.sentMs < sentMs),
+  (history, { commits, ownerships }: PartitionHistory, { member, offset, sentMs }: Commit) => {
+    const claimMs = history.attemptBefore(
+      member,
+      lastOwnership(ownerships, member, sentMs)?.fromMs ?? sentMs,
+    );
+    const isKnown = (one: Commit): boolean =>
+      one.outcome === 'stored' &&
+      (one.member === member ? !one.isAbandoned && one.atMs < sentMs : one.atMs < claimMs);
+    const isReplaced = ({ store, atMs }: Commit): boolean =>
+      commits.some(
+        (one) => one.store === store && one.offset !== offset && one.sentMs > atMs && isKnown(one),
+      );
+    return (
+      commits.findLast(
+        (one) =>
+          one.offset === offset && one.sentMs < sentMs && one.outcome !== 'refused' && !isReplaced(one),
+      ) !== undefined
+    );
+  },
 );
 
 /**
