@@ -1,6 +1,7 @@
 /** The rules for the commit requests that the proxies have recorded. */
 import {
   applicationLowersOffsetAfterSeek,
+  automaticCommitWaitedForSeek,
   commitQueuedBeforeSeek,
   commitThroughLostSession,
   commitsOverlap,
@@ -144,7 +145,9 @@ function followsSeek(history: History, partition: PartitionHistory, before: Comm
     (seek) =>
       seek.calledMs <= commit.sentMs &&
       ((before.sentMs <= seek.atMs + transitMs(history) &&
-        (seek.position <= commit.offset || applicationLowersOffsetAfterSeek(history, commit))) ||
+        (seek.position <= commit.offset ||
+          applicationLowersOffsetAfterSeek(history, commit) ||
+          automaticCommitWaitedForSeek(history, seek, before, commit))) ||
         commitQueuedBeforeSeek(history, partition, seek, before, commit) ||
         lowerCommitWaitedForSeek(history, seek, before, commit)),
   );

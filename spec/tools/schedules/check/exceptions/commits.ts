@@ -2,7 +2,7 @@
 import { isCommand } from '../../plan/Schedule';
 import { callsFor, type Call } from '../calls';
 import { exception } from '../Exception';
-import type { EntryOf, History } from '../History';
+import { TRANSIT_MS, type EntryOf, type History } from '../History';
 import {
   lastOwnership,
   type Commit,
@@ -162,6 +162,19 @@ export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: 
   );
   return hasWaited && (overwritten.length === 0 || overwritten.some(({ fromMs }) => fromMs <= seek.atMs));
 });
+
+/**
+ * Allows an automatic commit to lower the offset even below a seek's goal, if it directly follows a commit that was in
+ * flight during that seek. It may have been waiting with a position from before the seek.
+ * See "one that is waiting behind it" in docs/reference/offsets.md#overlapping-commits.
+ */
+export const automaticCommitWaitedForSeek = exception(
+  (history, seek: Seek, before: Commit, lower: Commit) =>
+    history.rules.commits === 'automatic' &&
+    [before, lower].every(({ member }) => member === seek.member) &&
+    before.atMs >= seek.calledMs &&
+    lower.sentMs <= before.atMs + TRANSIT_MS + history.rules.slackMs,
+);
 
 /**
  * After a seek in either direction, allows a commit to lower the offset even below the seek's goal, if the application
