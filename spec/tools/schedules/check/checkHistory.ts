@@ -13,7 +13,7 @@ import {
   onlyProcessedIsCommitted,
 } from './commitRules';
 import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
-import { mayMisreadLog, offsetsHaveExpired } from './exceptions';
+import { mayMisreadLog, newOwnerNoticesRecreationLate, offsetsHaveExpired } from './exceptions';
 import { offsetsLast } from './expiryRules';
 import type { History } from './History';
 import { concurrencyHolds, retriesAreCounted, untilHolds } from './loopRules';
@@ -119,5 +119,6 @@ function* checkRewrittenLog(history: History, log: RewrittenLog): Iterable<Viola
   }
   yield* noOldOffsetIsWrittenBack(log);
   const remaining = log.remaining();
-  for (const rule of OFFSET_RULES) yield* rule(history, remaining);
+  for (const rule of OFFSET_RULES)
+    yield* [...rule(history, remaining)].filter((one) => !newOwnerNoticesRecreationLate(history, log, one));
 }

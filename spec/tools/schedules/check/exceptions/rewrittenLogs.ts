@@ -5,6 +5,7 @@ import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Rules } from '../History';
 import type { Commit, Ownership, Skip } from '../PartitionHistory';
 import type { RewrittenLog } from '../RewrittenLog';
+import type { Violation } from '../Violation';
 
 /**
  * Whether members may have confused the old log with the new one. The rules about order, repeats and committed offsets
@@ -14,8 +15,7 @@ export function mayMisreadLog(history: History, log: RewrittenLog): boolean {
   return (
     mayMissRewrite(history, log) ||
     fetchPrecedesNewsOfRecreation(history, log) ||
-    newOffsetEqualsOldCommit(history, log) ||
-    newOwnerNoticesRecreationLate(history, log)
+    newOffsetEqualsOldCommit(history, log)
   );
 }
 
@@ -190,27 +190,31 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
 /**
  * Allows repeats after a recreation, if a member that had subscribed to the old topic gets a partition at an offset of
  * the new one, and notices the recreation only then. Offsets have no topic id, so it must assume that this one is of the
- * old topic. For the whole run, the partition is then checked only for skipped and lost messages: see `mayMisreadLog`.
+ * old topic. From that member's start on, the partition's messages and stored offset may go back.
  * See "before it has noticed" in docs/reference/delivery.md#how-a-recreation-is-detected.
  */
-export const newOwnerNoticesRecreationLate = exception((history, log: RewrittenLog) => {
-  const { partition, rewrite } = log;
-  const topic = topicOf(partition.name);
-  return partition.ownerships.some((owner) => {
-    const { member, position, fromMs, toMs } = owner;
-    if (rewrite.cause !== 'recreation' || position <= 0 || fromMs < rewrite.atMs) return false;
-    if (log.isOld(position, log.startChosenMs(owner))) return false;
-    const knewOldTopic = history.of(member, 'started', 'reading').some((one) => {
-      const topics = one.type === 'started' ? one.topics : [one.topic ?? topic];
-      return one.atMs < rewrite.atMs && topics.includes(topic);
+export const newOwnerNoticesRecreationLate = exception(
+  (history, log: RewrittenLog, { rule, atMs }: Violation) => {
+    if (rule !== 'nothing is repeated' && rule !== 'offsets never go back') return false;
+    const { partition, rewrite } = log;
+    const topic = topicOf(partition.name);
+    return partition.ownerships.some((owner) => {
+      const { member, position, fromMs, toMs } = owner;
+      if (rewrite.cause !== 'recreation' || position <= 0 || fromMs < rewrite.atMs || fromMs > atMs)
+        return false;
+      if (log.isOld(position, log.startChosenMs(owner))) return false;
+      const knewOldTopic = history.of(member, 'started', 'reading').some((one) => {
+        const topics = one.type === 'started' ? one.topics : [one.topic ?? topic];
+        return one.atMs < rewrite.atMs && topics.includes(topic);
+      });
+      // The member's first reset in the new topic shows when it has noticed the recreation.
+      const reset = history
+        .of(member, 'reset')
+        .find((one) => one.atMs >= rewrite.atMs && topicOf(one.partition) === topic);
+      return knewOldTopic && reset?.from === null && reset.atMs >= fromMs && reset.atMs <= toMs;
     });
-    // The member's first reset in the new topic shows when it has noticed the recreation.
-    const reset = history
-      .of(member, 'reset')
-      .find((one) => one.atMs >= rewrite.atMs && topicOf(one.partition) === topic);
-    return knewOldTopic && reset?.from === null && reset.atMs >= fromMs && reset.atMs <= toMs;
-  });
-});
+  },
+);
 
 /**
  * After a truncation, allows `auto.offset.reset` to skip messages unless it is `smallest`. It applies if the member's
