@@ -7,7 +7,7 @@ describe('a topic that is recreated on KRaft brokers while a migrating group is 
     await using group = await MigratingGroup.on(cluster, {
       partitions: 1,
       load: false,
-      strategy: 'roundrobin',
+      strategy: { textOrder: '1.0' },
     });
     const { topic } = group;
     const reader = await group.join();
