@@ -104,13 +104,19 @@ export function disappearedNode(
 export const groupConvertedDuringRelease = exception(
   (history, { member, partition }: MemberPartition, atMs: number) => {
     if (!history.isCooperative(member) || history.hasFallenBack(member)) return false;
-    const join = history.of(member, 'join request').findLast((one) => one.sentMs < atMs);
+    const joins = history.of(member, 'join request');
+    const join = joins.findLast((one) => one.sentMs < atMs);
     if (join?.owned.includes(partition) !== true) return false;
-    const revoking = history.of(member, 'assignment').find((one) => one.atMs >= join.atMs);
+    const assignments = history.of(member, 'assignment');
+    const revoking = assignments.find((one) => one.atMs >= join.atMs);
     if (revoking?.partitions.includes(partition) !== false) return false;
+    // If the member has had to join several times, it has missed assignments that may have revoked the partition already.
+    const assignedMs = assignments.findLast((one) => one.atMs < join.atMs)?.atMs ?? 0;
+    const first = joins.find((one) => one.atMs > assignedMs) ?? join;
+    const revokedMs = first === join ? revoking.atMs : first.atMs;
     return history
       .all('heartbeat')
-      .some((one) => one.epoch === 0 && one.atMs >= revoking.atMs && one.atMs <= atMs);
+      .some((one) => one.epoch === 0 && one.atMs >= revokedMs && one.atMs <= atMs);
   },
 );
 

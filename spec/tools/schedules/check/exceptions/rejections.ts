@@ -132,7 +132,7 @@ export const slowMemberCannotWait = exception((history, former: readonly Ownersh
 export const waitHasTimedOut = exception((history, { member, endMs }: Call) => {
   const succeededMs = history.of(member, 'rebalanced').findLast(({ atMs }) => atMs < endMs)?.atMs ?? 0;
   const failure = history
-    .of(member, 'listener threw', 'claim refused')
+    .of(member, 'listener threw', 'claim refused', 'lost')
     .find(({ atMs }) => atMs > succeededMs);
   return failure !== undefined && endMs - failure.atMs >= history.rules.drainMs + COMMIT_LIMIT_MS;
 });

@@ -119,9 +119,10 @@ export function hadSlowStream(history: History, owner: Ownership): boolean {
   const endMs = stoppedMs(owner);
   const limitMs = maxPollMs - DECODING_MS;
   const processed = history.of(owner.member, 'processed');
-  return history.of(owner.member, 'delivered').some(({ atMs }) => {
+  return history.of(owner.member, 'delivered').some(({ partition, atMs }) => {
     if (atMs > endMs - limitMs) return false;
-    const doneMs = processed.find(({ deliveredMs }) => deliveredMs === atMs)?.atMs ?? Infinity;
+    const done = processed.find((one) => one.partition === partition && one.deliveredMs === atMs);
+    const doneMs = done?.atMs ?? Infinity;
     return doneMs - atMs >= limitMs && doneMs > endMs - sessionMs;
   });
 }

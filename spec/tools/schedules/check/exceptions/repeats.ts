@@ -47,7 +47,10 @@ export const lossDoesNotWaitForWork = exception((_history, { end }: Ownership) =
 export const workOutlastsDrainTimeout = exception(
   (history, partition: PartitionHistory, owner: Ownership, offset: number) => {
     const timeoutMs = owner.stopMs + history.rules.drainMs - earlyTimerMs(history);
-    return owner.toMs >= timeoutMs && offset >= positionOf(partition, owner, timeoutMs);
+    // Times have a resolution of a microsecond, but their sums have rounding errors.
+    return (
+      Math.round((owner.toMs - timeoutMs) * 1000) >= 0 && offset >= positionOf(partition, owner, timeoutMs)
+    );
   },
 );
 

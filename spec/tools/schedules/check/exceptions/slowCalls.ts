@@ -31,13 +31,16 @@ export const drainStopsWaitingForCaller = exception(
 const FAST_FRAME_MS = 5;
 
 /**
- * Allows a call to outlast the drain timeout if the schedule gives its member a slow network, or slow writes for a
- * commit.
+ * Allows a call to outlast the drain timeout if the schedule gives its member a slow network or slow writes.
+ * Slow writes delay a commit, and also a seek whose read from ZooKeeper is queued behind a commit.
  * Limit of the measurement: the history does not show whether the call was waiting for a response or for the rebalance.
  */
-export const callWaitsOnSlowNetwork = exception((history, { member, request }: Call) => {
+export const callWaitsOnSlowNetwork = exception((history, { member, request, atMs }: Call) => {
   const { frameMs = 0, writeMs = 0 } = history.traitsOf(member)?.latency ?? {};
-  return frameMs > FAST_FRAME_MS || (request.kind === 'commit' && writeMs > 0);
+  const isBehindWrite = history
+    .of(member, 'commit')
+    .some((one) => one.store === 'zookeeper' && one.sentMs <= atMs && one.atMs > atMs);
+  return frameMs > FAST_FRAME_MS || (writeMs > 0 && (request.kind === 'commit' || isBehindWrite));
 });
 
 /**
