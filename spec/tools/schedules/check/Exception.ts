@@ -1,7 +1,9 @@
 /**
- * An exception lets something pass that a rule in docs/internals/schedules.md forbids. The folder `exceptions` has them all.
+ * In the checker, an "exception" is not a thrown error. It is a case in which behaviour is allowed although a rule in
+ * docs/internals/schedules.md forbids it. All of them are in the folder `exceptions`.
  *
- * Rules call an exception like any other function. The wrappers below only let `countExceptions` turn it off.
+ * Rules call an exception like any other function. The wrappers below exist only so that `countExceptions` can turn off
+ * one exception at a time.
  */
 import type { History } from './History';
 
@@ -10,14 +12,14 @@ export interface Exception<Args extends unknown[] = never, Result = unknown> {
   readonly isException: true;
 }
 
-/** Defines an exception that returns true if it applies. */
+/** Defines a case in which a rule is waived. `applies` returns true if the history shows that case. */
 export function exception<Args extends unknown[]>(
   applies: (history: History, ...args: Args) => boolean,
 ): Exception<Args, boolean> {
   return switchable(applies, false);
 }
 
-/** Defines an exception that returns the milliseconds that it adds to a time limit. */
+/** Defines a case in which a rule's time limit is extended. `extraMs` returns the milliseconds to add, or 0. */
 export function tolerance<Args extends unknown[]>(
   extraMs: (history: History, ...args: Args) => number,
 ): Exception<Args, number> {
@@ -41,12 +43,12 @@ function switchable<Args extends unknown[], Result>(
   return wrapper;
 }
 
-/** Records the exceptions that apply to one history, and turns off one of them at a time. */
+/** Records which exceptions to the rules have applied to one history, and can turn off one exception at a time. */
 export class ExceptionState {
   applied = new Set<Exception>();
   disabled: Exception | null = null;
 
-  /** Returns the result of `run`, and the exceptions that applied during it. */
+  /** Calls `run`, and returns its result together with the exceptions to the rules that applied during the call. */
   track<Result>(run: () => Result): { result: Result; applied: ReadonlySet<Exception> } {
     this.applied = new Set();
     const result = run();

@@ -1,12 +1,18 @@
-/** The history of one partition, and the positions that follow from it. A time that never came is Infinity. */
+/**
+ * Types for the history of one partition, and functions that compute consumer positions from that history. If an event
+ * never happened, its time is Infinity.
+ */
 import type { Side } from '../plan/Schedule';
 import type { EntryOf, Owned, SeekGoal } from './History';
 
-/** The time in which one member owns a partition without a break. `position` is where the member starts. */
+/** An unbroken period in which one member owns a partition. `position` is the offset at which the member starts. */
 export interface Ownership extends Owned {
   readonly member: string;
   readonly side: Side;
-  /** When the member called its listener for the partition, or started to fetch it. The claim itself is earlier. */
+  /**
+   * When the member called its rebalance listener for the partition, or started to fetch the partition. The member has
+   * claimed the partition some time before that.
+   */
   readonly fromMs: number;
   /** When a rebalance or shutdown began to stop the partition. */
   stopMs: number;
@@ -21,7 +27,7 @@ export type MemberPartition = Pick<Ownership, 'member' | 'partition'>;
 /** A seek that has resolved. */
 export interface Seek {
   readonly member: string;
-  /** Undefined if the member did not own the partition at any time of the call. */
+  /** The ownership in which the seek was made; undefined if the member did not own the partition during the call. */
   readonly ownership: Ownership | undefined;
   readonly goal: SeekGoal;
   readonly position: number;
@@ -29,7 +35,7 @@ export interface Seek {
   readonly atMs: number;
 }
 
-/** From `atMs` on, the offsets from `from` to before `to` need not be processed. */
+/** A range of offsets that the group no longer has to process after `atMs`. `from` is inclusive, and `to` exclusive. */
 export interface Skip {
   readonly cause: 'reset' | 'seek' | 'early commit';
   readonly member: string;
@@ -39,20 +45,23 @@ export interface Skip {
 }
 
 export interface Delivery extends EntryOf<'delivered'> {
-  /** Undefined if the member did not own the partition. */
+  /** The ownership in which the message was delivered; undefined if the member did not own the partition. */
   readonly ownership: Ownership | undefined;
   /** The owner's last seek before this delivery. */
   readonly seek: Seek | undefined;
   processedMs: number;
   /**
-   * Whether the work ended before the ownership. Times cannot show this, because both can end in the same simulated
-   * moment.
+   * Whether processing finished while the member still owned the partition. Comparing timestamps cannot tell, because
+   * processing and ownership can end in the same simulated instant.
    */
   isProcessedWhileOwned: boolean;
 }
 
 export interface Commit extends EntryOf<'commit'> {
-  /** A migration has copied the offset from the other store, or has erased its mark. */
+  /**
+   * Whether a migration made this commit, either to copy the offset between ZooKeeper and Kafka, or to erase the
+   * migration's mark from the offset's metadata.
+   */
   readonly isCopy: boolean;
 }
 
@@ -67,7 +76,7 @@ export interface PartitionHistory {
   readonly produced: Map<number, string>;
 }
 
-/** The member's last ownership that had begun by that time. It may have ended. */
+/** The member's latest ownership that began at or before `byMs`, even if that ownership has already ended. */
 export function lastOwnership(
   ownerships: readonly Ownership[],
   member: string,
@@ -81,7 +90,7 @@ export function stoppedMs({ stopMs, toMs }: Ownership): number {
   return Math.min(stopMs, toMs);
 }
 
-/** The first offset at or after `from` that was neither processed nor skipped before that time. */
+/** The first offset at or after `from` that was neither processed nor skipped before `byMs`. */
 export function firstUnprocessed(
   { deliveries, skips }: { readonly deliveries: readonly Delivery[]; readonly skips: readonly Skip[] },
   byMs: number,
@@ -100,12 +109,15 @@ export function isSkipped(skips: readonly Skip[], offset: number): boolean {
   return skips.some(({ from, to }) => from <= offset && offset < to);
 }
 
-/** The last seek of this owner by that time. */
+/** The last seek that resolved during the ownership `owner`, up to `byMs`. */
 export function seekOf({ seeks }: PartitionHistory, owner: Ownership, byMs: number): Seek | undefined {
   return seeks.findLast(({ ownership, atMs }) => ownership === owner && atMs <= byMs);
 }
 
-/** The offset up to which this owner had processed the partition by that time, counted from its start or from `seek`. */
+/**
+ * The first offset that `owner` had not processed by `byMs`. The search begins at the position of `seek`, or at the
+ * owner's start position if there was no seek.
+ */
 export function positionOf(
   partition: PartitionHistory,
   owner: Ownership,
@@ -121,7 +133,10 @@ export function positionOf(
   return firstUnprocessed({ deliveries, skips }, byMs, Math.max(0, (seek ?? owner).position));
 }
 
-/** The furthest position that delivery had reached by that time, between this seek and the next. */
+/**
+ * The offset after the highest message that was delivered between `seek` and the next seek, up to `byMs`. If no message
+ * was delivered, this is the position of `seek`.
+ */
 export function furthestPosition({ deliveries }: PartitionHistory, seek: Seek, byMs: number): number {
   const own = deliveries.filter((one) => one.seek === seek && one.atMs <= byMs);
   return Math.max(seek.position, ...own.map(({ offset }) => offset + 1));

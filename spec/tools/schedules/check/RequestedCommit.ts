@@ -3,22 +3,25 @@ import { realProxyDelayMs } from './exceptions';
 import { TRANSIT_MS, type History } from './History';
 import { lastOwnership, type Commit, type Ownership, type PartitionHistory } from './PartitionHistory';
 
-/** One partition of a `commitOffsets` call that has resolved, and the commit requests that the proxies saw by then. */
+/**
+ * What a resolved `commitOffsets` call asked to store for one partition, together with the commit requests for that
+ * partition that the proxies recorded up to the end of the call.
+ */
 export interface RequestedCommit {
   readonly partition: PartitionHistory;
   readonly call: CommitCall;
   readonly position: number;
-  /** The caller's ownership when it made the call. */
+  /** The calling member's latest ownership of the partition at the time of the call. */
   readonly owner: Ownership | undefined;
-  /** When the proxies have recorded all requests of the call. */
+  /** The time by which the proxies must have recorded every request that the call sent. */
   readonly recordedMs: number;
-  /** The requests of all members that were not refused. */
+  /** The partition's commit requests from all members up to `recordedMs`, except those that the server refused. */
   readonly sent: readonly Commit[];
-  /** The requests that were stored for the caller, since its ownership began. */
+  /** The successful commit requests of the calling member since it became the partition's owner. */
   readonly storedByCaller: readonly Commit[];
-  /** The offsets that were stored for the caller during the call. */
+  /** The offsets that the calling member committed successfully during the call. */
   readonly storedDuringCall: readonly number[];
-  /** The offset that was stored last. */
+  /** The offset of the last successful commit in `sent`. */
   readonly current: number | undefined;
 }
 
@@ -39,7 +42,8 @@ export function requestedCommit(
       one.sentMs >= (owner?.fromMs ?? 0) &&
       one.atMs <= recordedMs,
   );
-  // A response that has passed the proxy just before the call reaches the member during it.
+  // Add the transit time, because a response that passes the proxy just before the call reaches the member during the
+  // call.
   const storedDuringCall = storedByCaller
     .filter((one) => one.atMs + TRANSIT_MS >= atMs)
     .map(({ offset }) => offset);

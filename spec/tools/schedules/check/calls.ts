@@ -1,16 +1,16 @@
 import type { EntryOf, History, Period } from './History';
 
-/** Much longer than the requests of a seek or commit take on a fast network. */
+/** A seek or commit that lasts longer than this counts as slow. On a fast network, its requests take far less time. */
 export const CALL_LIMIT_MS = 350;
 
 /** A seek or commit of an application. */
 export interface Call extends EntryOf<'call'> {
-  /** Infinity if the call has not ended. */
+  /** When the call resolved or rejected; Infinity if it did neither. */
   readonly endMs: number;
   readonly hasResolved: boolean;
-  /** The code and message, if the call has rejected. */
+  /** The error's code and message if the call has rejected; otherwise null. */
   readonly error: string | null;
-  /** See the fact `call ended`. */
+  /** The partition's position after the call, if the call named a single partition that the member still owns. */
   readonly position: number | undefined;
 }
 
@@ -20,7 +20,9 @@ export function isCommit(call: Call): call is CommitCall {
   return call.request.kind === 'commit';
 }
 
-/** The member's calls of `commitOffsets` that ask for this offset. */
+/**
+ * The start and end time of each `commitOffsets` call in which the member asked to store this offset for the partition.
+ */
 export function callsFor(
   history: History,
   { member, partition, offset }: Pick<EntryOf<'commit'>, 'member' | 'partition' | 'offset'>,

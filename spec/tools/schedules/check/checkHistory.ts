@@ -54,7 +54,7 @@ const GROUP_RULES = [
   lookUpsAreShared,
   checkScene,
 ];
-/** The rules that apply to the whole history of each partition. */
+/** The rules that are checked for each partition on its full history, even if its log was truncated or recreated. */
 const OWNER_RULES = [
   oneReaderAtATime,
   onlyOwnersCommit,
@@ -68,7 +68,10 @@ const OWNER_RULES = [
   offsetsLast,
   nothingIsReplayed,
 ];
-/** The rules that need each offset to have only one message. They do not see what a truncation or recreation has removed. */
+/**
+ * The rules that assume that no offset is ever reused. If a log was truncated or recreated, these rules get its history
+ * without the removed messages.
+ */
 const OFFSET_RULES = [
   inOrder,
   nothingIsLostOrRepeated,
@@ -81,7 +84,10 @@ const OFFSET_RULES = [
 /** Applies one rule, or a few that belong together. */
 export type Check = () => Iterable<Violation>;
 
-/** Returns the first violation of each rule, in chronological order. Later violations usually follow from these. */
+/**
+ * Returns the first violation of each rule, in chronological order. Later violations of a rule are left out, because
+ * they are usually consequences of the first.
+ */
 export function checkHistory(history: History): Violation[] {
   const all = checksOf(history)
     .flatMap((check) => [...check()])

@@ -12,8 +12,8 @@ import { lastOwnership, type PartitionHistory } from './PartitionHistory';
 import type { Violation } from './Violation';
 
 /**
- * If some partitions still have another owner, an eager member gives back those that it got. A cooperative one reads
- * them.
+ * Checks what a member does when it gets only some of its owner znodes, because other members still hold the rest. An
+ * eager member must delete the znodes that it got. A cooperative member must keep them and read those partitions.
  */
 export function* failedClaims(
   history: History,
@@ -44,14 +44,18 @@ export function* failedClaims(
   }
 }
 
-/** With Kafka 4's protocol, the coordinator gives away a revoked partition as soon as a heartbeat does not list it. */
+/**
+ * Checks that heartbeats of Kafka 4's group protocol list the partitions that the member really owns. This matters
+ * because the coordinator reassigns a revoked partition as soon as a heartbeat omits it.
+ */
 export function* heartbeatsTellWhatIsOwned(
   history: History,
   { name, ownerships }: PartitionHistory,
 ): Iterable<Violation> {
   for (const { member, owned, epoch, sentMs } of history.all('heartbeat')) {
     if (owned.includes(name)) {
-      // Epoch 0 joins the group.
+      // A heartbeat with epoch 0 is a request to join the group, and must not list a partition that the member has
+      // given up.
       const owner = epoch === 0 ? lastOwnership(ownerships, member, sentMs) : undefined;
       if (owner !== undefined && owner.toMs < earliestSendMs(history, sentMs)) {
         const text = `${member} joined as the owner of ${name}, which it had ${String(owner.end)}`;
@@ -68,8 +72,8 @@ export function* heartbeatsTellWhatIsOwned(
 }
 
 /**
- * The group's leader gives away a partition that no JoinGroup lists as owned, and withholds one that another member
- * lists.
+ * Checks that each JoinGroup lists the partitions that the member really owns. If an owner omits a partition, the group
+ * leader reassigns it at once. If a former owner still lists it, the leader withholds it from the new owner.
  */
 export function* joinsTellWhatIsOwned(
   history: History,

@@ -53,7 +53,10 @@ export function* onlyOwnersCommit(history: History, partition: PartitionHistory)
   }
 }
 
-/** Why the sender had no right to commit; null if it had. `owner` is its last ownership. */
+/**
+ * Returns why the member was not allowed to send `commit`, or null if it was allowed. `owner` is that member's latest
+ * ownership of the partition.
+ */
 function whyNotOwner(
   history: History,
   partition: PartitionHistory,
@@ -104,7 +107,10 @@ function passesPositionAfterSeek(partition: PartitionHistory, { member, offset, 
   return owner !== undefined && seek !== undefined && offset > positionOf(partition, owner, sentMs, seek);
 }
 
-/** The partition without the work that ended after this loss. A commit through the lost session must not include that. */
+/**
+ * Returns the partition's history without the messages that were finished or skipped after the ownership `lost` ended.
+ * A commit that is sent through the lost session must not cover those messages.
+ */
 function workBeforeLoss(partition: PartitionHistory, lost: Ownership): PartitionHistory {
   const deliveries = partition.deliveries.filter((one) =>
     one.ownership === lost ? one.isProcessedWhileOwned : one.processedMs < lost.toMs,
@@ -122,7 +128,8 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
     );
     if (before === undefined || before.offset <= commit.offset) continue;
     if (offsetWasDeletedWithTopic(history, before, commit)) continue;
-    // A delayed commit may have lowered the offset in between. A migration then copies that offset to the other store.
+    // `commit` is not to blame if a delayed commit had already lowered the offset after `before`. In a migration, the
+    // delayed commit may be in either store, because the lowered offset gets copied to the other store.
     const isAlreadyLower = delayed.some(
       ({ store, offset, arrivedMs, atMs }) =>
         (store === commit.store || history.rules.membership === 'migrating') &&
@@ -139,7 +146,10 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
   }
 }
 
-/** Whether `before` has a position from before a seek, and `commit` a later one that is not below the seek's goal. */
+/**
+ * Whether a seek explains why `commit` is lower than the earlier commit `before`. Typically, `before` was sent before
+ * the seek resolved, and `commit` was sent after the seek was called and is not below the seek's target.
+ */
 function followsSeek(history: History, partition: PartitionHistory, before: Commit, commit: Commit): boolean {
   return partition.seeks.some(
     (seek) =>
@@ -154,8 +164,8 @@ function followsSeek(history: History, partition: PartitionHistory, before: Comm
 }
 
 /**
- * Checks the last commit of a partition's last owner. It has no successor whose repeats would show that this commit is
- * missing.
+ * Checks that a partition's last owner committed its position when it released the partition. For earlier owners, a
+ * missing commit shows up as messages that the next owner repeats, but the last owner has no successor.
  */
 export function* lastOwnerCommits(history: History, partition: PartitionHistory): Iterable<Violation> {
   const last = partition.ownerships.at(-1);
@@ -166,7 +176,7 @@ export function* lastOwnerCommits(history: History, partition: PartitionHistory)
   yield { rule: 'nothing is repeated', atMs: last.toMs, text };
 }
 
-/** The position that this owner had to commit by that time, but did not; otherwise null. */
+/** Returns the position that `owner` should have committed by `byMs` but did not, or null if no commit is missing. */
 export function missingCommit(
   history: History,
   partition: PartitionHistory,

@@ -4,7 +4,7 @@ import * as exported from './exceptions';
 import type { History } from './History';
 import type { Violation } from './Violation';
 
-/** All exceptions, by name. */
+/** All exceptions to the checker's rules, by function name. */
 export const EXCEPTIONS: ReadonlyMap<string, Exception> = new Map(
   Object.entries<unknown>(exported).filter((entry): entry is [string, Exception] => isException(entry[1])),
 );
@@ -14,8 +14,8 @@ function isException(value: unknown): boolean {
 }
 
 /**
- * Returns how often each exception was needed: the number of additional violations that the checker finds if only that
- * exception is turned off. To save time, it repeats only the checks in which the exception has applied.
+ * Returns how often each exception to the rules was needed: the number of additional violations that the checker finds
+ * if only that exception is turned off. To save time, only the checks in which the exception applied are run again.
  */
 export function countExceptions(history: History): Record<string, number> {
   const { exceptions } = history;
@@ -26,7 +26,7 @@ export function countExceptions(history: History): Record<string, number> {
   const timesNeeded = (exception: Exception): number => {
     const violations = exceptions.without(exception, () =>
       violationsOf(
-        // An exception that has shaped the partition histories can affect every check.
+        // If the exception applied while the partition histories were built, it can affect any check, so run them all.
         setup.applied.has(exception)
           ? checksOf(history)
           : checks.filter(({ applied }) => applied.has(exception)).map(({ check }) => check),
@@ -41,7 +41,10 @@ function violationsOf(checks: readonly Check[]): Violation[] {
   return checks.flatMap((check) => [...check()]);
 }
 
-/** Leaves out the text, which may quote a limit that the exception changes. */
+/**
+ * Identifies a violation by rule and time. The text is left out, because it may quote a time limit that changes when an
+ * exception is turned off.
+ */
 function keyOf({ rule, atMs }: Violation): string {
   return `${rule} ${atMs}`;
 }

@@ -1,4 +1,4 @@
-/** The rule for when Kafka may let an offset expire. */
+/** Checks that owners commit their offsets again often enough to keep them from expiring in Kafka. */
 import { RENEWAL_MS, RETENTION_MS } from '../plan/Schedule';
 import {
   expiredOffsetIsNotInUse,
@@ -12,7 +12,10 @@ import type { EntryOf, History } from './History';
 import { stoppedMs, type Ownership, type PartitionHistory } from './PartitionHistory';
 import type { Violation } from './Violation';
 
-/** An owner must renew an offset within this time, even if it misses one interval because of a rebalance. */
+/**
+ * The time within which an owner must commit an idle partition's offset again. The limit allows for one renewal
+ * interval that is missed because of a rebalance.
+ */
 const RENEWAL_LIMIT_MS = 3 * RENEWAL_MS;
 
 export function* offsetsLast(history: History, { name, ownerships }: PartitionHistory): Iterable<Violation> {
@@ -29,7 +32,7 @@ export function* offsetsLast(history: History, { name, ownerships }: PartitionHi
   }
 }
 
-/** Whether this owner had the partition long enough, and recently enough, that it should have prevented the expiry. */
+/** Whether `owner` held the partition long enough, and recently enough, to have kept the offset from expiring. */
 function hadToRenew(history: History, owner: Ownership, expired: EntryOf<'offset expired'>): boolean {
   const toMs = Math.min(stoppedMs(owner), expired.atMs);
   const period = { fromMs: toMs - RENEWAL_LIMIT_MS, toMs };

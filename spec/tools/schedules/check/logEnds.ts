@@ -2,8 +2,8 @@ import { realServerSlackMs, timestampRoundingMs } from './exceptions';
 import type { History, Period } from './History';
 
 /**
- * The least and the greatest end offset that a log had in this period. A search for a time in the period leads there,
- * too.
+ * Returns the lowest and the highest end offset that the partition's log had during the period. A look-up by timestamp,
+ * for any time in the period, must also return an offset in this range.
  */
 export function endAt(
   history: History,

@@ -18,7 +18,10 @@ export function* concurrencyHolds(history: History): Iterable<Violation> {
     yield { rule: 'concurrency holds', atMs, text: `a stream of ${member} runs ${count} calls at once` };
 }
 
-/** `onFailure` gets a message after its last retry, and not before. */
+/**
+ * Checks that no message is retried more than `retries` times, and that `onFailure` is called only after the last
+ * retry.
+ */
 export function* retriesAreCounted(history: History): Iterable<Violation> {
   const byDelivery = groupBy(
     history.all('work failed', 'given up'),
@@ -35,7 +38,7 @@ export function* retriesAreCounted(history: History): Iterable<Violation> {
   yield* retriesBeyondTheLimit(history);
 }
 
-/** Finds a retry too many even if it succeeds, and so leaves no failure to count. */
+/** Reports each retry beyond the `retries` limit. Counting failures alone would miss an extra retry that succeeds. */
 function* retriesBeyondTheLimit(history: History): Iterable<Violation> {
   const byMessage = groupBy(
     history.all('work failed', 'work retried'),
@@ -57,8 +60,8 @@ function* retriesBeyondTheLimit(history: History): Iterable<Violation> {
 }
 
 /**
- * A loop with `until` processes what the log had when it began, up to the listed offset, and nothing from that offset
- * on. Only a loop that reaches its end is checked, because the history has the listed offsets of no other.
+ * Checks that a loop with `until` processes the messages that existed when the loop began, and stops before the offset
+ * given in `until`. Only loops that reach their end are checked, because the history records `until` only for them.
  */
 export function* untilHolds(history: History, partition: PartitionHistory): Iterable<Violation> {
   const { name, ownerships, deliveries } = partition;

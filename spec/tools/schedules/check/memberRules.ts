@@ -5,11 +5,14 @@ import type { Violation } from './Violation';
 
 const CLOSE_SESSION_MS = 2_000;
 const LEAVE_GROUP_MS = 6_000;
-/** A migrating member also copies the offsets a last time, and closes the session that watches the phase. */
+/**
+ * The extra shutdown time of a migrating member, which copies the offsets one last time and closes the ZooKeeper
+ * session with which it watches the migration's phase.
+ */
 const MIGRATION_MS = 2_000 + CLOSE_SESSION_MS;
 const ZOOKEEPER_SESSION_MS = 6_000;
 
-/** The time limit of docs/reference/streams.md#how-long-a-shutdown-can-take. */
+/** The longest that `shutdown()` may take, according to docs/reference/streams.md#how-long-a-shutdown-can-take. */
 export function shutdownLimitMs({ membership, drainMs }: Rules): number {
   const leaveMs = membership === 'coordinator' ? LEAVE_GROUP_MS : ZOOKEEPER_SESSION_MS + CLOSE_SESSION_MS;
   const migrationMs = membership === 'migrating' ? MIGRATION_MS : 0;
@@ -31,7 +34,10 @@ export function* shutdownInTime(history: History): Iterable<Violation> {
   }
 }
 
-/** Also checks the scene, because `serveSeeds` applies only this rule when a process spins. */
+/**
+ * Reports each member whose event loop was blocked. This includes the scripted scene at the end of the seed, because
+ * `serveSeeds` runs only this rule, and not `checkScene`, when an event loop is blocked.
+ */
 export function* eventLoopsTurn(history: History): Iterable<Violation> {
   for (const { member, stack, atMs } of [...history.all('spin'), ...(history.scene?.all('spin') ?? [])])
     yield { rule: 'the event loop turns', atMs, text: `${member} spins without a pause\n${stack}` };
@@ -46,7 +52,7 @@ export function* lookUpsAreShared(history: History): Iterable<Violation> {
 export function* cleanProcesses(history: History): Iterable<Violation> {
   for (const { member, text, atMs } of history.all('crash'))
     yield { rule: 'no crash', atMs, text: `${member}: ${text}` };
-  // A schedule never runs two processes with the same `group.instance.id`.
+  // Being fenced counts as a crash, because a schedule never runs two processes with the same `group.instance.id`.
   for (const { member, atMs } of history.all('fenced'))
     if (!newCoordinatorFencesMember(history, member, atMs))
       yield { rule: 'no crash', atMs, text: `${member} was fenced, although there is no second process` };

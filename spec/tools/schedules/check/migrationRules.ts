@@ -1,4 +1,4 @@
-/** Where a migrating group must end up. All other rules apply to it, too. */
+/** The rules for the phase in which a migration must end. A migrating group must obey all the other rules as well. */
 import type { MigrationPhase } from '../../../../lib';
 import type { CommandPlan } from '../plan/Schedule';
 import {
@@ -17,7 +17,10 @@ const GOALS: Readonly<Record<CommandPlan['kind'], MigrationPhase>> = {
   finish: 'finished',
 };
 
-/** All members of a schedule can migrate, and no fault lasts. So the group has no reason to cancel a move. */
+/**
+ * Reports each migration that the group cancelled. The group has no reason to cancel, because all members in a schedule
+ * are able to migrate, and every fault is temporary.
+ */
 export function* nothingIsCalledOff(history: History): Iterable<Violation> {
   for (const write of history.all('state written')) {
     const { member, calledOff, atMs } = write;
@@ -44,7 +47,7 @@ function mayCancel(history: History, write: EntryOf<'state written'>): boolean {
   );
 }
 
-/** Describes each sign in this survey that the migration has not settled. */
+/** Returns a description of each problem in `survey` which shows that the migration has not settled. */
 export function migrationFlaws(history: History, survey: EntryOf<'survey'>): string[] {
   if (survey.migration === undefined) return [];
   const { phase, goal, onOtherSide } = survey.migration;
@@ -59,8 +62,8 @@ export function migrationFlaws(history: History, survey: EntryOf<'survey'>): str
 }
 
 /**
- * The goals of the last successful command, and of all that overlap or follow it. Even a failed command may have had
- * its effect.
+ * Returns the phases in which the migration may end: the goal of the last successful command, and the goals of all
+ * commands that overlap or follow that command. Failed commands count too, because they may still have taken effect.
  */
 function possibleGoals(history: History): MigrationPhase[] {
   const commands = history.all('fault').flatMap(({ id, fault, atMs: fromMs }) => {

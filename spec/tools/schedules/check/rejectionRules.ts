@@ -37,13 +37,14 @@ export function* callsSucceed(
   }
 }
 
-/** @param own - all ownerships of the caller */
+/** Whether the seek or commit was allowed to reject with `error`. `own` has all ownerships of the calling member. */
 function mayReject(history: History, own: readonly Ownership[], call: Call, error: string): boolean {
   const { request, atMs, endMs } = call;
   if (callDuringShutdown(history, call)) return true;
   const [code] = error.split(':');
   const named = request.kind === 'seek' ? [request.partition] : Object.keys(request.positions);
-  // A commit that was called without partitions waits for the rebalance, and then covers all that the member has got.
+  // If the member owns no partitions when it calls `commitOffsets`, the call waits for the rebalance, and then covers
+  // every partition that the member gets.
   const covered = own.filter(
     (one) => one.fromMs <= endMs && one.toMs >= atMs && (named.length === 0 || named.includes(one.partition)),
   );
@@ -68,8 +69,8 @@ function mayReject(history: History, own: readonly Ownership[], call: Call, erro
 }
 
 /**
- * Whether the call has rejected while a rebalance had left its member without partitions. It must wait for that rebalance:
- * see docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
+ * Whether the call should have waited instead of rejecting. While a rebalance has left a member without partitions, its
+ * calls must wait for that rebalance: see docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 function hadToWait(history: History, own: readonly Ownership[], call: Call): boolean {
   const { member, endMs } = call;

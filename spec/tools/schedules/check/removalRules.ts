@@ -6,7 +6,10 @@ import type { Violation } from './Violation';
 
 const rule = 'removed streams end';
 
-/** In a group that has settled, each call of `removeMessageStreams` has resolved, and its loops have ended. */
+/**
+ * Checks that, once the group has settled, each `removeMessageStreams` call has resolved and the topic's loops have
+ * ended.
+ */
 export function* removalsEnd(history: History): Iterable<Violation> {
   const survey = history.all('survey').at(-1);
   if (survey === undefined) return;

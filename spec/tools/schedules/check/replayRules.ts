@@ -1,5 +1,5 @@
 /**
- * The rule for partitions that start earlier than `auto.offset.reset` says. See
+ * Checks that no partition starts at an earlier offset than `auto.offset.reset` prescribes. See
  * docs/reference/delivery.md#no-stored-offset.
  */
 import { RESET_DURATION_MS } from '../plan/Schedule';
@@ -45,7 +45,10 @@ export function* nothingIsReplayed(
   }
 }
 
-/** Whether the partition was added after the group began to read its topic, or the member may think so. */
+/**
+ * Whether the member may treat the partition as new, and so read it from the beginning. A partition is new if it was
+ * added after the group began to read its topic. In some cases, the member cannot tell.
+ */
 function mayBeNew(history: History, start: EntryOf<'reset'>): boolean {
   const { partition } = start;
   const firstMessageMs = history.all('produced').find((one) => one.partition === partition)?.atMs ?? Infinity;
@@ -60,7 +63,7 @@ function mayBeNew(history: History, start: EntryOf<'reset'>): boolean {
   );
 }
 
-/** When the group began to read the topic, or to wait for it. */
+/** When the first member subscribed to the topic, whether or not the topic existed yet. */
 function firstSubscribedMs(history: History, topic: string): number {
   const first = history
     .all('started', 'fault')

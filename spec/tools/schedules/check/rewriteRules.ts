@@ -7,8 +7,9 @@ import type { RewrittenLog } from './RewrittenLog';
 import type { Violation } from './Violation';
 
 /**
- * Replaces the rules about offsets if members may have confused the old log with the new one. They may then skip the
- * messages that took the offsets of removed ones, but no others.
+ * A weaker check for lost messages, which replaces the usual offset rules if members may not have noticed that the log
+ * was truncated or recreated. Members may then skip the new messages that reuse the offsets of removed messages, but
+ * must process all others.
  */
 export function* nothingElseIsLost(history: History, log: RewrittenLog): Iterable<Violation> {
   const rule = 'nothing is lost';

@@ -1,4 +1,4 @@
-/** The rules for the scene that follows the faults. */
+/** The rules for the scene, which is the scripted scenario that follows the random faults of a seed. */
 import { delaysHold } from './callRules';
 import { inOrder, oneReaderAtATime } from './deliveryRules';
 import type { History } from './History';
@@ -10,8 +10,8 @@ import { Progress } from './Progress';
 import type { Violation } from './Violation';
 
 /**
- * How long a message may wait beside a delayed partition: for a fetch in flight, a batch that fills up, and earlier
- * work.
+ * The longest that a message may wait while `notBefore` delays another partition. The limit allows time for a fetch in
+ * flight, for a batch to fill up, and for earlier messages to be processed.
  */
 const NEIGHBOUR_LIMIT_MS = 2_000;
 
@@ -45,7 +45,10 @@ function* delaysSpareTheNeighbours(scene: History): Iterable<Violation> {
   }
 }
 
-/** Checks the scene in which the work commits through another client. There, each commit of a member is a renewal. */
+/**
+ * Checks the scene in which the application commits through another client, so that members commit only to keep offsets
+ * from expiring. Such a renewal must neither overwrite the other client's offset nor overlap work on the partition.
+ */
 function* renewalsWaitForWork(
   scene: History,
   { name, commits, deliveries }: PartitionHistory,

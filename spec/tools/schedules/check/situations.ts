@@ -2,12 +2,18 @@ import { HOT_KEY, HOUR_MS, RENEWAL_MS, type GapKind } from '../plan/Schedule';
 import { History, type Entry } from './History';
 import { partitionHistories } from './partitionHistories';
 
-/** The largest margin with which a member judges the age of a partition. */
+/**
+ * A partition counts as old if its first message is older than this. The value is the largest safety margin that a
+ * member uses to decide whether a partition is older than the group.
+ */
 const OLD_MS = 5 * 60_000;
 /** How long a member waits for a DNS look-up before it uses the last known addresses. */
 const SLOW_LOOK_UP_MS = 200;
 
-/** Counts how often each situation has occurred in a run. It uses the history, because not all that was planned happens. */
+/**
+ * Counts how often each situation that `--situations` lists has occurred in a run. The counts come from the recorded
+ * history and not from the plan, because some planned events never happen.
+ */
 export function situationsOf(history: History): Record<string, number> {
   const scene = history.scene ?? new History([], history.rules);
   const hasRead = history.all('delivered').length > 0;
@@ -48,7 +54,7 @@ export function situationsOf(history: History): Record<string, number> {
   };
 }
 
-/** Counts the gaps whose neighbours have both been delivered. */
+/** Counts the offset gaps for which both the message before the gap and the message after it were delivered. */
 function gapsCrossed(history: History, kind: GapKind): number {
   const delivered = new Set(
     history.all('delivered').map(({ partition, offset }) => `${partition} ${offset}`),
@@ -68,7 +74,7 @@ function deliveriesWithOneSlot(history: History): number {
   }).length;
 }
 
-/** Counts the messages of the hot key that a later message has overtaken by more than a second. */
+/** Counts the messages with the hot key that were delivered more than a second after a message with a higher offset. */
 function waitsBehindHotKey(history: History): number {
   if (!history.all('delivered').some(({ key }) => key === HOT_KEY)) return 0;
   return partitionHistories(history).flatMap(({ deliveries }) =>
@@ -157,7 +163,10 @@ function quietSpells(scene: History): number {
   }).length;
 }
 
-/** Counts the events after which a message was delivered. If an event names a partition, the message must be from there. */
+/**
+ * Counts the events that were followed by a delivery. If an event names a partition, only that partition's deliveries
+ * count.
+ */
 function readAfter(scene: History, events: readonly Entry[]): number {
   return events.filter((event) =>
     scene
@@ -176,7 +185,10 @@ function claimsAfter(scene: History, events: readonly Entry[]): number {
   ).length;
 }
 
-/** Counts the messages whose work lasted through two renewal intervals, in a scene where another client commits. */
+/**
+ * Counts the messages that took more than two offset renewal intervals to process, if another client commits in this
+ * scene.
+ */
 function longWork(scene: History): number {
   if (scene.all('committed elsewhere').length === 0) return 0;
   return scene.all('processed').filter(({ deliveredMs, atMs }) => atMs - deliveredMs > 2 * RENEWAL_MS).length;

@@ -1,4 +1,4 @@
-/** The rule "what stays goes on": a rebalance does not interrupt the partitions that stay with a cooperative member. */
+/** Checks the rule "what stays goes on": a rebalance must not interrupt the partitions that a cooperative member keeps. */
 import { groupBy } from '../../../../lib/common/groupBy';
 import {
   applicationWantsNoMessages,
@@ -37,8 +37,8 @@ import type { Violation } from './Violation';
 const rule = 'what stays goes on';
 
 /**
- * How long a message may wait for an idle stream. That is enough for a few fetches over the slowest network without a
- * fault.
+ * The longest that a message may wait in the log while its stream is idle. This is enough time for a few fetches over
+ * the slowest network that a schedule uses outside of faults.
  */
 const WAIT_LIMIT_MS = 300;
 
@@ -47,8 +47,8 @@ function isCooperative(history: History, member: string): boolean {
 }
 
 /**
- * No message waits in the log while its stream is idle. This finds an interruption even if the member emits no event
- * for it.
+ * Reports each message that waited too long in the log while its stream, in a cooperative member, was idle. This finds
+ * an interruption of delivery even if the member emits no event for the interruption.
  */
 export function* nothingStayingPauses(
   history: History,
@@ -98,7 +98,7 @@ export function* nothingStayingPauses(
  * @param work - the stream's deliveries, in chronological order
  */
 function idlePeriods(history: History, work: readonly [Delivery, ...Delivery[]]): Period[] {
-  // A stream is busy while it awaits its decoder, which is before the delivery.
+  // A stream also counts as busy just before each delivery, while it waits for the decoder.
   const decodeMs = history.traitsOf(work[0].member)?.decodeMs ?? 0;
   const busy: Period[] = [];
   const idle: Period[] = [];
@@ -106,7 +106,8 @@ function idlePeriods(history: History, work: readonly [Delivery, ...Delivery[]])
     const endMs = busy.at(-1)?.toMs ?? 0;
     if (atMs - endMs > WAIT_LIMIT_MS)
       idle.push({ fromMs: endMs + fetchOmitsBusyStreamMs(history, busy), toMs: atMs });
-    // A message that is never processed, as when a release cancels its retry, occupies the stream until its ownership ends.
+    // Some messages are never processed, for example because a release cancels their retry. Such a message keeps the
+    // stream busy until the member stops owning the partition.
     const doneMs = processedMs < Infinity ? processedMs : (ownership?.toMs ?? Infinity);
     if (doneMs > endMs) busy.push({ fromMs: Math.max(atMs - decodeMs, endMs), toMs: doneMs });
   }
@@ -122,7 +123,7 @@ const RELEASE_EXCEPTIONS = [
   releaseBySlowStream,
 ];
 
-/** No member loses a partition, and a cooperative member releases only the partitions that move. */
+/** Reports each partition that a member lost without a fault, or that a cooperative member released unnecessarily. */
 export function* nothingStayingIsGivenUp(
   history: History,
   { name, ownerships }: PartitionHistory,
@@ -154,8 +155,8 @@ function isStillAssigned(history: History, owner: Ownership): boolean {
 }
 
 /**
- * Whether the same stream of a ZooKeeper group gets the partition next, although the assignment cannot have changed in
- * between.
+ * In a ZooKeeper group, whether the stream that released the partition is also its next owner, with nothing in between
+ * that could have changed the assignment. Such a release was unnecessary.
  */
 function comesStraightBack(history: History, owner: Ownership, next: Ownership | undefined): boolean {
   if (partitionDoesNotComeBack(history, owner, next)) return false;

@@ -12,7 +12,10 @@ interface Switch {
   readonly isOn: boolean;
 }
 
-/** The owner's times without delivery. They may begin before its ownership, because a pause survives rebalances. */
+/**
+ * Returns the periods in which the owner's application wanted no messages from the partition, because of a pause, a
+ * delay or an ended loop. A period may begin before the ownership does, because a pause survives rebalances.
+ */
 export function timesWithoutDelivery(history: History, owner: Ownership): TimeWithoutDelivery[] {
   const { member } = owner;
   const switches = (
@@ -49,7 +52,7 @@ export function covers(scope: Scope, { partition, thread }: Ownership): boolean 
   return scope.topic === null || scope.topic === topicOf(partition);
 }
 
-/** The periods from each switch that turns something on until the next switch. */
+/** Turns on/off events into periods. Each period lasts from an "on" event until the next event of either kind. */
 function periodsOf(switches: readonly Switch[]): Period[] {
   const sorted = switches.toSorted((a, b) => a.atMs - b.atMs);
   return sorted.flatMap(({ atMs, isOn }, index) =>

@@ -6,14 +6,15 @@ import type { Violation } from './Violation';
 const rule = 'partitions take turns';
 
 /**
- * While one partition delivers this many messages, each other one must deliver half as many. The window must not be much
- * shorter, because even with fair turns it can miss one fetch of the other partition at each end.
+ * The number of messages over which fairness is measured: while one partition delivers this many, every other partition
+ * must deliver at least half as many. The window must not be much shorter, because even with fair turns, one fetch of
+ * the other partition can fall just outside each end of the window.
  */
 const WINDOW = 8 * MESSAGES_PER_FETCH;
 
 /**
- * Checks the backlog at the end of a seed. Its partitions have one stream, equal messages and equally fast brokers, and
- * no fault hits them.
+ * Checks that partitions take fair turns while a member reads the backlog at the end of a seed. The partitions are
+ * comparable, because they share one stream, have equal messages and equally fast brokers, and suffer no faults.
  */
 export function* partitionsTakeTurns(history: History): Iterable<Violation> {
   const isBacklog = ({ partition }: { partition: string }): boolean =>
@@ -24,7 +25,7 @@ export function* partitionsTakeTurns(history: History): Iterable<Violation> {
   const deliveries = history
     .all('delivered')
     .filter((one) => isBacklog(one) && one.offset >= (ends.get(one.partition) ?? 0) - length);
-  /** The positions in `deliveries` of each partition's messages so far. */
+  /** For each partition, the indexes in `deliveries` of the messages that it has delivered so far. */
   const turns = new Map(Array.from(ends.keys(), (partition) => [partition, [] as number[]]));
   for (const [index, { member, partition, atMs }] of deliveries.entries()) {
     const own = turns.get(partition) ?? [];
